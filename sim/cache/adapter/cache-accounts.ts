@@ -8,7 +8,7 @@ import { type Operation, readsInsteadOfComparing, REFUSED } from "../../engine/c
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineTimers } from "../../engine/world/clocks/machine-clock.ts";
 import type { Holdings } from "../monitors/holdings.ts";
-import { evicts, type Keeping, refuses } from "./cache-settings.ts";
+import { evicts, type IdleAllowance, refuses } from "./cache-settings.ts";
 import { corrupts, mayChangeEpoch } from "./uses.ts";
 import { planOperationCount } from "../../engine/plan/arrivals.ts";
 
@@ -174,7 +174,7 @@ export function leftoversOf(
     countsBackgroundWork = true,
     awaitsCatchUp = true,
     nodeCountMax = Infinity,
-  }: Keeping,
+  }: IdleAllowance,
 ): Gauge[] {
   const stats = cache.getStats();
   const nodeCount = Math.min(stats.nodeCount, nodeCountMax);

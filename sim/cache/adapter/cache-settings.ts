@@ -249,7 +249,7 @@ export function mayLackCapacity({ thresholds = {} }: Plan): boolean {
 const SOON_MS = 50;
 
 /** Settings that determine what an idle cluster's nodes may still hold, for the leak checks. */
-export interface Keeping {
+export interface IdleAllowance {
   /** Whether all replicas are always under memory pressure and scan very often, so that no tombstone lasts more than a few seconds. */
   readonly forgetsSoon: boolean;
   /** The replication factor, or null if keys have no fixed replicas. */
@@ -274,7 +274,7 @@ export function awaitsCatchUp(background: Policy["background"]): boolean {
 export function keepingOf(
   { cluster, disk, faults, timing, thresholds, monitors, rules }: Plan,
   { endsWithOperations = false, hasFixedOwners, background }: Policy,
-): Keeping {
+): IdleAllowance {
   const { replication } = cluster;
   const { shortPercent = 0 } = thresholds ?? {};
   const { expiryMs = Infinity } = timing ?? {};

@@ -39,7 +39,7 @@ import {
 /** The machines that have started, and so respond to `ask`. A machine that is still reading its disk drops such requests. */
 const startedOf = sharedInRun(() => new Set<string>());
 
-export interface Surroundings {
+export interface PerformerContext {
   /** The simulated files for exports, or null if the node can use only the real file system. */
   readonly files: SnapshotFiles | null;
   /** Called before a client reads the near copy of a key. */
@@ -51,15 +51,15 @@ export function createPerformers(
   machine: MachineEnv,
   plan: Plan,
   policy: Policy,
-  { files, look }: Surroundings,
+  { files, look }: PerformerContext,
 ): (cache: Cache) => SystemNode["perform"] {
   const { clock } = machine;
   const started = startedOf(plan, machine);
   const hasNear = usesNearCopies(plan, policy);
   const isSure = findsAll(plan, policy);
   const isNearSure = promisesNearCopies(plan, policy);
-  const hasRoom = plan.thresholds?.["recordsMax"] === undefined;
-  const isUndisturbed = firstFaultUs(plan) === Infinity && plan.changes === undefined && hasRoom;
+  const hasCapacity = plan.thresholds?.["recordsMax"] === undefined;
+  const isUndisturbed = firstFaultUs(plan) === Infinity && plan.changes === undefined && hasCapacity;
   const setBackMs = plan.faults.reduce(
     (sum, fault) =>
       sum + (fault.kind === "clock-jump" && !fault.isCorrected ? Math.max(0, -fault.jumpMs) : 0),

@@ -12,22 +12,22 @@ import type { Policy } from "../../../src/index.ts";
 import {
   type Accuracy,
   accuracyOf,
-  type Comparison,
+  type RateComparison,
   type Condition,
   CONDITIONS,
   measureRates,
 } from "./check-costs.ts";
 import { measureCosts, REFERENCE_POLICY, rounded } from "./measure-costs.ts";
 import { fitOneWayUs, predict } from "./predict.ts";
-import type { Surroundings } from "./real-cluster.ts";
+import type { CalibrationEnvironment } from "./real-cluster.ts";
 
 export interface Calibrated {
   readonly calibration: Calibration;
-  readonly comparisons: readonly Comparison[];
+  readonly comparisons: readonly RateComparison[];
   readonly accuracy: Accuracy;
 }
 
-export interface CalibrateOptions extends Surroundings {
+export interface CalibrateOptions extends CalibrationEnvironment {
   /** A factor applied to all measurement durations, so that tests can shorten them. Default: 1. */
   readonly pace?: number;
   readonly conditions?: readonly Condition[];
@@ -54,7 +54,7 @@ export async function calibrateCpu(
   const rates = await measureRates(policies, conditions, keepsJournal, options, pace);
   const cores = availableParallelism();
   const computer = { ...costs, cores, oneWayUs: await fitOneWayUs(system, { ...costs, cores }) };
-  const comparisons: Comparison[] = [];
+  const comparisons: RateComparison[] = [];
   for (const rate of rates) {
     signal?.throwIfAborted();
     onProgress?.(`simulating ${comparisons.length + 1} of ${rates.length}`);

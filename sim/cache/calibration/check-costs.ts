@@ -1,6 +1,6 @@
 /** Compares predicted throughput with that of real servers, under conditions other than those used to measure the costs. */
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
-import { type ClusterShape, type Surroundings, withClusters } from "./real-cluster.ts";
+import { type ClusterShape, type CalibrationEnvironment, withClusters } from "./real-cluster.ts";
 import { type Load, RealLoad, warmUp } from "./real-load.ts";
 
 export type Condition = ClusterShape & Load;
@@ -24,7 +24,7 @@ export interface RealRate {
   readonly high: number;
 }
 
-export interface Comparison extends RealRate {
+export interface RateComparison extends RealRate {
   readonly predicted: number;
 }
 
@@ -36,17 +36,17 @@ export async function measureRates(
   policies: readonly string[],
   conditions: readonly Condition[],
   keepsJournal: (policy: string) => boolean,
-  surroundings: Surroundings,
+  environment: CalibrationEnvironment,
   pace: number,
 ): Promise<RealRate[]> {
-  const { signal, onProgress } = surroundings;
+  const { signal, onProgress } = environment;
   const rates: RealRate[] = [];
   for (const own of groupBy(conditions, ({ nodes, hasJournal }) => `${nodes} ${hasJournal}`).values()) {
     const [{ nodes, hasJournal }] = own;
     const wanted = policies
       .filter((policy) => !hasJournal || keepsJournal(policy))
       .map((policy) => ({ policy, nodes, hasJournal, isMetered: false }));
-    await withClusters(wanted, surroundings, async (clusters) => {
+    await withClusters(wanted, environment, async (clusters) => {
       for (const cluster of clusters) {
         onProgress?.(`warming up ${cluster.policy}`);
         await warmUp(cluster, pace, signal);
@@ -100,10 +100,10 @@ export interface Accuracy {
   /** The number of policy pairs whose interquartile ranges do not overlap. */
   readonly distinct: number;
   /** The non-overlapping pairs that were predicted in the wrong order. The policy that is really faster comes first. */
-  readonly misordered: readonly (readonly [Comparison, Comparison])[];
+  readonly misordered: readonly (readonly [RateComparison, RateComparison])[];
 }
 
-export function accuracyOf(comparisons: readonly Comparison[]): Accuracy {
+export function accuracyOf(comparisons: readonly RateComparison[]): Accuracy {
   const pairs = [...groupBy(comparisons, ({ condition }) => conditionText(condition)).values()].flatMap(
     (own) => {
       const ranked = own.toSorted((a, b) => b.real - a.real);

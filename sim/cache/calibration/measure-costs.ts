@@ -3,7 +3,7 @@ import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import { calibratedName } from "../../engine/plan/scenario/calibration.ts";
 import type { HandlerCosts, SystemCosts } from "../../engine/world/machines/cpu-costs.ts";
 import { costsOf, joined, type Sums } from "../../experiments/real/calibrate/least-squares.ts";
-import { type RealCluster, type Surroundings, withClusters } from "./real-cluster.ts";
+import { type RealCluster, type CalibrationEnvironment, withClusters } from "./real-cluster.ts";
 import { type Load, RealLoad, type Round, warmUp } from "./real-load.ts";
 import type { Metered } from "./turn-meter.ts";
 import { MESSAGE, RECORD } from "./work-names.ts";
@@ -38,15 +38,15 @@ const MESSAGES_MIN = 300;
 /** @param pace a factor applied to all measurement durations, so that tests can shorten them */
 export function measureCosts(
   policies: readonly string[],
-  surroundings: Surroundings,
+  environment: CalibrationEnvironment,
   pace: number,
 ): Promise<Costs> {
   const wanted = [
     ...[...new Set([...policies, REFERENCE_POLICY])].map((policy) => ({ policy, hasJournal: false })),
     { policy: REFERENCE_POLICY, hasJournal: true },
   ].map((each) => ({ ...each, nodes: 3, isMetered: true }));
-  const { signal, onProgress } = surroundings;
-  return withClusters(wanted, surroundings, async (clusters) => {
+  const { signal, onProgress } = environment;
+  return withClusters(wanted, environment, async (clusters) => {
     const series: { cluster: RealCluster; load: Load; real: RealLoad }[] = [];
     for (const cluster of clusters) {
       onProgress?.(`warming up ${cluster.policy}`);

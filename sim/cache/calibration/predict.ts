@@ -14,7 +14,7 @@ import { KEYS, type Load } from "./real-load.ts";
 import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 
 /** The computer on which all servers and clients run. */
-export interface Computer extends Costs {
+export interface CalibratedComputer extends Costs {
   readonly cores: number;
   /** The one-way latency of a loopback message, excluding CPU time. */
   readonly oneWayUs: number;
@@ -29,7 +29,7 @@ export async function predict(
   system: System,
   policy: string,
   condition: ClusterShape & Load,
-  computer: Computer,
+  computer: CalibratedComputer,
 ): Promise<number> {
   const figure = throughput(await simulate(system, policy, condition, computer));
   return figure.kind === "ratio" ? figure.part / figure.whole : 0;
@@ -41,7 +41,10 @@ const TRIED_US = [10, 100] as const;
  * Finds the latency at which the simulator reproduces the measured throughput of a light load. Most of it is the time that the
  * operating system takes to wake a process, which a ping between two processes on one core would not show.
  */
-export async function fitOneWayUs(system: System, computer: Omit<Computer, "oneWayUs">): Promise<number> {
+export async function fitOneWayUs(
+  system: System,
+  computer: Omit<CalibratedComputer, "oneWayUs">,
+): Promise<number> {
   const secondsAt = async (oneWayUs: number): Promise<number> => {
     let seconds = 0;
     for (const { load } of computer.light)
@@ -65,7 +68,7 @@ function simulate(
   system: System,
   policy: string,
   { nodes, hasJournal, clients, readShare, valueBytes }: ClusterShape & Load,
-  computer: Computer,
+  computer: CalibratedComputer,
 ): Promise<Outcome> {
   const { cores, oneWayUs, syncMs } = computer;
   function draw(atMs: number, operations: number, reads: number): Plan {

@@ -29,7 +29,7 @@ export interface RealCluster extends ClusterOptions {
   ask(request: ToNode): Promise<FromNode[]>;
 }
 
-export interface Surroundings {
+export interface CalibrationEnvironment {
   /** The folder in which a temporary folder for the write-ahead logs is created. */
   readonly folder: string;
   readonly signal?: AbortSignal | undefined;
@@ -41,7 +41,7 @@ const START_MS = 60_000;
 /** Starts the clusters and runs `work`, then kills all processes and removes their logs. */
 export async function withClusters<Result>(
   wanted: readonly ClusterOptions[],
-  { folder, signal }: Surroundings,
+  { folder, signal }: CalibrationEnvironment,
   work: (clusters: readonly RealCluster[]) => Promise<Result>,
 ): Promise<Result> {
   const own = await mkdtemp(join(folder, "cache-sim-"));

@@ -10,7 +10,7 @@ import {
   type Holding,
   type LockCall,
 } from "../specification/lock-rules.ts";
-import type { Held } from "../workload/api/locks.ts";
+import type { LockReport } from "../workload/api/locks.ts";
 
 /** The tolerance for clock rounding. */
 const TICK_US = 10;
@@ -57,7 +57,7 @@ function reportedHoldings(operations: readonly Operation[], { plan }: RunRecord)
   return operations.flatMap((operation) => {
     const { result, returnUs, output = null } = operation;
     if (result !== "ok" || output === null) return [];
-    const { token, heldMs, agoMs } = output as unknown as Held;
+    const { token, heldMs, agoMs } = output as unknown as LockReport;
     const fromUs = returnUs - ((heldMs + agoMs) * 1000) / (1 + drift) + TICK_US;
     const untilUs = returnUs - (agoMs * 1000) / (1 - drift) - TICK_US;
     return fromUs > untilUs ? [] : { operation, token, fromUs, untilUs };

@@ -10,7 +10,7 @@ import { commitsAgree, oneLeaderPerTerm } from "./consensus.ts";
 import { excuses } from "./excuses.ts";
 import { exclusiveLocks } from "./exclusive-locks.ts";
 import { withSpecification } from "./with-specification.ts";
-import { judgingHits, unlessEvicted, unlessFull, unlessOutOfRoom, unlessRefused } from "./with-eviction.ts";
+import { judgingHits, unlessEvicted, unlessFull, unlessReplicaFull, unlessRefused } from "./with-eviction.ts";
 import { healthFollowsHistory } from "./health-follows-history.ts";
 import { honestReadiness } from "./honest-readiness.ts";
 import { noOutdatedHit } from "./no-outdated-hit.ts";
@@ -82,7 +82,7 @@ export const invariants: readonly Invariant[] = [
   exclusiveLocks,
   pipelineOrder,
   atomicTransactions,
-  withContinuedEviction(unlessOutOfRoom(unlessRefused(operationsEnd))),
+  withContinuedEviction(unlessReplicaFull(unlessRefused(operationsEnd))),
   auditComplete,
   healthFollowsHistory,
   statisticsAddUp,

@@ -64,7 +64,7 @@ function createEvictionTest(run: RunRecord): (key: string, fromUs: number, until
  * Wraps an invariant so that it ignores reads that failed before their deadline because of an unacknowledged write, if a replica
  * of the key is full at the end of the run. A read must first complete the write that it finds, and the full replica rejects it.
  */
-export function unlessOutOfRoom(invariant: Invariant): Invariant {
+export function unlessReplicaFull(invariant: Invariant): Invariant {
   return {
     ...invariant,
     check(run) {
@@ -72,10 +72,14 @@ export function unlessOutOfRoom(invariant: Invariant): Invariant {
       if (full.length === 0) return invariant.check(run);
       const halfMade = new Set(run.history.filter(isHalfMade).map(({ key }) => key));
       // Reading a namespaced key also needs the replicas that store the namespace's generation.
-      const lacksRoom = (key: string): boolean =>
+      const lacksCapacity = (key: string): boolean =>
         storedKeyOf(run.plan, key) !== key || (run.owners(key) ?? []).some((owner) => full.includes(owner));
       const isStuck = ({ kind, key, result, returnUs, deadlineUs }: Operation): boolean =>
-        kind === "get" && result === "fail" && returnUs <= deadlineUs && halfMade.has(key) && lacksRoom(key);
+        kind === "get" &&
+        result === "fail" &&
+        returnUs <= deadlineUs &&
+        halfMade.has(key) &&
+        lacksCapacity(key);
       return invariant.check({ ...run, history: run.history.filter((operation) => !isStuck(operation)) });
     },
   };

@@ -25,7 +25,7 @@ export interface Backing {
 /** A position in a replica's stream of invalidation notifications. */
 export interface Position {
   /** The replica's incarnation. Channels are numbered within an incarnation. */
-  readonly life: number;
+  readonly incarnation: number;
   readonly channel: number;
   readonly sequence: number;
 }
@@ -56,7 +56,11 @@ export function createBacking(): Backing {
     const agreements = byRequest.get(message.request);
     // The response may be addressed to an earlier incarnation of this node.
     if (agreements === undefined && message.type !== "invalidate") return;
-    const position = { life: message.incarnation, channel: message.channel, sequence: message.sequence };
+    const position = {
+      incarnation: message.incarnation,
+      channel: message.channel,
+      sequence: message.sequence,
+    };
     const replica = memoized(replicas, from, () => ({ latest: position, heard: new Set<string>() }));
     if (isLater(position, replica.latest)) replica.latest = position;
     if (message.type === "invalidate") replica.heard.add(nameOf(position));
@@ -66,9 +70,9 @@ export function createBacking(): Backing {
   }
 
   /** Whether the node has received every notification that the replica has sent since it agreed, up to the latest. */
-  function hasHeardAll({ heard, latest }: Replica, since: Position): boolean {
+  function hasReceivedAll({ heard, latest }: Replica, since: Position): boolean {
     if (!isLater(latest, since)) return true;
-    if (latest.life !== since.life || latest.channel !== since.channel) return false;
+    if (latest.incarnation !== since.incarnation || latest.channel !== since.channel) return false;
     for (let sequence = since.sequence + 1; sequence <= latest.sequence; sequence++) {
       if (!heard.has(nameOf({ ...latest, sequence }))) return false;
     }
@@ -92,7 +96,7 @@ export function createBacking(): Backing {
       const positions = new Map<string, Position>();
       for (const [name, since] of latestByKey.get(key) ?? []) {
         const replica = replicas.get(name);
-        if (replica !== undefined && hasHeardAll(replica, since)) positions.set(name, replica.latest);
+        if (replica !== undefined && hasReceivedAll(replica, since)) positions.set(name, replica.latest);
       }
       return positions;
     },
@@ -112,9 +116,12 @@ function read(frame: Uint8Array, take: (message: Message) => void): void {
 }
 
 function isLater(a: Position, b: Position): boolean {
-  return a.life - b.life > 0 || (a.life === b.life && (a.channel - b.channel || a.sequence - b.sequence) > 0);
+  return (
+    a.incarnation - b.incarnation > 0 ||
+    (a.incarnation === b.incarnation && (a.channel - b.channel || a.sequence - b.sequence) > 0)
+  );
 }
 
-function nameOf({ life, channel, sequence }: Position): string {
-  return `${life} ${channel} ${sequence}`;
+function nameOf({ incarnation, channel, sequence }: Position): string {
+  return `${incarnation} ${channel} ${sequence}`;
 }

@@ -23,11 +23,11 @@ export function forgottenWatch({ nodes }: ClusterView, key: string): string | nu
       if (there === null || there.isChanging || there.epoch !== epoch) continue;
       const watch = ask(replica, ({ watchOf }) => watchOf?.(id, key));
       if (watch === null || watch.isWatched) continue;
-      const hasHeardAll =
-        watch.life === reported.life &&
+      const hasReceivedAll =
+        watch.life === reported.incarnation &&
         watch.channel === reported.channel &&
         watch.sequence === reported.sequence;
-      if (hasHeardAll)
+      if (hasReceivedAll)
         return `${name} would not tell ${id} if "${key}" changed, of which that has a near copy`;
     }
   }

@@ -13,15 +13,15 @@ import { forgottenWatch } from "./forgotten-watch.ts";
 import { missedWrite, tooFarAhead, votesTooEarly } from "./missed-write.ts";
 import { createRefusalWatch } from "./refusals.ts";
 import { type ReportIfAny, reporterOf } from "./watching.ts";
-import { type Change, createWriteOrder, type Times } from "./write-order.ts";
+import { type WriteEffect, createWriteOrder, type ExpiryClock } from "./write-order.ts";
 
-const CHANGES: { readonly [Type in CacheEvent["type"]]?: Change } = {
+const CHANGES: { readonly [Type in CacheEvent["type"]]?: WriteEffect } = {
   "cache.set.completed": "write",
   "cache.delete.completed": "write",
   "cache.touch.completed": "touch",
 };
 
-export interface MonitorOptions extends BasicOptions, Times {
+export interface MonitorOptions extends BasicOptions, ExpiryClock {
   /** The size of a write quorum. */
   readonly writers: number;
   /** Whether nodes store every record that a peer offers during repair. */

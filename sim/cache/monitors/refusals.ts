@@ -34,7 +34,7 @@ export function createRefusalWatch(
   /** The start times of the operations that began while all replicas had capacity for their key. */
   const open = new Map<string, number>();
   /** The operations of transactions that lacked capacity. */
-  const withoutRoom = new Set<string>();
+  const withoutCapacity = new Set<string>();
 
   function isFull(node: SeenNode): boolean {
     const records = ask(node, ({ held }) => held?.());
@@ -43,7 +43,7 @@ export function createRefusalWatch(
   }
 
   /** Whether all replicas had capacity for the key. Replicas that are down are ignored, because they reject nothing. */
-  function hadRoom(key: string, sinceUs: number): boolean {
+  function hadCapacity(key: string, sinceUs: number): boolean {
     const question = ({ voteOn }: Insight) => voteOn?.(key);
     let hasVotes = false;
     for (const node of view.nodes.values()) {
@@ -59,15 +59,15 @@ export function createRefusalWatch(
   return {
     began(operation, key) {
       const atUs = nowUs();
-      if (!withoutRoom.delete(operation) && hadRoom(key, atUs)) open.set(operation, atUs);
+      if (!withoutCapacity.delete(operation) && hadCapacity(key, atUs)) open.set(operation, atUs);
     },
     transactionFailed(operations, keys, tookMs) {
       const sinceUs = nowUs() - 1000 * tookMs;
       const hadReserve = [...view.nodes.values()].every(
         ({ noReserveUntilUs = -Infinity }) => noReserveUntilUs < sinceUs,
       );
-      if (hadReserve && keys.every((key) => hadRoom(key, sinceUs))) return;
-      for (const operation of operations) withoutRoom.add(operation);
+      if (hadReserve && keys.every((key) => hadCapacity(key, sinceUs))) return;
+      for (const operation of operations) withoutCapacity.add(operation);
     },
     changed() {
       if (valuesMax === Infinity) return;
@@ -79,7 +79,7 @@ export function createRefusalWatch(
     ended(operation, key, isRefused) {
       const sinceUs = open.get(operation);
       open.delete(operation);
-      if (!isRefused || sinceUs === undefined || !hadRoom(key, sinceUs)) return null;
+      if (!isRefused || sinceUs === undefined || !hadCapacity(key, sinceUs)) return null;
       return `a write of "${key}" was refused because there was no room, although its owners held the key`;
     },
   };

@@ -5,7 +5,7 @@ import { authorOf, usedTwice } from "./versions.ts";
 import { isFlushable } from "../../../src/base/key-names.ts";
 
 /** The effect of a successful operation: a set or delete is a "write" that replaces the value, and a "touch" keeps it. */
-export type Change = "write" | "touch";
+export type WriteEffect = "write" | "touch";
 
 /**
  * Checks the version order of the sets, deletes and touches of one incarnation of a node. Each must be ordered after everything
@@ -19,13 +19,13 @@ export interface WriteOrder {
   /** Called when a node stores a record. A later write may take effect and be purged without any client learning of it. */
   held(record: CacheRecord): void;
   /** @param change null if the operation changed nothing */
-  ended(operation: string, change: Change | null): string | null;
+  ended(operation: string, change: WriteEffect | null): string | null;
 }
 
 /** The largest difference between two monotonic clocks, on which relative expiry times are based. Uptimes are less than a year. */
 const APART_MS = 31_557_600_000;
 
-export interface Times {
+export interface ExpiryClock {
   /** Whether expiry times refer to monotonic clocks. */
   readonly isRelative: boolean;
   /** Reads the clock that decides when values expire. */
@@ -35,7 +35,7 @@ export interface Times {
 /** @param epochNow returns this node's current epoch */
 export function createWriteOrder(
   view: ClusterView,
-  { isRelative, nowMs }: Times,
+  { isRelative, nowMs }: ExpiryClock,
   epochNow: () => number = () => 1,
 ): WriteOrder {
   /** For each running operation, the newest acknowledged record at its start and the last record that it wrote. */

@@ -1,8 +1,14 @@
 import { expect, test } from "vitest";
-import { accuracyOf, type Comparison, CONDITIONS } from "../../../sim/cache/calibration/check-costs.ts";
+import { accuracyOf, type RateComparison, CONDITIONS } from "../../../sim/cache/calibration/check-costs.ts";
 
-const row = (place: number, policy: string, predicted: number, real: number, spread: number): Comparison => ({
-  condition: CONDITIONS[place] as Comparison["condition"],
+const row = (
+  place: number,
+  policy: string,
+  predicted: number,
+  real: number,
+  spread: number,
+): RateComparison => ({
+  condition: CONDITIONS[place] as RateComparison["condition"],
   policy,
   predicted,
   real,

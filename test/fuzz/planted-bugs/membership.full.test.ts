@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import {
-  checkCrampedComparison,
-  checkCrampedHandover,
+  checkComparisonOnFullNode,
+  checkHandoverToFullNode,
 } from "../../../sim/cache/fuzzers/repair/full-replicas.ts";
 import {
   checkChangedZones,
@@ -44,7 +44,7 @@ test("a comparison that ends at a record without room is noticed", async () => {
     if (Reflect.get(this, "isWhole") === true) send.call(this);
     else this.end();
   });
-  expect(await firstProblem(checkCrampedComparison, DRAWS)).toMatch(/which had room/);
+  expect(await firstProblem(checkComparisonOnFullNode, DRAWS)).toMatch(/which had room/);
 });
 
 test("a pull that counts records without room is noticed", async () => {
@@ -53,5 +53,5 @@ test("a pull that counts records without room is noticed", async () => {
     this.isWhole = true;
     send.call(this);
   });
-  expect(await firstProblem(checkCrampedHandover, DRAWS)).toMatch(/and lacked/);
+  expect(await firstProblem(checkHandoverToFullNode, DRAWS)).toMatch(/and lacked/);
 });

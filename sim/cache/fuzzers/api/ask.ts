@@ -132,7 +132,7 @@ async function leave({ pick, network, pass, asker, asked, what, ask }: Talk): Pr
   await Promise.all([ending, leaving]);
 }
 
-export function checkProgramQuestions(pick: RandomInt): Promise<string | null> {
+export function checkPeerRequests(pick: RandomInt): Promise<string | null> {
   const timing = { ...QUIET, deadlineMs: USUAL_MS };
   const options = { policy: oneOf(pick, POLICIES), timing, limits: { valueBytesMax: BYTES_MAX } };
   return inTimedCluster(pick, options, async (cluster) => {

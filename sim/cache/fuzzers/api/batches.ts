@@ -105,7 +105,7 @@ async function runBatch(pick: RandomInt, cluster: TimedCluster, isWrite: boolean
  * Nodes become unreachable and return while a batch without a deadline runs. The batch must try each key, unless its earlier
  * errors showed that too many of the key's replicas are unresponsive.
  */
-export function checkChangingSilence(pick: RandomInt): Promise<string | null> {
+export function checkBatchDuringOutages(pick: RandomInt): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
   const nodes = [...FIVE, "f"];
   const options = {

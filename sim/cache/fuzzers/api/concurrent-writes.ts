@@ -34,7 +34,7 @@ export function checkCutOffWriters(pick: RandomInt): Promise<string | null> {
 }
 
 /** More keys wait for a disk sync than the store can hold. The node must keep every write that it acknowledges. */
-export function checkWritesBeyondRoom(pick: RandomInt): Promise<string | null> {
+export function checkWritesOverCapacity(pick: RandomInt): Promise<string | null> {
   const recordsMax = 2 + pick(4);
   const options = {
     policy: oneOf(pick, POLICIES),

@@ -9,7 +9,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 /** Enough time for all new replicas to receive their keys. */
 const MOVED_MS = 3000;
 
-export function checkMovedCount(pick: RandomInt): Promise<string | null> {
+export function checkCountDuringRebalance(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = {
     nodes: FIVE,

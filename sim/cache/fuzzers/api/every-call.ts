@@ -8,21 +8,21 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 import { account, has, mustBe } from "./events-and-statistics.ts";
 import { callsOf } from "./call-effects.ts";
 import { type Call, DEFAULT_TTL_MS, PRESENT } from "./drawn-calls.ts";
-import { AGE_MS, DEAD_TAG, freshOf, type Held, heldBy, prepare, STATES } from "./key-states.ts";
+import { AGE_MS, DEAD_TAG, freshOf, type StoredKeyState, heldBy, prepare, STATES } from "./key-states.ts";
 
 interface Meeting {
   readonly key: string;
   readonly state: string;
-  readonly held: Held | null;
+  readonly held: StoredKeyState | null;
   readonly call: Call;
 }
 
 /** A single-node cache has its own fast path. Its calls are cheap, so this fuzzer makes more of them. */
-export function checkCallsAlone(pick: RandomInt): Promise<string | null> {
+export function checkSingleNodeCalls(pick: RandomInt): Promise<string | null> {
   return meetAll(pick, "paxos", ["a"], 50);
 }
 
-export function checkCallsTogether(pick: RandomInt): Promise<string | null> {
+export function checkClusterCalls(pick: RandomInt): Promise<string | null> {
   return meetAll(pick, oneOf(pick, [...POLICIES, "paxos"]), ["a", "b", "c"], 16);
 }
 
@@ -60,7 +60,7 @@ async function meet(
 ): Promise<void> {
   const { key, state, held, call } = meeting;
   const what = `${call.name} through ${cache.self} met ${state}, and`;
-  const versionOf = async (there: Held | null) => freshOf(there) && (await part.read(key)).version;
+  const versionOf = async (there: StoredKeyState | null) => freshOf(there) && (await part.read(key)).version;
   const version = await versionOf(held);
   const before = part.getStats();
   const { value, error, events } = await account(cache, what, () =>

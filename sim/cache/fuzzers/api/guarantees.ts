@@ -18,7 +18,7 @@ const LOST_BY_EVICTION = [...OF_READS, "replicas-converge", "replication-factor"
 const LOST_BY_NEAR_COPIES = [...OF_READS, "no-resurrection"];
 const EVICTIONS: readonly CacheOptions["eviction"][] = [undefined, "refuse", "lru"];
 
-export async function checkNodePromises(pick: RandomInt): Promise<string | null> {
+export async function checkNodeGuarantees(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, POLICIES);
   for (const eviction of EVICTIONS) {
     for (const nearCopies of [undefined, {}]) {

@@ -8,7 +8,7 @@ import { failureOf, ONE_WAY_MS, type Trial, withTrials } from "./trials.ts";
 const PAUSES = 4;
 const STEPS_MAX = 12;
 
-export function checkBrokenCalls(pick: RandomInt): Promise<string | null> {
+export function checkInterruptedCalls(pick: RandomInt): Promise<string | null> {
   const drawMoment = (): number => ONE_WAY_MS * pick(1 + pick(STEPS_MAX));
   return withTrials(pick, async (draw) => {
     for (let pauses = 0; pauses < PAUSES; pauses++) await standStill(await draw()(), drawMoment(), pick);

@@ -10,7 +10,7 @@ export const LIVE_TAG = "live tag";
 export const DEAD_TAG = "dead tag";
 
 /** The state of a key as stored on its replicas. */
-export interface Held {
+export interface StoredKeyState {
   /** Undefined for a negative entry, which records that a loader found no value. */
   readonly value: unknown;
   /** The remaining TTL, including the stale period. */
@@ -19,9 +19,14 @@ export interface Held {
   readonly tags: readonly string[];
 }
 
-export const plain = (value: unknown, leftMs: number): Held => ({ value, leftMs, staleMs: 0, tags: [] });
+export const plain = (value: unknown, leftMs: number): StoredKeyState => ({
+  value,
+  leftMs,
+  staleMs: 0,
+  tags: [],
+});
 
-export const STATES: Readonly<Record<string, Held | null>> = {
+export const STATES: Readonly<Record<string, StoredKeyState | null>> = {
   "no value": null,
   "a value": plain(7, 300),
   "a value in its last millisecond": plain(7, 1),
@@ -36,7 +41,11 @@ export const STATES: Readonly<Record<string, Held | null>> = {
   "a value with a deleted tag": { ...plain(7, 300), tags: [DEAD_TAG] },
 };
 
-export async function prepare(part: KeyedOperations, key: string, held: Held | null): Promise<void> {
+export async function prepare(
+  part: KeyedOperations,
+  key: string,
+  held: StoredKeyState | null,
+): Promise<void> {
   if (held === null) return;
   const { value, leftMs, staleMs, tags } = held;
   const ttlMs = AGE_MS + leftMs - staleMs;
@@ -46,13 +55,13 @@ export async function prepare(part: KeyedOperations, key: string, held: Held | n
 }
 
 /** Returns `held` if a read would find a fresh value in it, and otherwise null. */
-export function freshOf(held: Held | null): Held | null {
+export function freshOf(held: StoredKeyState | null): StoredKeyState | null {
   if (held === null || held.value === undefined) return null;
   return held.leftMs > held.staleMs && !held.tags.includes(DEAD_TAG) ? held : null;
 }
 
 /** Decodes the key's newest record on any node. Returns null if it is deleted or expired. Requires absolute TTLs. */
-export function heldBy(caches: readonly Cache[], fullKey: string, nowMs: number): Held | null {
+export function heldBy(caches: readonly Cache[], fullKey: string, nowMs: number): StoredKeyState | null {
   const record = caches
     .flatMap((cache) => cache.getStateSnapshot().records.get(fullKey) ?? [])
     .toSorted((a, b) => compareVersions(a.version, b.version))

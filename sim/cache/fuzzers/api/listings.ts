@@ -41,7 +41,7 @@ async function requireListed(
 }
 
 /** A page boundary falls between two keys with the same hash. */
-export function checkTwinKeys(pick: RandomInt): Promise<string | null> {
+export function checkHashCollisionPages(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), replication: oneOf(pick, [1, 3, 3]) };
   return inTimedCluster(pick, options, async ({ caches }) => {
     const keys = [...TWINS, ...KEYS.slice(0, pick(3))];
@@ -51,7 +51,7 @@ export function checkTwinKeys(pick: RandomInt): Promise<string | null> {
 }
 
 /** Keys move to other replicas between two pages of a listing. */
-export function checkMovedPages(pick: RandomInt): Promise<string | null> {
+export function checkListingDuringRebalance(pick: RandomInt): Promise<string | null> {
   const links = createLinks(2);
   const options = { policy: oneOf(pick, SAFE_POLICIES), replication: 1, connect: links.connect };
   return inTimedCluster(pick, options, async ({ caches: [cache] }) => {
@@ -66,7 +66,7 @@ export function checkMovedPages(pick: RandomInt): Promise<string | null> {
 }
 
 /** A partitioned node lists keys. The listing may fail, but must not be silently incomplete. */
-export function checkCutOffPages(pick: RandomInt): Promise<string | null> {
+export function checkPartitionedListing(pick: RandomInt): Promise<string | null> {
   const timing = { healthMs: 100, deadlineMs: 100 };
   const options = { policy: oneOf(pick, SAFE_POLICIES), replication: oneOf(pick, [1, 2]), timing };
   return inTimedCluster(pick, options, async ({ caches: [cache], network, pass }) => {

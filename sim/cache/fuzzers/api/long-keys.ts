@@ -20,8 +20,8 @@ export function checkLongKeys(pick: RandomInt): Promise<string | null> {
   };
   const keys = Array.from({ length: 1 + pick(KEY_COUNT_MAX) }, (_, number) => {
     const [start, letter] = [`${number} `, oneOf(pick, LETTERS)];
-    const room = (limits.keyBytesMax - start.length) / Buffer.byteLength(letter);
-    return start + letter.repeat(oneOf(pick, [1, Math.floor(room)]));
+    const lettersMax = (limits.keyBytesMax - start.length) / Buffer.byteLength(letter);
+    return start + letter.repeat(oneOf(pick, [1, Math.floor(lettersMax)]));
   });
   return inTimedCluster(pick, { policy: oneOf(pick, POLICIES), limits }, async ({ caches, within }) => {
     // Applications may register the same topic names that the cache uses internally.

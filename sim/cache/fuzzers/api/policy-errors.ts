@@ -44,7 +44,7 @@ function withFault(fault: Fault): Policy {
   return policy;
 }
 
-export function checkThrownPolicies(pick: RandomInt): Promise<string | null> {
+export function checkPolicyExceptions(pick: RandomInt): Promise<string | null> {
   const fault: Fault = { when: null, thrown: null };
   const nodes = oneOf(pick, [["a"], ["a", "b"]]);
   return inTimedCluster(

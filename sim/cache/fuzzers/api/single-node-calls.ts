@@ -91,7 +91,7 @@ function refusalOf(cache: Cache, key: string): unknown {
 }
 
 /** Calls must yield to the event loop periodically, and must not return a value that expired while they yielded. */
-export function checkTurnsOfOthers(pick: RandomInt): Promise<string | null> {
+export function checkEventLoopYielding(pick: RandomInt): Promise<string | null> {
   const clockOf = (_node: string, clock: Clock): Clock => ({
     ...clock,
     giveWay: () => clock.sleep(ms(TURN_MS)),

@@ -51,7 +51,7 @@ function latestEndOf(caches: readonly Cache[], key: string): number {
 }
 
 /** The network drops all messages from a random step of a call onward. */
-export function checkUsualDeadlines(pick: RandomInt): Promise<string | null> {
+export function checkDefaultDeadlines(pick: RandomInt): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
   const timing = { ...QUIET, deadlineMs: DEADLINE_MS };
   const options = { policy: oneOf(pick, POLICIES), timing, connect: links.connect };
@@ -76,7 +76,7 @@ export function checkUsualDeadlines(pick: RandomInt): Promise<string | null> {
 }
 
 /** A value expires at a random step of a read. */
-export function checkLateHits(pick: RandomInt): Promise<string | null> {
+export function checkExpiryDuringRead(pick: RandomInt): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
   // Slow down some nodes, so that a key's replicas may respond before the replicas of its namespace or tag.
   const slow = new Set(shuffled(pick, FIVE).slice(0, oneOf(pick, [0, 2, 3])));

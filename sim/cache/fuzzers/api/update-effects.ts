@@ -2,16 +2,20 @@
 import type { EntryChange } from "../../../../src/index.ts";
 import { oneOf } from "../harness/random.ts";
 import { type Call, DEFAULT_TTL_MS, type DrawCall, drawTtl, entryOf, PRESENT } from "./drawn-calls.ts";
-import { freshOf, type Held, plain } from "./key-states.ts";
+import { freshOf, type StoredKeyState, plain } from "./key-states.ts";
 
 /** An update keeps the existing value's tags. Unless a TTL is given, it also keeps the expiry and the stale period. */
-function updated(fresh: Held | null, value: unknown, ttlMs: number | undefined): Held | null {
+function updated(
+  fresh: StoredKeyState | null,
+  value: unknown,
+  ttlMs: number | undefined,
+): StoredKeyState | null {
   if (value === undefined) return null;
   if (fresh !== null && ttlMs === undefined) return { ...fresh, value };
   return { ...plain(value, ttlMs ?? DEFAULT_TTL_MS), tags: fresh?.tags ?? [] };
 }
 
-function asUpdate(name: string, run: Call["run"], result: unknown, next?: Held | null): Call {
+function asUpdate(name: string, run: Call["run"], result: unknown, next?: StoredKeyState | null): Call {
   return { name, kind: "update", run, result, next, ends: { isChanged: next !== undefined } };
 }
 

@@ -34,7 +34,7 @@ const READS: Readonly<Record<string, Way>> = {
   ...LOADS,
 };
 
-export function checkWaysOfValues(pick: RandomInt): Promise<string | null> {
+export function checkValueTypesByMethod(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, POLICIES);
   const writes = Object.entries({ ...WRITES, ...(policy === "paxos" && ATOMIC_WRITES) });
   return inTimedCluster(pick, { policy }, async ({ caches }) => {

@@ -7,7 +7,7 @@ import type { Cache, Namespace } from "../../../../src/index.ts";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { type FuzzCall, choiceOf, createPick, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { type OwnCluster, withOwnCluster } from "../harness/machine-cluster.ts";
-import { hearsLate, saysLate } from "../harness/skew.ts";
+import { delayIncoming, delayOutgoing } from "../harness/skew.ts";
 import { load } from "../../workload/api/load-methods.ts";
 
 const POLICIES = ["abd", "quorum", "paxos"] as const;
@@ -27,7 +27,7 @@ async function withLateNode(
 ): Promise<void> {
   const { clock, id, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
-  const late = isSaidLate ? saysLate : hearsLate;
+  const late = isSaidLate ? delayOutgoing : delayIncoming;
   const options = {
     policy: choiceOf(POLICIES, fuzzCall),
     replication: REPLICAS[createPick(`${id} owners`)(REPLICAS.length)],

@@ -3,7 +3,7 @@ import { ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { type FuzzCall, createPick, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
-import { aheadOf, hearsLate } from "../harness/skew.ts";
+import { aheadOf, delayIncoming } from "../harness/skew.ts";
 
 /** Several keys, so that the replica sets differ. */
 const KEYS = Array.from({ length: 6 }, (_, number) => `key ${number}`);
@@ -30,7 +30,7 @@ export async function endWithValue(fuzzCall: FuzzCall): Promise<void> {
     nearCopies: {},
     clockOf: (node: string) => (node === wrong ? aheadOf(clock, -BEHIND_MS) : clock),
     connect: (transport: Transport) =>
-      transport.self === "a" ? hearsLate(transport, clock, LATE_MS, right) : transport,
+      transport.self === "a" ? delayIncoming(transport, clock, LATE_MS, right) : transport,
   };
   await withOwnCluster(fuzzCall, options, async ({ caches: [reader] }) => {
     const keep = async (ttlMs: number): Promise<number> => {

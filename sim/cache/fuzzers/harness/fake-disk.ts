@@ -61,7 +61,7 @@ export class FakeDisk implements Disk {
   append(bytes: Uint8Array): Promise<void> {
     return this.ask("append", (outcome = "done") => {
       if (this.problem !== "sync-failed") this.refuse();
-      this.requireRoom(bytes.length, outcome);
+      this.requireSpace(bytes.length, outcome);
       this.changeCount++;
       const written = outcome === "done" ? bytes : bytes.subarray(0, bytes.length >> 1);
       this.bytes = Buffer.concat([this.bytes, written]);
@@ -79,7 +79,7 @@ export class FakeDisk implements Disk {
       this.refuse();
       if (this.isCramped) throw new DiskError("disk-full", "a disk without room for a second file");
       const bytes = Buffer.concat([...parts]);
-      this.requireRoom(bytes.length, given);
+      this.requireSpace(bytes.length, given);
       this.changeCount++;
       this.replacementCount++;
       this.bytes = bytes;
@@ -155,7 +155,7 @@ export class FakeDisk implements Disk {
     throw new DiskError(outcome, `the ${what} failed`);
   }
 
-  private requireRoom(more: number, outcome: Outcome | undefined): void {
+  private requireSpace(more: number, outcome: Outcome | undefined): void {
     if (outcome === "disk-full" || this.bytes.length + more > this.capacity)
       throw new DiskError("disk-full", "no room");
   }

@@ -9,7 +9,7 @@ import { failedByItself } from "../../monitors/failure-events.ts";
 import { problemOf } from "../../workload/api/api-call.ts";
 import type { RandomInt } from "./random.ts";
 import { FakeDisk } from "./fake-disk.ts";
-import { createTestCluster, type NodeOptions } from "./test-cluster.ts";
+import { createTestCluster, type TestNodeOptions } from "./test-cluster.ts";
 import { createVirtualTime, type VirtualTime, START_MS } from "./virtual-time.ts";
 import { withKits } from "./with-kits.ts";
 
@@ -19,7 +19,7 @@ const UPTIME_MS_MAX = 1000;
 const STIRS_MAX = 100_000;
 const codec = createCodec({ frameBytesMax: 16_777_216 });
 
-export interface FakeOptions extends Omit<NodeOptions, "policy" | "connect"> {
+export interface FakeOptions extends Omit<TestNodeOptions, "policy" | "connect"> {
   readonly peers: readonly string[];
   /** The background tasks that the node runs. */
   readonly works: readonly BackgroundWork[];
@@ -29,7 +29,7 @@ export interface FakeOptions extends Omit<NodeOptions, "policy" | "connect"> {
   readonly syncMs?: number | undefined;
 }
 
-export interface Stage extends VirtualTime {
+export interface FakePeerStage extends VirtualTime {
   readonly cache: Cache;
   readonly kit: BackgroundKit;
   /** Returns the node's monotonic time. */
@@ -82,7 +82,7 @@ function createWire(first: readonly string[], send: Transport["send"]) {
 export async function amongFakePeers(
   pick: RandomInt,
   options: FakeOptions,
-  work: (stage: Stage) => Promise<void>,
+  work: (stage: FakePeerStage) => Promise<void>,
 ): Promise<string | null> {
   const { peers, works, policy: traits, syncMs, ...setup } = options;
   const time = createVirtualTime();
@@ -92,7 +92,7 @@ export async function amongFakePeers(
   const listeners: ((to: string, message: Message) => void)[] = [];
   let problem: string | null = null;
   let isOver = false;
-  const judged: Stage["judged"] =
+  const judged: FakePeerStage["judged"] =
     (listener) =>
     (...reported) => {
       time.stir();
@@ -119,7 +119,7 @@ export async function amongFakePeers(
     SELF,
     syncMs === undefined ? {} : { disk: new FakeDisk(undefined, () => time.pass(syncMs)) },
   );
-  function stageOf(cache: Cache, kit: BackgroundKit): Stage {
+  function stageOf(cache: Cache, kit: BackgroundKit): FakePeerStage {
     cache.subscribe((event) => void (problem ??= failedByItself(event)));
     return {
       ...time,

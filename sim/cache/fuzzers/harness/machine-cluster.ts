@@ -4,7 +4,7 @@ import type { Cache } from "../../../../src/index.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
 import { type FuzzCall, createPick, isFailure, must } from "../../workload/api/api-call.ts";
 import { watchTimers } from "./deadlines.ts";
-import { createTestCluster, type NodeOptions } from "./test-cluster.ts";
+import { createTestCluster, type TestNodeOptions } from "./test-cluster.ts";
 
 const NODES = ["a", "b", "c"] as const;
 
@@ -21,7 +21,7 @@ export interface OwnCluster {
  */
 export async function withOwnCluster<Result>(
   { clock, id }: Pick<FuzzCall, "clock" | "id">,
-  options: NodeOptions,
+  options: TestNodeOptions,
   work: (cluster: OwnCluster) => Promise<Result>,
 ): Promise<Result> {
   const { network, create, stop } = createTestCluster({

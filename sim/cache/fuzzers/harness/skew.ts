@@ -3,7 +3,7 @@ import { type Clock, ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 
 /** Delays the node's incoming messages: all of them, or only those from the node `only`. */
-export function hearsLate(transport: Transport, clock: Clock, byMs: number, only?: string): Transport {
+export function delayIncoming(transport: Transport, clock: Clock, byMs: number, only?: string): Transport {
   return {
     ...transport,
     onFrame(receive) {
@@ -16,7 +16,7 @@ export function hearsLate(transport: Transport, clock: Clock, byMs: number, only
 }
 
 /** Delays all of the node's outgoing messages. */
-export function saysLate(transport: Transport, clock: Clock, byMs: number): Transport {
+export function delayOutgoing(transport: Transport, clock: Clock, byMs: number): Transport {
   return {
     ...transport,
     send: (to, frame) => void clock.sleep(ms(byMs)).then(() => transport.send(to, frame)),

@@ -16,14 +16,14 @@ import { FakeDisk } from "./fake-disk.ts";
 import type { RandomInt } from "./random.ts";
 
 /** Options shared by all nodes, plus hooks to customize individual nodes. */
-export interface NodeOptions extends Omit<CacheSetup, "transport" | "clock"> {
+export interface TestNodeOptions extends Omit<CacheSetup, "transport" | "clock"> {
   /** Gives a node its own clock in place of the shared one. */
   readonly clockOf?: (node: string, clock: Clock) => Clock;
   /** Wraps a node's transport, for example to delay or drop messages. */
   readonly connect?: (transport: Transport, clock: Clock) => Transport;
 }
 
-export interface TestClusterOptions extends NodeOptions {
+export interface TestClusterOptions extends TestNodeOptions {
   /** All nodes that may ever start. */
   readonly nodes: readonly string[];
   readonly clock: Clock;

@@ -7,7 +7,7 @@ import { messageTypeOf } from "../../../../src/wire/message-kind.ts";
 import { failedByItself } from "../../monitors/failure-events.ts";
 import type { RandomInt } from "./random.ts";
 import { FakeDisk } from "./fake-disk.ts";
-import { createTestCluster, type NodeOptions } from "./test-cluster.ts";
+import { createTestCluster, type TestNodeOptions } from "./test-cluster.ts";
 import { createVirtualTime, type VirtualTime } from "./virtual-time.ts";
 
 export const POLICIES: readonly string[] = ["abd", "quorum", "paxos", "async-primary"];
@@ -25,7 +25,7 @@ export interface TimedCluster extends VirtualTime {
   readonly restart: (nodes: readonly string[], start?: CacheSetup["start"]) => Promise<readonly Cache[]>;
 }
 
-export interface TimedOptions extends NodeOptions {
+export interface TimedOptions extends TestNodeOptions {
   /** The node names. The default is "a", "b" and "c". */
   readonly nodes?: readonly string[];
   /** If set, the nodes have write-ahead logs, and each sync takes this long. */

@@ -36,7 +36,7 @@ interface Scene extends TimedCluster {
 /** Whether the call has several steps, each of which gets the default deadline unless the caller sets one. */
 const hasSteps = ([name]: NamedCall): boolean => name in LOADS || name.endsWith("Many");
 
-export function checkOwnDeadlines(pick: RandomInt): Promise<string | null> {
+export function checkPerCallerDeadlines(pick: RandomInt): Promise<string | null> {
   const [links, policy, timing] = [createLinks(0), oneOf(pick, POLICIES), { ...QUIET, deadlineMs: USUAL_MS }];
   const calls = Object.entries({ ...COUNTED_READS, ...LOADS, ...OTHER_WRITES, ...storesOf(policy) });
   return inTimedCluster(pick, { policy, ...WITH_GUEST, timing, connect: links.connect }, async (cluster) => {

@@ -5,7 +5,7 @@ import { KEY, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-export function checkRivalClears(pick: RandomInt): Promise<string | null> {
+export function checkConcurrentClears(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: oneOf(pick, [...SAFE_POLICIES, "abd", "abd"]), connect: gate.connect };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {

@@ -28,7 +28,7 @@ interface Listing {
   from: number;
 }
 
-export function checkRivalListings(pick: RandomInt): Promise<string | null> {
+export function checkConcurrentListings(pick: RandomInt): Promise<string | null> {
   const [policy, replication] = [oneOf(pick, POLICIES), oneOf(pick, [1, 3, 3])];
   const sizes = oneOf(pick, [{}, { listingsBegun: 1 }, { bytesPerKeyPage: 8 }]);
   const options = {

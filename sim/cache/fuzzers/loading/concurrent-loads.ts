@@ -18,7 +18,7 @@ const TIMING = { expiryMs: 20, repairMs: 100, graceMs: 400 };
 const STEPS_MAX = 100;
 const WRITES_MAX = 6;
 
-export function checkRivalLoads(pick: RandomInt): Promise<string | null> {
+export function checkConcurrentLoads(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, [...POLICIES, "abd"]);
   const options = { policy, nodes: [...MEMBERS, GUEST], members: MEMBERS, timing: TIMING };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {

@@ -24,7 +24,7 @@ interface Call {
   readonly options: { readonly tags: readonly string[]; readonly waitForOthersMs: number };
 }
 
-export function checkGoneNodes(pick: RandomInt): Promise<string | null> {
+export function checkLoadsWithNodesDown(pick: RandomInt): Promise<string | null> {
   const [policy, way] = [oneOf(pick, SAFE_POLICIES), oneOf(pick, WAYS)];
   const options = {
     policy,

@@ -12,7 +12,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const SOON_MS = 50;
 
-export function checkGoneReplicas(pick: RandomInt): Promise<string | null> {
+export function checkLoadsWithReplicasDown(pick: RandomInt): Promise<string | null> {
   const [gate, links] = [new Gate(), createLinks(1)];
   const options = {
     policy: oneOf(pick, SAFE_POLICIES),

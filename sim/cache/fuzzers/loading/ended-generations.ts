@@ -9,7 +9,7 @@ import { generationKeyOf } from "../../../../src/base/key-names.ts";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { createCodec } from "../../../../src/wire/codec.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
-import { hearsLate, saysLate } from "../harness/skew.ts";
+import { delayIncoming, delayOutgoing } from "../harness/skew.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cluster.ts";
 import { load } from "../../workload/api/load-methods.ts";
@@ -22,7 +22,7 @@ const codec = createCodec({ frameBytesMax: 16_777_216 });
 
 /** The source changes, and a tag is deleted, just after the loader on a slow node has read the source. */
 export function checkTagAfterRead(pick: RandomInt): Promise<string | null> {
-  const late = oneOf(pick, [saysLate, saysLate, hearsLate]);
+  const late = oneOf(pick, [delayOutgoing, delayOutgoing, delayIncoming]);
   const options: TimedOptions = {
     policy: oneOf(pick, POLICIES),
     replication: oneOf(pick, [1, 3]),
@@ -59,7 +59,7 @@ const READS: readonly ((part: KeyedOperations) => Promise<unknown>)[] = [
 ];
 
 /** Under `quorum`, a clear reaches only one replica. A node sees it there, and then reads from the other replicas. */
-export function checkHalfClearing(pick: RandomInt): Promise<string | null> {
+export function checkPartialClear(pick: RandomInt): Promise<string | null> {
   const name = `${API_NAMESPACE} ${pick(100)}`;
   const group = generationKeyOf(name);
   const replicas = createPlacement({ nodes: NODES, replication: 3 }).ownersOf(group);

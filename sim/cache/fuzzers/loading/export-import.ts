@@ -18,7 +18,7 @@ const FILE = "/values";
 /** The expected result of `lookupOrLoad` for each key that has a value. */
 type Held = Map<Inhabitant, readonly [status: string, value: string]>;
 
-export function checkMovedValues(pick: RandomInt): Promise<string | null> {
+export function checkExportAndImport(pick: RandomInt): Promise<string | null> {
   const sizes = oneOf(pick, [{}, { snapshotBytesPerPart: 300 }]);
   const hooks = { ...NO_HOOKS, sizes, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
   const policy = oneOf(pick, POLICIES);

@@ -28,7 +28,7 @@ interface Scene extends TimedCluster {
   readonly alone: (work: (cache: Cache) => Promise<unknown>) => Promise<unknown>;
 }
 
-export function checkTroubledImports(pick: RandomInt): Promise<string | null> {
+export function checkImportFaults(pick: RandomInt): Promise<string | null> {
   const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
   const setup = { policy: oneOf(pick, POLICIES), hooks, timing: TIMING, defaultTtlMs: BRIEF_MS };
   return inTimedCluster(

@@ -1,35 +1,35 @@
 import type { Fuzzer } from "../harness/fuzzer.ts";
 import { checkClearedVersions } from "./cleared-versions.ts";
-import { checkHalfClearing, checkListedTags, checkTagAfterRead } from "./ended-generations.ts";
-import { checkGoneNodes } from "./down-nodes.ts";
-import { checkGoneReplicas } from "./down-replicas.ts";
-import { checkLateAnswers, checkSlowExport, checkTwinClearings } from "./late-generations.ts";
+import { checkPartialClear, checkListedTags, checkTagAfterRead } from "./ended-generations.ts";
+import { checkLoadsWithNodesDown } from "./down-nodes.ts";
+import { checkLoadsWithReplicasDown } from "./down-replicas.ts";
+import { checkLateWritesAfterClear, checkSlowExport, checkIdenticalClears } from "./late-generations.ts";
 import { checkLoadBatches } from "./load-batches.ts";
 import { checkLoadCallers } from "./load-callers.ts";
-import { checkLineCosts, checkLoadLines } from "./load-queues.ts";
+import { checkLoadQueueCosts, checkLoadQueues } from "./load-queues.ts";
 import { checkLoadSequences } from "./load-sequences.ts";
-import { checkLongLines } from "./long-queues.ts";
+import { checkLongLoadQueues } from "./long-queues.ts";
 import { checkManyTags } from "./many-tags.ts";
-import { checkMovedValues } from "./export-import.ts";
-import { checkNearClearings } from "./near-clearings.ts";
+import { checkExportAndImport } from "./export-import.ts";
+import { checkClearsWithNearCopies } from "./near-clearings.ts";
 import {
-  checkDeletedLeftovers,
+  checkDeleteAfterTagDeletion,
   checkReplacedTags,
   checkRetaggedCounts,
-  checkTakenLeftovers,
+  checkSetAfterTagDeletion,
 } from "./overtaken-tags.ts";
-import { checkOvertakenQuestions } from "./overtaken-reads.ts";
-import { checkOwnDeadlines } from "./caller-deadlines.ts";
-import { checkRivalClears } from "./concurrent-clears.ts";
-import { checkRivalListings } from "./concurrent-listings.ts";
-import { checkRivalLoads } from "./concurrent-loads.ts";
+import { checkOvertakenGenerationReads } from "./overtaken-reads.ts";
+import { checkPerCallerDeadlines } from "./caller-deadlines.ts";
+import { checkConcurrentClears } from "./concurrent-clears.ts";
+import { checkConcurrentListings } from "./concurrent-listings.ts";
+import { checkConcurrentLoads } from "./concurrent-loads.ts";
 import { checkSecondCallers } from "./second-callers.ts";
-import { checkSharedEnds } from "./shared-loads.ts";
+import { checkSharedLoadResults } from "./shared-loads.ts";
 import { checkSilentListings } from "./silent-listings.ts";
 import { checkSlowLoads } from "./slow-loads.ts";
-import { checkTroubledImports } from "./import-faults.ts";
-import { checkBlindLoads, checkLoadEnds, checkOneCallForMany } from "./load-faults.ts";
-import { checkUnheardGenerations, checkUnheardClearing } from "./unreadable-generations.ts";
+import { checkImportFaults } from "./import-faults.ts";
+import { checkLoadsWithoutLookup, checkLoaderTimeouts, checkBatchLoaderCall } from "./load-faults.ts";
+import { checkUnreadableGenerations, checkMissedClear } from "./unreadable-generations.ts";
 import { checkUnknownTags } from "./unknown-tags.ts";
 import { checkWaitingLoaders } from "./waiting-loaders.ts";
 import { checkWaitingReads } from "./waiting-reads.ts";
@@ -37,43 +37,43 @@ import { checkWrongLoaders } from "./invalid-loaders.ts";
 
 /** The fuzzers of loaders, tags and namespaces. */
 export const LOADING_FUZZERS = {
-  "blind-loads": checkBlindLoads,
+  "blind-loads": checkLoadsWithoutLookup,
   "cleared-versions": checkClearedVersions,
-  "deleted-leftovers": checkDeletedLeftovers,
-  "gone-nodes": checkGoneNodes,
-  "gone-owners": checkGoneReplicas,
-  "half-clearing": checkHalfClearing,
-  "late-answers": checkLateAnswers,
-  "line-costs": checkLineCosts,
+  "deleted-leftovers": checkDeleteAfterTagDeletion,
+  "gone-nodes": checkLoadsWithNodesDown,
+  "gone-owners": checkLoadsWithReplicasDown,
+  "half-clearing": checkPartialClear,
+  "late-answers": checkLateWritesAfterClear,
+  "line-costs": checkLoadQueueCosts,
   "listed-tags": checkListedTags,
   "load-batches": checkLoadBatches,
   "load-callers": checkLoadCallers,
-  "load-ends": checkLoadEnds,
-  "load-lines": checkLoadLines,
+  "load-ends": checkLoaderTimeouts,
+  "load-lines": checkLoadQueues,
   "load-sequences": checkLoadSequences,
-  "long-lines": checkLongLines,
+  "long-lines": checkLongLoadQueues,
   "many-tags": checkManyTags,
-  "moved-values": checkMovedValues,
-  "near-clearings": checkNearClearings,
-  "one-call-for-many": checkOneCallForMany,
-  "overtaken-questions": checkOvertakenQuestions,
-  "own-deadlines": checkOwnDeadlines,
+  "moved-values": checkExportAndImport,
+  "near-clearings": checkClearsWithNearCopies,
+  "one-call-for-many": checkBatchLoaderCall,
+  "overtaken-questions": checkOvertakenGenerationReads,
+  "own-deadlines": checkPerCallerDeadlines,
   "replaced-tags": checkReplacedTags,
   "retagged-counts": checkRetaggedCounts,
-  "rival-clears": checkRivalClears,
-  "rival-listings": checkRivalListings,
-  "rival-loads": checkRivalLoads,
+  "rival-clears": checkConcurrentClears,
+  "rival-listings": checkConcurrentListings,
+  "rival-loads": checkConcurrentLoads,
   "second-callers": checkSecondCallers,
-  "shared-ends": checkSharedEnds,
+  "shared-ends": checkSharedLoadResults,
   "silent-listings": checkSilentListings,
   "slow-export": checkSlowExport,
   "slow-loads": checkSlowLoads,
   "tag-after-read": checkTagAfterRead,
-  "taken-leftovers": checkTakenLeftovers,
-  "troubled-imports": checkTroubledImports,
-  "twin-clearings": checkTwinClearings,
-  "unheard-clearing": checkUnheardClearing,
-  "unheard-generations": checkUnheardGenerations,
+  "taken-leftovers": checkSetAfterTagDeletion,
+  "troubled-imports": checkImportFaults,
+  "twin-clearings": checkIdenticalClears,
+  "unheard-clearing": checkMissedClear,
+  "unheard-generations": checkUnreadableGenerations,
   "unknown-tags": checkUnknownTags,
   "waiting-loaders": checkWaitingLoaders,
   "waiting-reads": checkWaitingReads,

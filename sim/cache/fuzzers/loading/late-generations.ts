@@ -31,7 +31,7 @@ function delaying(delayMs: () => number): (transport: Transport, clock: Clock) =
 }
 
 /** Writes from before a clear finish in random order, while their node writes a new value to the namespace. */
-export function checkLateAnswers(pick: RandomInt): Promise<string | null> {
+export function checkLateWritesAfterClear(pick: RandomInt): Promise<string | null> {
   let isSlow = false;
   const options = {
     policy: oneOf(pick, POLICIES),
@@ -92,7 +92,7 @@ export function checkSlowExport(pick: RandomInt): Promise<string | null> {
 }
 
 /** Two single-node clusters do the same clear, and so assign the same versions. The second must not import the first one's values. */
-export function checkTwinClearings(pick: RandomInt): Promise<string | null> {
+export function checkIdenticalClears(pick: RandomInt): Promise<string | null> {
   const { clock, pass, drive } = createVirtualTime();
   const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
   const [policy, isTag] = [oneOf(pick, POLICIES), pick(2) === 0];

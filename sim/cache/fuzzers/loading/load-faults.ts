@@ -19,7 +19,7 @@ const TIMING = { ...QUIET, deadlineMs: DEADLINE_MS };
 const FAILURES = { late: LoadError, throws: LoadError, stopped: StoppedError, "just in time": null };
 
 /** A loader gets exactly `loadMs`, regardless of the operation deadline. All its callers must get the outcome promptly. */
-export function checkLoadEnds(pick: RandomInt): Promise<string | null> {
+export function checkLoaderTimeouts(pick: RandomInt): Promise<string | null> {
   const story = oneOf(pick, [
     "late",
     "late",
@@ -62,7 +62,7 @@ export function checkLoadEnds(pick: RandomInt): Promise<string | null> {
 }
 
 /** Callers that cannot read the cache share one load. Its value must not be stored, or given to a caller that can read the cache. */
-export function checkBlindLoads(pick: RandomInt): Promise<string | null> {
+export function checkLoadsWithoutLookup(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, { policy: oneOf(pick, SAFE_POLICIES), timing: TIMING }, async (cluster) => {
     const { caches, network, clock, pass } = cluster;
     const isNamed = pick(3) === 0;
@@ -100,7 +100,7 @@ export function checkBlindLoads(pick: RandomInt): Promise<string | null> {
 }
 
 /** The batch loader must be called once with exactly the missing keys, and the results must keep the order of the keys. */
-export function checkOneCallForMany(pick: RandomInt): Promise<string | null> {
+export function checkBatchLoaderCall(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), timing: NO_REPAIR, connect: createLinks(1).connect };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
     const cache = oneOf(pick, caches);

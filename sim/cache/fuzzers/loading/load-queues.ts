@@ -14,7 +14,7 @@ const LONG_MS = 60_000;
 const ONCE = { waitForOthersMs: 5000, negativeTtlMs: LONG_MS, ttlMs: LONG_MS };
 
 /** One node loads at a time. If it stores nothing, the next one begins at once. If it stores its result, all others get that. */
-export function checkLoadLines(pick: RandomInt): Promise<string | null> {
+export function checkLoadQueues(pick: RandomInt): Promise<string | null> {
   // The state of the first replica of `KEY`.
   const replica = oneOf(pick, ["there", "there", "suspected", "just gone"] as const);
   const gone = replica === "there" ? undefined : replicasAmong(FIVE)[0];
@@ -68,7 +68,7 @@ async function standInLine(
 }
 
 /** `waitForOthersMs` may add two round trips to a load, and none to a hit. Only one node may refresh a stale value. */
-export function checkLineCosts(pick: RandomInt): Promise<string | null> {
+export function checkLoadQueueCosts(pick: RandomInt): Promise<string | null> {
   const options = {
     policy: oneOf(pick, POLICIES),
     timing: NO_REPAIR,

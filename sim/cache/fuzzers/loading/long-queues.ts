@@ -26,7 +26,7 @@ interface Scene extends TimedCluster {
   readonly links: Links;
 }
 
-export function checkLongLines(pick: RandomInt): Promise<string | null> {
+export function checkLongLoadQueues(pick: RandomInt): Promise<string | null> {
   const links = createLinks(1);
   const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing: TIMING, connect: links.connect };
   return inTimedCluster(pick, options, async (cluster) => {

@@ -11,7 +11,7 @@ import { drawNamespace, GUEST, type NamedPlace, WITH_GUEST } from "./places.ts";
 
 export const TIMING = { ...QUIET, deadlineMs: 100, retryMs: 10, retryMsMax: 10 };
 
-export interface Scene extends TimedCluster {
+export interface LoadingScene extends TimedCluster {
   readonly pick: RandomInt;
   readonly place: NamedPlace;
   /** The namespace as accessed through the guest node, whose generation reads `lose` drops. */
@@ -24,7 +24,7 @@ const isOfGeneration = (message: Message): boolean => "key" in message && isGene
 /** Runs `work` after the guest node has read a value from the namespace. Returns a failure description, or null. */
 export function withLostQuestions(
   pick: RandomInt,
-  work: (scene: Scene) => Promise<void>,
+  work: (scene: LoadingScene) => Promise<void>,
 ): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing: TIMING, connect: gate.connect };

@@ -25,7 +25,7 @@ interface Scene extends TimedCluster {
   readonly part: Namespace;
 }
 
-export function checkNearClearings(pick: RandomInt): Promise<string | null> {
+export function checkClearsWithNearCopies(pick: RandomInt): Promise<string | null> {
   const [links, policy] = [createLinks(1), oneOf(pick, POLICIES)];
   const options = {
     policy,

@@ -1,7 +1,7 @@
 /** An operation on a tagged value takes a slow node several steps. Other nodes change the key or delete a tag between those steps. */
 import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
-import { hearsLate, saysLate } from "../harness/skew.ts";
+import { delayIncoming, delayOutgoing } from "../harness/skew.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -25,7 +25,7 @@ function inEachGap(
   policies: readonly string[],
   race: (race: Race) => Promise<void>,
 ): Promise<string | null> {
-  const late = oneOf(pick, [saysLate, hearsLate]);
+  const late = oneOf(pick, [delayOutgoing, delayIncoming]);
   const options: TimedOptions = {
     policy: oneOf(pick, policies),
     connect: (transport, clock) => (transport.self === "a" ? late(transport, clock, LATE_MS) : transport),
@@ -78,7 +78,7 @@ export function checkRetaggedCounts(pick: RandomInt): Promise<string | null> {
 }
 
 /** After a tag deletion, two nodes run a compare-and-set that expects no value. Exactly one must succeed. */
-export function checkTakenLeftovers(pick: RandomInt): Promise<string | null> {
+export function checkSetAfterTagDeletion(pick: RandomInt): Promise<string | null> {
   return inEachGap(pick, ["paxos", "async-primary"], async ({ slow, fast, cache, key, wait }) => {
     await fast.set(key, "old", TTL_MS, { tags: [key] });
     await cache.deleteTag(key);
@@ -92,7 +92,7 @@ export function checkTakenLeftovers(pick: RandomInt): Promise<string | null> {
 }
 
 /** After a tag deletion, a compare-and-set that expects no value must succeed, even if another node deletes the key meanwhile. */
-export function checkDeletedLeftovers(pick: RandomInt): Promise<string | null> {
+export function checkDeleteAfterTagDeletion(pick: RandomInt): Promise<string | null> {
   return inEachGap(pick, ["paxos", "async-primary"], async ({ slow, fast, cache, key, wait }) => {
     await fast.set(key, "old", TTL_MS, { tags: [key] });
     await cache.deleteTag(key);

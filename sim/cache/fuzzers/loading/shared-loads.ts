@@ -26,7 +26,7 @@ interface Scene extends TimedCluster {
   readonly guest: Cache;
 }
 
-export function checkSharedEnds(pick: RandomInt): Promise<string | null> {
+export function checkSharedLoadResults(pick: RandomInt): Promise<string | null> {
   const timing = { ...QUIET, deadlineMs: DEADLINE_MS, expiryMs: TTL_MS };
   const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing, connect: createLinks(3).connect };
   return inTimedCluster(pick, options, async (cluster) => {

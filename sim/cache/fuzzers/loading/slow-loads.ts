@@ -18,16 +18,18 @@ const OTHERS_MAX = 4;
 const BALLAST = 6;
 const BALLAST_LENGTH = 100;
 /** Store limits that the ballast fills more than half, while leaving enough capacity for all loads. */
-const ROOMS = [
+const CAPACITIES = [
   { limits: { recordsMax: 2 * BALLAST } },
   { limits: { bytesMax: 1.5 * BALLAST * BALLAST_LENGTH } },
   { limits: { recordsMax: BALLAST, stubsMax: 1 }, eviction: "lru" },
 ] as const;
 
 export function checkSlowLoads(pick: RandomInt): Promise<string | null> {
-  const [policy, room] = [oneOf(pick, POLICIES), oneOf(pick, ROOMS)];
-  const options = { policy, ...room, timing: { expiryMs: ROUND_MS, retryMs: ROUND_MS / 2 } };
-  return inTimedCluster(pick, options, (cluster) => deleteWhileLoading(pick, cluster, "eviction" in room));
+  const [policy, capacity] = [oneOf(pick, POLICIES), oneOf(pick, CAPACITIES)];
+  const options = { policy, ...capacity, timing: { expiryMs: ROUND_MS, retryMs: ROUND_MS / 2 } };
+  return inTimedCluster(pick, options, (cluster) =>
+    deleteWhileLoading(pick, cluster, "eviction" in capacity),
+  );
 }
 
 async function deleteWhileLoading(

@@ -5,11 +5,11 @@ import { load, lookUpOrLoad } from "../../workload/api/load-methods.ts";
 import { named } from "../harness/node-states.ts";
 import { KEY, keysOf, TTL_MS } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { type Scene, TIMING, withLostQuestions } from "./lost-generation-reads.ts";
+import { type LoadingScene, TIMING, withLostQuestions } from "./lost-generation-reads.ts";
 import { GUEST, WITH_GUEST } from "./places.ts";
 import { mustBeSame } from "./same.ts";
 
-export function checkUnheardGenerations(pick: RandomInt): Promise<string | null> {
+export function checkUnreadableGenerations(pick: RandomInt): Promise<string | null> {
   return withLostQuestions(pick, async (scene) => {
     await loadBlindly(scene);
     await failEachKey(scene);
@@ -22,7 +22,7 @@ export function checkUnheardGenerations(pick: RandomInt): Promise<string | null>
 }
 
 /** The node can still reach the keys of the last generation that it knows, but must not return their values. */
-export function checkUnheardClearing(pick: RandomInt): Promise<string | null> {
+export function checkMissedClear(pick: RandomInt): Promise<string | null> {
   return withLostQuestions(pick, async ({ caches, place, part, lose }) => {
     await part.set(KEY, "cleared", TTL_MS);
     lose(true);
@@ -44,7 +44,7 @@ export function checkUnheardClearing(pick: RandomInt): Promise<string | null> {
 }
 
 /** Each call must run its loader and store nothing, or fail if `whenUnavailable` is "fail". */
-async function loadBlindly({ pick, caches, clock, place, part, lose }: Scene): Promise<void> {
+async function loadBlindly({ pick, caches, clock, place, part, lose }: LoadingScene): Promise<void> {
   const what = `a node could not ask whether ${place.text} was cleared, and`;
   const options = {
     ttlMs: oneOf(pick, [TTL_MS, () => TTL_MS]),
@@ -75,7 +75,7 @@ function readsOf(part: Namespace): number {
 }
 
 /** A failed batch call must still return a result for each key, even if its keys are a one-shot iterator or it is aborted. */
-async function failEachKey({ pass, place, part, lose }: Scene): Promise<void> {
+async function failEachKey({ pass, place, part, lose }: LoadingScene): Promise<void> {
   const [keys, giving] = [keysOf(2), new AbortController()];
   lose(true);
   void pass(TIMING.deadlineMs / 2).then(() => giving.abort());
@@ -101,7 +101,7 @@ async function failEachKey({ pass, place, part, lose }: Scene): Promise<void> {
  * or if it uses `whenUnavailable: "fail"`.
  */
 async function doubtTags(
-  { pick, caches, pass, lose }: Scene,
+  { pick, caches, pass, lose }: LoadingScene,
   whenUnavailable: "load" | "fail",
 ): Promise<void> {
   const [guest, key, tags] = [named(caches, GUEST), `doubted ${whenUnavailable}`, ["tag"]];
@@ -124,7 +124,7 @@ async function doubtTags(
 }
 
 /** After a loader fails, `pauseMs` must apply in full, even while the node is partitioned and other keys' loaders fail. */
-async function pauseBlindly({ pick, caches, pass, network, place, part }: Scene): Promise<void> {
+async function pauseBlindly({ pick, caches, pass, network, place, part }: LoadingScene): Promise<void> {
   const parts = [part, named(caches, GUEST)];
   const ask = (key: string, loader: () => unknown) =>
     Promise.all(parts.map((each) => endOf(load(pick(6), each, key, loader, { pauseMs: TTL_MS }))));

@@ -5,7 +5,7 @@
 import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { type Scene, withLostQuestions } from "./lost-generation-reads.ts";
+import { type LoadingScene, withLostQuestions } from "./lost-generation-reads.ts";
 import { LOADS, READS } from "./namespace-calls.ts";
 import { mustBeSame } from "./same.ts";
 
@@ -19,7 +19,7 @@ export function checkWaitingReads(pick: RandomInt): Promise<string | null> {
   });
 }
 
-async function readLate(scene: Scene, fate: (typeof FATES)[number]): Promise<void> {
+async function readLate(scene: LoadingScene, fate: (typeof FATES)[number]): Promise<void> {
   const { pick, caches, clock, pass, place, part, lose } = scene;
   const [key, writer] = [`it ${fate}`, place.at(caches[0])];
   const ttlMs = fate === "lasts" ? TTL_MS : 10 + pick(LOST_MS - 10);

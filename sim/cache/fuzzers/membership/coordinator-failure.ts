@@ -9,7 +9,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 /** Enough repair rounds for the other nodes to notice that the change has no coordinator. */
 const COMPLETE_MS = 15_000;
 
-export function checkLostConductor(pick: RandomInt): Promise<string | null> {
+export function checkCoordinatorFailure(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = ""] = shuffled(pick, FIVE);
   const gate = new Gate();
   const members = [first, second, third];

@@ -118,6 +118,6 @@ function arrive(pick: RandomInt): void {
   if (fake.deeds.has("votes")) mustHaveAsked(setting, fake, what);
 }
 
-export function checkArrivals(pick: RandomInt): string | null {
+export function checkEmptyStarts(pick: RandomInt): string | null {
   return playTimes(STORIES, () => arrive(pick));
 }

@@ -17,7 +17,7 @@ const SILENCE = { fromMs: 400, untilMs: 1000 };
  * A bare majority of replicas acknowledges a write. Some of them restart while the rest are partitioned, usually during a
  * membership change. No read may return the previous value.
  */
-export function checkRareWrite(pick: RandomInt): Promise<string | null> {
+export function checkBareMajorityWrite(pick: RandomInt): Promise<string | null> {
   const [added = "", ...others] = shuffled(pick, NODES);
   const replication = oneOf(pick, [3, 3, 5]);
   const members = others.slice(replication === 3 ? pick(2) : 0);
@@ -79,7 +79,7 @@ export function checkAwaitedVote(pick: RandomInt): Promise<string | null> {
  * Some of five nodes are unreachable, and all or all but one of the others restart. The restarted nodes may proceed alone only if
  * all reachable nodes are empty and form a majority of every key's replicas.
  */
-export function checkSilentOfFive(pick: RandomInt): Promise<string | null> {
+export function checkFiveNodeRestarts(pick: RandomInt): Promise<string | null> {
   const { replication, silentCount, keptCount } = oneOf(pick, [
     { replication: 3, silentCount: 2, keptCount: 0 },
     { replication: 5, silentCount: 2, keptCount: 0 },

@@ -187,6 +187,6 @@ function hearNews(pick: RandomInt, clock: Clock): void {
   }
 }
 
-export function checkHeardIncarnations(pick: RandomInt, clock: Clock): string | null {
+export function checkPeerIncarnations(pick: RandomInt, clock: Clock): string | null {
   return playTimes(STORIES, () => hearNews(pick, clock));
 }

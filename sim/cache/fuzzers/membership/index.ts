@@ -1,13 +1,13 @@
 import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkArrivals } from "./empty-starts.ts";
-import { checkConductedChanges } from "./reconfiguration.ts";
-import { checkAwaitedVote, checkRareWrite, checkSilentOfFive } from "./empty-voters.ts";
+import { checkEmptyStarts } from "./empty-starts.ts";
+import { checkCoordinatedChanges } from "./reconfiguration.ts";
+import { checkAwaitedVote, checkBareMajorityWrite, checkFiveNodeRestarts } from "./empty-voters.ts";
 import { checkForgottenKeys } from "./forgotten-keys.ts";
-import { checkHeardIncarnations } from "./incarnations.ts";
-import { checkLateGiver } from "./mutual-catch-up.ts";
-import { checkLeftReaders } from "./removed-readers.ts";
+import { checkPeerIncarnations } from "./incarnations.ts";
+import { checkLateCatchUpSource } from "./mutual-catch-up.ts";
+import { checkRemovedReadQuorum } from "./removed-readers.ts";
 import { checkIncarnationNumbers } from "./incarnation-numbers.ts";
-import { checkLostConductor } from "./coordinator-failure.ts";
+import { checkCoordinatorFailure } from "./coordinator-failure.ts";
 import { checkMalformedChanges } from "./malformed-changes.ts";
 import { checkMemberVotes } from "./member-votes.ts";
 import { checkMissedChanges } from "./missed-changes.ts";
@@ -21,21 +21,21 @@ import { checkRollCalls } from "./roll-calls.ts";
 import { checkSilentMembers } from "./silent-members.ts";
 import { checkSilentNodes } from "./silent-nodes.ts";
 import { checkStoppedChange } from "./stopped-changes.ts";
-import { checkUnheardDecision } from "./unheard-decisions.ts";
+import { checkMissedDecision } from "./unheard-decisions.ts";
 
 /** The fuzzers of membership changes, and of nodes that restart with empty memory. */
 export const MEMBERSHIP_FUZZERS = {
-  arrivals: checkArrivals,
+  arrivals: checkEmptyStarts,
   "awaited-vote": checkAwaitedVote,
   "changed-zones": checkChangedZones,
-  "conducted-changes": checkConductedChanges,
+  "conducted-changes": checkCoordinatedChanges,
   "forgotten-keys": checkForgottenKeys,
-  "heard-lives": checkHeardIncarnations,
-  "late-giver": checkLateGiver,
-  "left-readers": checkLeftReaders,
+  "heard-lives": checkPeerIncarnations,
+  "late-giver": checkLateCatchUpSource,
+  "left-readers": checkRemovedReadQuorum,
   "life-numbers": checkIncarnationNumbers,
   "lone-member": checkLoneMember,
-  "lost-conductor": checkLostConductor,
+  "lost-conductor": checkCoordinatorFailure,
   "malformed-changes": checkMalformedChanges,
   "member-votes": checkMemberVotes,
   "missed-changes": checkMissedChanges,
@@ -45,12 +45,12 @@ export const MEMBERSHIP_FUZZERS = {
   "overtaken-read": checkOvertakenRead,
   "placed-keys": checkPlacedKeys,
   "planned-members": checkPlannedMembers,
-  "rare-write": checkRareWrite,
+  "rare-write": checkBareMajorityWrite,
   "returning-owners": checkReturningReplicas,
   "roll-calls": checkRollCalls,
   "silent-members": checkSilentMembers,
   "silent-nodes": checkSilentNodes,
-  "silent-of-five": checkSilentOfFive,
+  "silent-of-five": checkFiveNodeRestarts,
   "stopped-change": checkStoppedChange,
-  "unheard-decision": checkUnheardDecision,
+  "unheard-decision": checkMissedDecision,
 } as const satisfies Record<string, Fuzzer>;

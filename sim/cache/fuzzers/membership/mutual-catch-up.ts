@@ -9,7 +9,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const CAUGHT_UP_MS = 5000;
 
 /** A node must pull again from a peer that was still empty at its first attempt. */
-export function checkLateGiver(pick: RandomInt): Promise<string | null> {
+export function checkLateCatchUpSource(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = {
     nodes: FIVE,

@@ -145,6 +145,6 @@ async function conduct(pick: RandomInt): Promise<void> {
   if (story.rival === "nowhere" || story.rival === "promised") mustBeOnTime(fake, story, what);
 }
 
-export function checkConductedChanges(pick: RandomInt): Promise<string | null> {
+export function checkCoordinatedChanges(pick: RandomInt): Promise<string | null> {
   return playInTurn(STORIES, () => conduct(pick));
 }

@@ -13,7 +13,7 @@ const NODES = ["a", "b", "c", "d", "e", "f", "g", "h"];
 const CHANGE_MS = 1000;
 const BRIEF = { deadlineMs: 100 };
 
-export function checkLeftReaders(pick: RandomInt): Promise<string | null> {
+export function checkRemovedReadQuorum(pick: RandomInt): Promise<string | null> {
   const replication = oneOf(pick, [2, 3, 3, 4, 5]);
   const read = 1 + pick(majorityOf(replication));
   const write = Math.max(replication - read + 1, majorityOf(replication));

@@ -8,7 +8,7 @@ import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 /** The first change is already decided, so the second node must complete it. */
-export function checkUnheardDecision(pick: RandomInt): Promise<string | null> {
+export function checkMissedDecision(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = "", rival = ""] = shuffled(pick, FIVE);
   const gate = new Gate();
   const members = [first, second, third];

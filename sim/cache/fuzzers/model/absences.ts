@@ -83,8 +83,8 @@ export async function lateWrites(session: Session, draw: Draw): Promise<string |
     reachable(session).filter((node) => node !== writer),
   );
   // The cache tolerates message delays of up to an eighth of the grace period.
-  const lateMs = world.room === "ample" ? TIMING.graceMs / 10 : TIMING.graceMs;
-  const isLost = world.room === "ample" && draw.uniform("lost") < 0.7;
+  const lateMs = world.capacity === "ample" ? TIMING.graceMs / 10 : TIMING.graceMs;
+  const isLost = world.capacity === "ample" && draw.uniform("lost") < 0.7;
   const isMeant = (from: string, to: string): boolean => from === writer && to === replica;
   session.trail.push(`messages from ${writer} to ${replica} are ${isLost ? "lost" : "late"}`);
   cluster.linkDelays = (from, to, type) => {

@@ -3,7 +3,7 @@ import { type Cache, IndeterminateError, UnavailableError } from "../../../../sr
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { failKnown, must } from "../../workload/api/api-call.ts";
 import { disagreeing } from "./quiescence.ts";
-import type { Trouble } from "./key-call.ts";
+import type { OutageSettings } from "./key-call.ts";
 import { awaitCopies, newValue } from "./operations.ts";
 import { hasPrimary } from "./recovery.ts";
 import { drawNode, partOf, requireFound, requireSafe, type Session, timed } from "./session.ts";
@@ -12,7 +12,10 @@ import { skewMsOf } from "./world.ts";
 const SHORT = { deadlineMs: 25 };
 
 /** During an outage, process one key at a time, so that some keys come before the fault and some after it. */
-function optionsOf(trouble: Trouble | null): { readonly concurrency?: number; readonly deadlineMs?: number } {
+function optionsOf(trouble: OutageSettings | null): {
+  readonly concurrency?: number;
+  readonly deadlineMs?: number;
+} {
   return trouble === null ? {} : { concurrency: 1, ...trouble.limit };
 }
 
@@ -20,7 +23,7 @@ export async function setAll(
   session: Session,
   cache: Cache,
   ttlMs: number,
-  trouble: Trouble | null = null,
+  trouble: OutageSettings | null = null,
 ): Promise<readonly string[]> {
   const entries = session.world.keys.map((key) => [key, newValue(session, key)] as const);
   const options = optionsOf(trouble);
@@ -49,7 +52,11 @@ export async function deleteAll(session: Session, cache: Cache): Promise<void> {
 }
 
 /** Reads all keys with `getMany`. With near copies it reads twice, since the first read only creates the copies. */
-export async function getAll(session: Session, cache: Cache, trouble: Trouble | null = null): Promise<void> {
+export async function getAll(
+  session: Session,
+  cache: Cache,
+  trouble: OutageSettings | null = null,
+): Promise<void> {
   const { world } = session;
   const options = optionsOf(trouble);
   session.trail.push(`getMany at ${cache.self}`);

@@ -17,7 +17,7 @@ import { createTestCluster, randomOf, type Start, type TestCluster } from "../ha
 import { BACKING_MS, setupOf, sizesOf, type World } from "./world.ts";
 
 /** Returns the delay in milliseconds of each copy of a message. An empty list drops the message. */
-export type LinkDelays = (from: string, to: string, type: string) => readonly number[];
+export type MessageDelays = (from: string, to: string, type: string) => readonly number[];
 
 export interface ClusterOptions {
   readonly clock: Clock;
@@ -45,7 +45,7 @@ export class Cluster {
   /** The offset of all nodes' clocks from the machine's clock. */
   readonly shift: Shift = { wallMs: 0, monoMs: 0 };
   /** Delays, duplicates or drops messages. Null means normal delivery. */
-  linkDelays: LinkDelays | null = null;
+  linkDelays: MessageDelays | null = null;
   /** Describes a message loop that ran without time advancing, or null. Once it is set, all messages are dropped. */
   flood: string | null = null;
   private readonly world: World;
@@ -133,7 +133,7 @@ export class Cluster {
   /** Starts a separate single-node cache that shares the cluster's files. */
   async openAlone(): Promise<Cache> {
     const { clock, pick, open } = this.options;
-    const { policy, limits, clockSkewMs } = setupOf({ ...this.world, room: "ample" });
+    const { policy, limits, clockSkewMs } = setupOf({ ...this.world, capacity: "ample" });
     const cache = await open({
       policy,
       limits,

@@ -51,7 +51,7 @@ const LAST_TTL_MS = 100;
 /** How many of the last steps a failure message lists. */
 const SHOWN = 12;
 
-export interface Comparison {
+export interface ModelComparison {
   readonly policy: string;
   readonly clock: Clock;
   /** The seed of all random choices. */
@@ -65,7 +65,12 @@ export interface Comparison {
  *
  * @throws Error if a response is wrong, or an operation fails
  */
-export async function compareWithModel({ policy, clock, id, open = openCache }: Comparison): Promise<void> {
+export async function compareWithModel({
+  policy,
+  clock,
+  id,
+  open = openCache,
+}: ModelComparison): Promise<void> {
   const draw = createDraw(mixString(0, id));
   const world = drawWorld(policy, draw.at("world"));
   const cluster = await startCluster(world, { clock, pick: createPick(id), open });

@@ -25,7 +25,8 @@ export async function restart(session: Session, draw: Draw): Promise<string | nu
   const isWaiting = !isKept && session.cutOff !== null;
   if (isWaiting) await clock.sleep(ms(draw.pick("for", [50, 700])));
   const isMissed = !isKept && world.replication < 3;
-  if (isWaiting || isMissed || world.room === "tight" || hasPrimary(session)) await recoverFromCrash(session);
+  if (isWaiting || isMissed || world.capacity === "tight" || hasPrimary(session))
+    await recoverFromCrash(session);
   return `${node} restarts ${isKept ? "with its journal" : "empty"}`;
 }
 
@@ -77,7 +78,7 @@ export async function crampedRestart(session: Session, draw: Draw): Promise<stri
 /** All nodes restart on full disks. They must still serve reads of values that were written some time before. */
 export async function fullRestart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;
-  if (hasPrimary(session) || !mayRestart(session) || world.room === "tight") return null;
+  if (hasPrimary(session) || !mayRestart(session) || world.capacity === "tight") return null;
   // A `multi-paxos` election has to write to disk.
   if (world.policy === "multi-paxos") return null;
   // Under `paxos`, a read has to write if a replica holds an unvoted copy. This event rewrites all keys, but not the generations.

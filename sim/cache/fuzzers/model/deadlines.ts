@@ -32,7 +32,7 @@ const CALLS: Readonly<Record<string, Call>> = {
 
 export async function runOut(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, trail } = session;
-  if (world.room === "tight") return null;
+  if (world.capacity === "tight") return null;
   await recover(session);
   for (const [name, call] of draw.shuffle("calls", Object.entries(CALLS)).slice(0, CALLS_AT_A_TIME)) {
     const cache = drawNode(session, draw.at(name));

@@ -11,7 +11,7 @@ import { TIGHT_RECORDS } from "./world.ts";
 const WRITES_WHILE_FULL = 4;
 const CANDIDATES = 12;
 /** A replica with at most this many records can take another. The margin covers records that are still in flight. */
-const ROOMY_RECORDS = TIGHT_RECORDS - 3;
+const UNCROWDED_RECORDS = TIGHT_RECORDS - 3;
 
 function recordsAt({ cluster }: Session, node: string): number {
   return cluster.cacheOf(node).getStateSnapshot().records.size;
@@ -28,7 +28,7 @@ function nextKey(session: Session, full: string): string | null {
       return { key, records: Math.max(...others.map((replica) => recordsAt(session, replica))) };
     })
     .sort((a, b) => a.records - b.records);
-  return best === undefined || best.records > ROOMY_RECORDS ? null : best.key;
+  return best === undefined || best.records > UNCROWDED_RECORDS ? null : best.key;
 }
 
 export async function oneFull(session: Session, draw: Draw): Promise<string | null> {

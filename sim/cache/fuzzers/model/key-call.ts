@@ -6,7 +6,7 @@ import type { Span } from "./model.ts";
 import { type Limit, requireFound, requireSafe, type Session, TAGS, timed, valueText } from "./session.ts";
 
 /** Settings for calls during an outage, when they are allowed to fail. */
-export interface Trouble {
+export interface OutageSettings {
   readonly limit: Limit;
   /** Marks a key whose value may have changed in a way that the model does not know. */
   readonly doubt: (key: string) => void;
@@ -22,7 +22,7 @@ export interface Call {
   readonly value: string;
   readonly ttlMs: number;
   /** Null if every call must succeed. */
-  readonly trouble: Trouble | null;
+  readonly trouble: OutageSettings | null;
 }
 
 export function ask<Result>(

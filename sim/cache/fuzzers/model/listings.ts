@@ -43,7 +43,7 @@ async function listInPages(
 /** Lists twice. The second listing must include new keys, although the nodes have cached their key lists from the first. */
 export async function listAgain(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, trail } = session;
-  if (world.replication < 3 || hasPrimary(session) || world.room === "tight") return null;
+  if (world.replication < 3 || hasPrimary(session) || world.capacity === "tight") return null;
   await recover(session);
   const reader = drawNode(session, draw);
   const others = reachable(session).filter((node) => node !== reader.self);

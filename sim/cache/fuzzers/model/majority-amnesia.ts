@@ -56,7 +56,7 @@ async function requireLatest(
 
 export async function twoForget(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock, trail } = session;
-  const isPossible = world.replication >= 3 && world.syncMs === null && world.room !== "tight";
+  const isPossible = world.replication >= 3 && world.syncMs === null && world.capacity !== "tight";
   if (!isPossible || hasPrimary(session) || !mayRestart(session)) return null;
   await recover(session);
   const [first = "", ...others] = cluster.members();

@@ -27,7 +27,7 @@ async function changeMembers(
   async function meanwhile(): Promise<void> {
     await clock.sleep(ms(draw.int("after", 0, 1 + 12 * world.latencyMs)));
     await fault?.();
-    if (!hasPrimary(session) && world.room !== "tight") await useKeys(session, draw.at("meanwhile"));
+    if (!hasPrimary(session) && world.capacity !== "tight") await useKeys(session, draw.at("meanwhile"));
   }
   const first = cluster.cacheOf(world.nodes[0] as string);
   await Promise.all([first.changeMembers(change, { deadlineMs: PATIENCE_MS }), meanwhile()]);
@@ -114,7 +114,7 @@ export async function lose(session: Session, draw: Draw): Promise<string | null>
 export async function newcomerForgets(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock, trail } = session;
   const [newcomer] = sparesOf(session);
-  const isPossible = world.replication >= 3 && world.room !== "tight" && mayRestart(session);
+  const isPossible = world.replication >= 3 && world.capacity !== "tight" && mayRestart(session);
   if (newcomer === undefined || !isPossible || hasPrimary(session)) return null;
   await recover(session);
   const outdated = draw.pick("outdated", cluster.members().slice(1));

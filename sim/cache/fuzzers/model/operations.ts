@@ -4,7 +4,7 @@ import { ms } from "@phyxius/clock";
 import { type Cache, IndeterminateError, UnavailableError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { ask, type Call, overwrite, readVersion, remove, set, type Trouble } from "./key-call.ts";
+import { ask, type Call, overwrite, readVersion, remove, set, type OutageSettings } from "./key-call.ts";
 import { getOrLoad, loadAnew } from "./loads.ts";
 import { drawNode, newName, partOf, requireFound, type Session, timed, valueText } from "./session.ts";
 import { BACKING_MS, CALLS_PER_KEY, DEFAULT_TTL_MS } from "./world.ts";
@@ -135,7 +135,7 @@ export async function useKey(
   session: Session,
   draw: Draw,
   key: string,
-  trouble: Trouble | null,
+  trouble: OutageSettings | null,
 ): Promise<boolean> {
   const name = draw.pick("operation", NAMES);
   const cache = drawNode(session, draw);

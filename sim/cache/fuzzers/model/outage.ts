@@ -10,8 +10,8 @@ import { createPick, endOf, failKnown, must } from "../../workload/api/api-call.
 import { DISK_PROBLEMS } from "../harness/fake-disk.ts";
 import { getAll, setAll } from "./all-keys.ts";
 import { busy, disagreeing } from "./quiescence.ts";
-import type { LinkDelays } from "./cluster.ts";
-import type { Trouble } from "./key-call.ts";
+import type { MessageDelays } from "./cluster.ts";
+import type { OutageSettings } from "./key-call.ts";
 import { LASTING_MS, replace, TTLS_MS, useKey } from "./operations.ts";
 import { hasPrimary, mayRestart, recover } from "./recovery.ts";
 import { drawNode, eventually, newName, partOf, type Session, timed } from "./session.ts";
@@ -29,7 +29,7 @@ type Outage = (session: Session, draw: Draw) => Promise<string | null>;
 
 async function badLinks(session: Session, draw: Draw): Promise<string> {
   const node = draw.pick("node", session.cluster.members());
-  const kinds: Readonly<Record<string, (...message: Parameters<LinkDelays>) => boolean>> = {
+  const kinds: Readonly<Record<string, (...message: Parameters<MessageDelays>) => boolean>> = {
     messages: () => true,
     replies: (_from, _to, type) => type.endsWith("reply"),
     requests: (_from, _to, type) => !type.endsWith("reply"),
@@ -96,7 +96,7 @@ async function goWrong(session: Session, draw: Draw): Promise<void> {
 }
 
 /** Waits for a call's random start time, and draws its deadline. */
-async function troubleOf({ clock }: Session, draw: Draw, doubted: Set<string>): Promise<Trouble> {
+async function troubleOf({ clock }: Session, draw: Draw, doubted: Set<string>): Promise<OutageSettings> {
   await clock.sleep(ms(draw.int("after", 0, SPREAD_MS)));
   return { limit: { deadlineMs: draw.pick("deadline", DEADLINES_MS) }, doubt: (key) => doubted.add(key) };
 }

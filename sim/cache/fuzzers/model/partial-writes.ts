@@ -75,7 +75,7 @@ export async function halfWrites(session: Session, draw: Draw): Promise<string |
   if (world.replication < 3 || !["abd", "paxos", "multi-paxos"].includes(world.policy)) return null;
   await recover(session);
   // With tight capacity, write only one key, so that unexpired keys do not fill the store.
-  for (let count = world.room === "tight" ? 1 : HALF_WRITES; count > 0; count--)
+  for (let count = world.capacity === "tight" ? 1 : HALF_WRITES; count > 0; count--)
     await lookAtHalf(session, draw.at(count));
   await eventually(session, () => disagreeing(session));
   return "all hear each other again";

@@ -119,7 +119,7 @@ export function leftOver(session: Session): string | null {
   const { world, happened } = session;
   // Cleared values stay until their original expiry. With tight capacity, records stay for the long grace period while space
   // lasts.
-  if (happened.has("clear") || world.room === "tight") return null;
+  if (happened.has("clear") || world.capacity === "tight") return null;
   return firstProblem(world.nodes, (node) => {
     const [record] = recordsOf(session, node);
     if (record === undefined) return null;

@@ -112,7 +112,7 @@ export async function race(session: Session, draw: Draw): Promise<void> {
   const ttlMs = draw.pick("ttl", [40, 600, 600]);
   const isHealthy = session.cutOff === null && unhealthy(session) === null;
   const waits = draw.uniform("waits") < 0.4 && isHealthy;
-  const isLong = world.room === "short" && !waits && draw.uniform("long") < 0.5;
+  const isLong = world.capacity === "short" && !waits && draw.uniform("long") < 0.5;
   const loadMs = isLong ? LONG_LOAD_MS : draw.pick("load", [10, 70, 70]);
   const kinds = Array.from({ length: draw.int("actors", 2, 5) }, (_, place) => {
     return draw.at(place).pick("kind", place === 0 ? KINDS.slice(0, KINDS.indexOf("set")) : KINDS);

@@ -19,7 +19,7 @@ export async function recover(session: Session): Promise<void> {
   await eventually(session, () => unready(session));
   if (hasPrimary(session)) await eventually(session, () => unhealthy(session) ?? disagreeing(session));
   // A restart restores records that were purged since the last log rewrite, so wait for them to be purged again.
-  if (world.room === "tight") await eventually(session, () => crowded(session));
+  if (world.capacity === "tight") await eventually(session, () => crowded(session));
 }
 
 /** Like `recover`, but first waits for all nodes to learn of a restart. A write sent to a primary's old incarnation would fail. */

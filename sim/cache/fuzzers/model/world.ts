@@ -86,7 +86,7 @@ export const CALLS_PER_KEY = 3;
 const CHANGES_PER_KEY = 2 * CALLS_PER_KEY;
 
 /** The nodes' capacity. With `short`, they always act as if under memory pressure. With `tight`, a client can really fill them. */
-export type Room = "ample" | "short" | "tight";
+export type Capacity = "ample" | "short" | "tight";
 
 export interface World {
   readonly policy: string;
@@ -113,7 +113,7 @@ export interface World {
   /** The node that gets most calls, so that its cached state about a key affects the next call. */
   readonly favourite: string | null;
   readonly followerCount: number;
-  readonly room: Room;
+  readonly capacity: Capacity;
   readonly sizes: Readonly<Record<string, number>>;
   readonly keys: readonly string[];
   readonly namespace: string | undefined;
@@ -131,15 +131,17 @@ export function drawWorld(policy: string, draw: Draw): World {
   const keyCount = isLong ? 8 : draw.pick("keys", [1, 3, 8]);
   const hasJournal = !isLong && isSo("journal", 0.4);
   // With long values, capacity is ample: a node waits for a long value that was lost in transit, and purges nothing meanwhile.
-  const room = isLong ? "ample" : draw.pick<Room>("room", ["ample", "ample", "short", "short", "tight"]);
+  const capacity = isLong
+    ? "ample"
+    : draw.pick<Capacity>("room", ["ample", "ample", "short", "short", "tight"]);
   const share = draw.pick("events", [0.25, 0.5]);
   const events = EVENTS.filter((name) => {
     // Sometimes skip events that need a spare node, or a one-member cluster would rarely be tested on its own.
     if (memberCount === 1 && WITH_SPARE.has(name) && isSo("alone")) return false;
-    if (name === "fill" || name === "oneFull") return room === "tight";
+    if (name === "fill" || name === "oneFull") return capacity === "tight";
     // Cleared values occupy space until their original expiry, so worlds with tight capacity have no clears.
     if (name === "loseClearing" && policy !== "async-primary") return false;
-    if (CLEARING.has(name) && room === "tight") return false;
+    if (CLEARING.has(name) && capacity === "tight") return false;
     if (WITH_JOURNAL.has(name)) return hasJournal && isSo(name);
     return isSo(`event ${name}`, name === "outage" ? 0.6 : share);
   });
@@ -164,7 +166,7 @@ export function drawWorld(policy: string, draw: Draw): World {
     isStartGiven: hasJournal || isSo("told"),
     favourite: isSo("favourite", 0.4) ? draw.pick("favourite node", nodes) : null,
     followerCount: draw.pick("followers", [1, 1, 1, 2]),
-    room,
+    capacity,
     sizes: isLong || isSo("usual", 0.125) ? {} : drawSizes(draw, keyCount),
     keys: Array.from({ length: keyCount }, (_, place) => `key ${firstKey + place}`),
     namespace:
@@ -193,8 +195,8 @@ export function skewMsOf({ aheadsMs }: World): number {
   return Math.max(...aheadsMs);
 }
 
-export function sizesOf({ sizes, room }: World): World["sizes"] {
-  return room === "short" ? { ...sizes, shortPercent: ALWAYS_SHORT_PERCENT } : sizes;
+export function sizesOf({ sizes, capacity }: World): World["sizes"] {
+  return capacity === "short" ? { ...sizes, shortPercent: ALWAYS_SHORT_PERCENT } : sizes;
 }
 
 /** Returns the cache options that all nodes of the world share. */
@@ -206,13 +208,13 @@ export function setupOf(world: World): CacheSetup {
     ttlMode: world.isRelative ? "relative" : "absolute",
     clockSkewMs: skewMsOf(world),
     defaultTtlMs: DEFAULT_TTL_MS,
-    timing: world.room === "ample" ? TIMING : { ...TIMING, graceMs: LONG_GRACE_MS },
+    timing: world.capacity === "ample" ? TIMING : { ...TIMING, graceMs: LONG_GRACE_MS },
     limits: {
       keyBytesMax: 64,
       valueBytesMax: LONG_VALUE + 1000,
       journalEntriesMax: 20,
       logSlackBytes: 500,
-      ...(world.room === "tight" && { recordsMax: TIGHT_RECORDS, bytesMax: TIGHT_BYTES }),
+      ...(world.capacity === "tight" && { recordsMax: TIGHT_RECORDS, bytesMax: TIGHT_BYTES }),
     },
     ...(world.isHedged && { policyOptions: { hedge: 50 } }),
     ...(world.hasNear && { nearCopies: { staleMsMax: STALE_MS } }),
@@ -231,7 +233,7 @@ export function worldText(world: World): string {
     ...(world.losesInvalidations ? ["lost invalidations"] : []),
     ...(world.backsLate ? ["late confirmations of copies"] : []),
     ...(world.isStartGiven ? [] : ["nodes that find out whether they are new"]),
-    ...(world.room === "ample" ? [] : [`${world.room} room`]),
+    ...(world.capacity === "ample" ? [] : [`${world.capacity} room`]),
     ...(world.namespace === undefined ? [] : ["a namespace"]),
     ...(world.valueLength === 0 ? [] : ["long values"]),
     ...(Object.keys(world.sizes).length === 0 ? [] : ["small sizes"]),

@@ -3,7 +3,7 @@ import type { Cache } from "../../../../src/index.ts";
 import type { Policy } from "../../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { hearsLate } from "../harness/skew.ts";
+import { delayIncoming } from "../harness/skew.ts";
 import { Gate } from "../harness/held-frames.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cluster.ts";
@@ -91,7 +91,8 @@ function drawBacking(
     replication,
     policyOptions: policy.name === "quorum" ? { write, read: 1 + pick(replication) } : undefined,
     nearCopies: { staleMsMax },
-    connect: (transport, clock) => (transport.self === "a" ? hearsLate(transport, clock, lateMs) : transport),
+    connect: (transport, clock) =>
+      transport.self === "a" ? delayIncoming(transport, clock, lateMs) : transport,
   };
   return [options, replication - write + 1];
 }

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Cache, KeyChange } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
-import { hearsLate } from "../harness/skew.ts";
+import { delayIncoming } from "../harness/skew.ts";
 import { KEY, keysOf, TTL_MS, PATIENT, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster, type TimedOptions } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -26,7 +26,7 @@ interface Story {
   readonly heard: (KeyChange | null)[][];
 }
 
-export function checkHeardChanges(pick: RandomInt): Promise<string | null> {
+export function checkChangeNotifications(pick: RandomInt): Promise<string | null> {
   const [policy, replication] = [oneOf(pick, POLICIES), 1 + pick(2)];
   const members = ["a", "b", "c"].slice(0, 2 + pick(2));
   const options: TimedOptions = {
@@ -35,7 +35,7 @@ export function checkHeardChanges(pick: RandomInt): Promise<string | null> {
     members,
     timing: { healthMs: QUIET.healthMs },
     connect: (transport, clock) =>
-      transport.self === "b" ? hearsLate(transport, clock, LATE_MS, "a") : transport,
+      transport.self === "b" ? delayIncoming(transport, clock, LATE_MS, "a") : transport,
   };
   return inTimedCluster(pick, options, async (cluster) => {
     const [follower] = cluster.caches;

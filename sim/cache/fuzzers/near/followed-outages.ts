@@ -29,7 +29,7 @@ const EVENTS_BY_NAME: Readonly<Record<string, Event>> = {
   },
 };
 
-export function checkFollowedOutages(pick: RandomInt): Promise<string | null> {
+export function checkChangeFeedOutages(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), timing: QUIET };
   const events = Object.entries(EVENTS_BY_NAME);
   return inTimedCluster(pick, options, async (cluster) => {

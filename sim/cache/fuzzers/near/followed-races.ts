@@ -10,7 +10,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const NOTIFICATION_MS = 500;
 
 /** The subscriber must be notified of the second value too. */
-export function checkFollowedRivals(pick: RandomInt): Promise<string | null> {
+export function checkChangeFeedConflicts(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: oneOf(pick, [...POLICIES, "abd"]), connect: gate.connect };
   return inTimedCluster(pick, options, async ({ caches, pass, within }) => {

@@ -7,7 +7,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 const WRITES = 8;
 const NOTIFICATION_MS = 4000;
 
-export function checkFollowedRestart(pick: RandomInt): Promise<string | null> {
+export function checkChangeFeedRestart(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), replication: 1 };
   return inTimedCluster(pick, options, async ({ caches, network, pass, within, restart }) => {
     const [follower, crashing] = caches;

@@ -29,7 +29,7 @@ const USUAL: readonly Step[] = [write, find, copy, wait, wait, wait];
 const UNUSUAL: readonly Step[] = [restart, restart, move, sleep, spread, spread, reset, drop];
 const FATES = ["arrives", "arrives", "arrives", "waits", "waits", "is lost", "is repeated"] as const;
 
-export function checkRoughCopies(pick: RandomInt): Promise<string | null> {
+export function checkNearCopiesUnderFaults(pick: RandomInt): Promise<string | null> {
   return runStories("a node with near copies", STORIES, (trail) => {
     const settings = drawSettings(pick);
     const world = new NearWorld(settings, shuffled(pick, NODES).slice(0, settings.replication));

@@ -22,7 +22,7 @@ interface Story extends TimedCluster {
   readonly notifiedMs: number[];
 }
 
-export function checkSilentTellers(pick: RandomInt): Promise<string | null> {
+export function checkSilentPublishers(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: oneOf(pick, POLICIES), timing: QUIET, connect: gate.connect };
   return inTimedCluster(pick, options, async (cluster) => {

@@ -11,7 +11,7 @@ const TTL_MS = 400;
 /** The shortest suspend that a node can detect. */
 const SLEEP_MS_MIN = 12;
 
-export function checkSleptCopies(pick: RandomInt): Promise<string | null> {
+export function checkNearCopiesAfterSuspend(pick: RandomInt): Promise<string | null> {
   const nearCopies = { staleMsMax: oneOf(pick, [100, 1000]) };
   const options = { policy: oneOf(pick, POLICIES), replication: oneOf(pick, [1, 2, 3]), nearCopies };
   const sleepMs = SLEEP_MS_MIN + pick(oneOf(pick, [10, 300]));

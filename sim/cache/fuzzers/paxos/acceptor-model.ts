@@ -7,11 +7,11 @@ import {
   type Version,
 } from "../../../../src/base/version.ts";
 import { must } from "../../workload/api/api-call.ts";
-import type { Exchange } from "./lone-acceptor.ts";
+import type { AcceptorExchange } from "./lone-acceptor.ts";
 
 export const after = (ballot: Version): Version => ({ ...ballot, counter: ballot.counter + 1 });
 
-export class GivenWords {
+export class AcceptorModel {
   /** The acceptor's promises, each with the version of the record that it reported. */
   private readonly promises: { readonly ballot: Version; readonly reported: Version | null }[] = [];
   /** The ballot that the acceptor accepted last. */
@@ -59,7 +59,7 @@ export class GivenWords {
     this.vote = null;
   }
 
-  hear({ kind, ballot, answer, record, disk }: Exchange): void {
+  hear({ kind, ballot, answer, record, disk }: AcceptorExchange): void {
     const what = `an owner said ${JSON.stringify(answer)} to the ${kind} ${formatVersion(ballot)}`;
     const { store, held } = this;
     const stored = store.get(this.key);

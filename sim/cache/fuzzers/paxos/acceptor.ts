@@ -11,8 +11,8 @@ import { keysOf, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { after, GivenWords } from "./acceptor-model.ts";
-import { type Exchange, LoneReplica } from "./lone-acceptor.ts";
+import { after, AcceptorModel } from "./acceptor-model.ts";
+import { type AcceptorExchange, LoneReplica } from "./lone-acceptor.ts";
 
 const STEPS = 500;
 /** Counters grow slowly, so that many ballots differ only in their node or incarnation. */
@@ -25,8 +25,8 @@ const REFUSALS_MAX = 2;
 interface Turn {
   readonly pick: RandomInt;
   readonly replica: LoneReplica;
-  readonly all: ReadonlyMap<string, GivenWords>;
-  readonly words: GivenWords;
+  readonly all: ReadonlyMap<string, AcceptorModel>;
+  readonly words: AcceptorModel;
   readonly key: string;
   readonly ballot: Version;
 }
@@ -79,7 +79,7 @@ function handOn({ replica: { node, kit }, words }: Turn): void {
 function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
   const { store } = replica.kit;
   replica.mayVote = true;
-  function ask(kind: PaxosRequestKind, ballot: Version): Exchange["answer"] {
+  function ask(kind: PaxosRequestKind, ballot: Version): AcceptorExchange["answer"] {
     replica.sync();
     const exchange = replica.ask({ kind, key, ballot });
     replica.sync();
@@ -123,7 +123,7 @@ export function checkReplicaRules(pick: RandomInt): Promise<string | null> {
   const limits = oneOf(pick, [{}, { recordsMax: 2 }, { bytesMax: 15 }]);
   return inTimedCluster(pick, { policy, nodes: ["a"], hooks, limits, timing: QUIET }, async () => {
     const kit = kits[0] as PolicyKit;
-    const all = new Map(KEYS.map((key) => [key, new GivenWords(key, kit.store)]));
+    const all = new Map(KEYS.map((key) => [key, new AcceptorModel(key, kit.store)]));
     const replica = new LoneReplica(kit, (exchange) => all.get(exchange.key)?.hear(exchange));
     const last = new Map<string, Version>();
     for (let step = 0; step < STEPS; step++) {

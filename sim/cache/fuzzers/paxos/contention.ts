@@ -46,10 +46,10 @@ async function gather(
     const error = await crowd.call(cache, kind, input, { deadlineMs });
     const tookMs = clock.now().monoMs - startMs;
     const isJoined = error instanceof IndeterminateError && (kind === "set" || kind === "delete");
-    const hasNoRoom =
+    const lacksCapacity =
       mayBeLarge &&
       (error instanceof StoreFullError ? kind !== "delete" : error instanceof IndeterminateError);
-    const isRight = error === null || tookMs === deadlineMs || isJoined || hasNoRoom;
+    const isRight = error === null || tookMs === deadlineMs || isJoined || lacksCapacity;
     must(
       isRight && tookMs <= Math.min(deadlineMs, PATIENT.deadlineMs / 2),
       `a ${kind} with ${deadlineMs} ms in a crowd ended after ${tookMs} ms with ${String(error)}`,
@@ -86,7 +86,7 @@ function linksOf(pick: RandomInt): Links {
 }
 
 /** Messages are lost, and the nodes may be full or have write-ahead logs. */
-export function checkCrowdedKeys(pick: RandomInt): Promise<string | null> {
+export function checkContendedKeys(pick: RandomInt): Promise<string | null> {
   const [links, isFull] = [linksOf(pick), pick(3) === 0];
   const limits = isFull ? { bytesMax: KEY_BYTES + 3 } : {};
   const syncMs = oneOf(pick, [undefined, undefined, 2]);
@@ -105,7 +105,7 @@ export function checkCrowdedKeys(pick: RandomInt): Promise<string | null> {
 }
 
 /** The only member, which uses the single-node fast path, hands its keys to another node during the calls. */
-export function checkCrowdedMoves(pick: RandomInt): Promise<string | null> {
+export function checkContendedHandover(pick: RandomInt): Promise<string | null> {
   const links = linksOf(pick);
   const options = { policy: "paxos", members: ["a"], timing: TIMING, connect: links.connect };
   return inTimedCluster(pick, options, async (cluster) => {

@@ -91,7 +91,7 @@ class History {
   }
 }
 
-export function checkNamedChanges(pick: RandomInt): string | null {
+export function checkChangeLineage(pick: RandomInt): string | null {
   try {
     for (const count of NODE_COUNTS) {
       const nodes = Array.from({ length: count }, (_, number) => `n${number}`);

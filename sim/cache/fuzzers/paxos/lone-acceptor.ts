@@ -22,7 +22,7 @@ interface Question {
   readonly ballot: Version;
 }
 
-export interface Exchange extends Question {
+export interface AcceptorExchange extends Question {
   readonly epoch: number;
   /** The outcome of the request's disk write, or null if there was none or it is still pending. */
   disk: WriteEnd | null;
@@ -37,12 +37,12 @@ export class LoneReplica {
   /** The pending disk writes, oldest first. */
   readonly writes: ((end: WriteEnd) => void)[] = [];
   private epoch = 0;
-  private readonly exchanges: Exchange[] = [];
+  private readonly exchanges: AcceptorExchange[] = [];
   private readonly whenMoved: Parameters<Membership["onMove"]>[0][] = [];
-  private readonly hear: (exchange: Exchange) => void;
+  private readonly hear: (exchange: AcceptorExchange) => void;
 
   /** @param hear called synchronously with each exchange when the acceptor replies */
-  constructor(kit: PolicyKit, hear: (exchange: Exchange) => void) {
+  constructor(kit: PolicyKit, hear: (exchange: AcceptorExchange) => void) {
     const membership: Membership = Object.create(kit.membership, {
       epoch: { get: () => this.epoch },
       onMove: { value: (callback: () => void) => this.whenMoved.push(callback) },
@@ -59,8 +59,14 @@ export class LoneReplica {
     });
   }
 
-  ask(question: Question): Exchange {
-    const exchange: Exchange = { ...question, epoch: this.epoch, disk: null, answer: null, record: null };
+  ask(question: Question): AcceptorExchange {
+    const exchange: AcceptorExchange = {
+      ...question,
+      epoch: this.epoch,
+      disk: null,
+      answer: null,
+      record: null,
+    };
     const { kind, key, ballot } = question;
     const reply = this.node.answer(ballot.node, {
       type: "policy",
@@ -96,7 +102,7 @@ export class LoneReplica {
   }
 
   private write(done: (end: WriteEnd) => unknown): void {
-    const exchange = this.exchanges.at(-1) as Exchange;
+    const exchange = this.exchanges.at(-1) as AcceptorExchange;
     this.writes.push((end) => {
       exchange.disk = end;
       done(end);
@@ -104,7 +110,7 @@ export class LoneReplica {
   }
 
   private note(reply: ReplyMessage): void {
-    const exchange = this.exchanges[reply.request] as Exchange;
+    const exchange = this.exchanges[reply.request] as AcceptorExchange;
     must(exchange.answer === null, `an owner answered a ${exchange.kind} twice`);
     must(
       exchange.epoch === this.epoch,

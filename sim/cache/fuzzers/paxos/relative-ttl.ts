@@ -22,7 +22,7 @@ interface Value {
   bestMs: number;
 }
 
-export function checkKnownEnds(pick: RandomInt): string | null {
+export function checkKnownExpiry(pick: RandomInt): string | null {
   const sameEnds = createSameEnds();
   const values = new Map<string, Value>();
   const store = new Map<string, CacheRecord>();

@@ -27,7 +27,7 @@ type Call = keyof typeof CALLS;
 const OTHERS: readonly Call[] = ["increment", "touch", "get", "hurriedGet", "hurriedTouch"];
 
 /** On full nodes, an oversized write or a timed-out call must fail alone. All other calls must complete promptly. */
-export function checkTurns(pick: RandomInt): Promise<string | null> {
+export function checkQueuedCalls(pick: RandomInt): Promise<string | null> {
   const { connect } = createLinks(TRIP_MS / 2);
   const options = { policy: "paxos", limits: { bytesMax: BYTES_MAX }, connect };
   const some = (from: readonly Call[]): Call[] => Array.from({ length: pick(4) }, () => oneOf(pick, from));
@@ -50,7 +50,7 @@ export function checkTurns(pick: RandomInt): Promise<string | null> {
 }
 
 /** Any number of reads or writes within one round trip must cost two operations: the first call, and one batch of the rest. */
-export function checkSharedTrips(pick: RandomInt): Promise<string | null> {
+export function checkCoalescedCalls(pick: RandomInt): Promise<string | null> {
   const links = createLinks(TRIP_MS / 2);
   const options = { policy: "paxos", nodes: FIVE, timing: NO_REPAIR, connect: links.connect };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {

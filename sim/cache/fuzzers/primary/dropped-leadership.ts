@@ -67,6 +67,6 @@ function clearLeads(pick: RandomInt): void {
   node.mustBeIdle();
 }
 
-export function checkClearedLeads(pick: RandomInt): string | null {
+export function checkEvictedLeadership(pick: RandomInt): string | null {
   return playTimes(STORIES, () => clearLeads(pick));
 }

@@ -22,7 +22,7 @@ import { FIVE } from "../harness/settings.ts";
 export const TIMING = { retryMs: 10, repairMs: 80 };
 export const SIZES = { requestsWaiting: 3, ledKeys: 2, writesUnderWay: 3, writesPerRound: 2 };
 
-export interface NodeOptions {
+export interface FakeNodeOptions {
   readonly self: string;
   readonly replication: number;
   /** How the node started. Only a "first" incarnation may lead without a takeover. Defaults to "caught up". */
@@ -58,7 +58,7 @@ export class FakeNode {
   private readonly story: string[];
   private readonly holdings = new Map<string, () => number>();
 
-  constructor(options: NodeOptions) {
+  constructor(options: FakeNodeOptions) {
     const { self, replication, start, recordsMax = 100 } = options;
     const { configuration = firstConfiguration(membersNamed(FIVE)) } = options;
     const peers = FIVE.filter((node) => node !== self);
@@ -126,7 +126,7 @@ export class FakeNode {
     this.mustEqual(held, [], "when all was over it still had");
   }
 
-  private createKit({ self, replication, hasDisk }: NodeOptions): Partial<PolicyKit> {
+  private createKit({ self, replication, hasDisk }: FakeNodeOptions): Partial<PolicyKit> {
     const { clock, parts, store } = this;
     const hooks: Hooks = {
       ...NO_HOOKS,

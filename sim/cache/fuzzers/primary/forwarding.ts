@@ -151,6 +151,6 @@ async function askPrimaries(pick: RandomInt): Promise<void> {
   node.mustBeIdle();
 }
 
-export function checkAskedPrimaries(pick: RandomInt): Promise<string | null> {
+export function checkRequestForwarding(pick: RandomInt): Promise<string | null> {
   return playInTurn(STORIES, () => askPrimaries(pick));
 }

@@ -1,6 +1,6 @@
 import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkAskedPrimaries } from "./forwarding.ts";
-import { checkClearedLeads } from "./dropped-leadership.ts";
+import { checkRequestForwarding } from "./forwarding.ts";
+import { checkEvictedLeadership } from "./dropped-leadership.ts";
 import { checkDeposedPrimaries } from "./deposed-primaries.ts";
 import { checkFailingPrimaries } from "./failing-primaries.ts";
 import { checkOrderedWrites } from "./ordered-writes.ts";
@@ -11,8 +11,8 @@ import { checkTakeovers } from "./takeovers.ts";
 
 /** The fuzzers of the `async-primary` policy. */
 export const PRIMARY_FUZZERS = {
-  "asked-primaries": checkAskedPrimaries,
-  "cleared-leads": checkClearedLeads,
+  "asked-primaries": checkRequestForwarding,
+  "cleared-leads": checkEvictedLeadership,
   "deposed-primaries": checkDeposedPrimaries,
   "failing-primaries": checkFailingPrimaries,
   "ordered-writes": checkOrderedWrites,

@@ -9,25 +9,26 @@ const REQUESTS = 60;
 
 export function checkRepeatedRequests(pick: RandomInt): string | null {
   const ledger = createRequestLedger<{ readonly name: string }>();
-  const latest = new Map<string, { life: number; oldestOpen: number }>();
+  const latest = new Map<string, { incarnation: number; oldestOpen: number }>();
   const done = new Set<string>();
   for (let step = 0; step < REQUESTS; step++) {
     const from = pick(4) === 0 ? "a" : "b";
-    const life = 1 + pick(1 + Math.floor(step / 20));
+    const incarnation = 1 + pick(1 + Math.floor(step / 20));
     const number = 1 + pick(6);
     const oldestOpen = pick(6) === 0 ? 1 + pick(number) : 1;
-    const name = `request ${number} of run ${life} of ${from}`;
+    const name = `request ${number} of run ${incarnation} of ${from}`;
     const before = latest.get(from);
-    const run = before !== undefined && before.life >= life ? before : { life, oldestOpen };
+    const run =
+      before !== undefined && before.incarnation >= incarnation ? before : { incarnation, oldestOpen };
     latest.set(from, run);
-    if (run.life === life) run.oldestOpen = Math.max(run.oldestOpen, oldestOpen);
-    const isOver = life < run.life || number < run.oldestOpen;
+    if (run.incarnation === incarnation) run.oldestOpen = Math.max(run.oldestOpen, oldestOpen);
+    const isOver = incarnation < run.incarnation || number < run.oldestOpen;
     const expected = isOver ? "over" : done.has(name) ? name : "fresh";
-    const known = ledger.look(from, life, { number, oldestOpen, attempt: 1 });
+    const known = ledger.look(from, incarnation, { number, oldestOpen, attempt: 1 });
     const found = typeof known === "string" ? known : known.name;
     if (found !== expected) return `a primary took ${name} for "${found}", and not for "${expected}"`;
     // A request's outcome may be recorded after its sender's incarnation has ended.
-    ledger.note(from, life, number, { name });
+    ledger.note(from, incarnation, number, { name });
     done.add(name);
   }
   return null;

@@ -9,7 +9,7 @@ import { type Asked, epochIn, FOLLOWS, type FakePrimary, recordOf } from "./fake
 /** Replicas reply within `answers` rounds or never. The node must stop waiting for silent ones within `silence` rounds. */
 const ROUNDS = { answers: 4, silence: 12 };
 
-export interface Scene {
+export interface TakeoverScene {
   readonly pick: RandomInt;
   readonly node: FakePrimary;
   readonly replicas: readonly string[];
@@ -26,7 +26,7 @@ interface Answers {
   isRefused: boolean;
 }
 
-function answerLead(scene: Scene, sent: Sent, answers: Answers): void {
+function answerLead(scene: TakeoverScene, sent: Sent, answers: Answers): void {
   const { pick, node } = scene;
   const epoch = epochIn(sent);
   if (pick(4) === 0) node.answer(sent, { outcome: "refuses" }, recordOf(sent.to, epoch, 9));
@@ -40,7 +40,7 @@ function answerLead(scene: Scene, sent: Sent, answers: Answers): void {
 }
 
 /** Plays the other replicas until the node stops waiting for them. */
-function answerAll(scene: Scene, request: number): Answers {
+function answerAll(scene: TakeoverScene, request: number): Answers {
   const { pick, node, suspects } = scene;
   const others = node.othersOf();
   const answers: Answers = { silent: new Set(others), records: [], isRefused: false };
@@ -71,7 +71,7 @@ function answerAll(scene: Scene, request: number): Answers {
 }
 
 /** With probability 1/`share`, injects a rival or a membership change, either of which must abort the takeover. Returns which. */
-function disturb(scene: Scene, epoch: number, share: number): "rival" | "move" | null {
+function disturb(scene: TakeoverScene, epoch: number, share: number): "rival" | "move" | null {
   const { pick, node } = scene;
   if (pick(share) > 0) return null;
   if (pick(2) === 0) {
@@ -84,7 +84,7 @@ function disturb(scene: Scene, epoch: number, share: number): "rival" | "move" |
 }
 
 /** Plays the takeover attempt that starts with the `lead` message. Returns whether the node now leads and has served the read. */
-export function attempt(scene: Scene, lead: Sent, read: Asked): boolean {
+export function attempt(scene: TakeoverScene, lead: Sent, read: Asked): boolean {
   const { pick, node, replicas } = scene;
   const [epoch, held] = [epochIn(lead), node.store.get(KEY)];
   scene.forgotten = held === undefined ? node.store.forgotten() : 0;

@@ -12,14 +12,14 @@ import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { type Sent, SIZES } from "./fake-node.ts";
 import { type Asked, FakePrimary, recordOf } from "./fake-primary.ts";
-import { attempt, type Scene } from "./takeover-attempt.ts";
+import { attempt, type TakeoverScene } from "./takeover-attempt.ts";
 
 const STORIES = 25;
 /** Each attempt queues one read, so the number of attempts is limited by the queue size. */
 const ATTEMPTS = SIZES.requestsWaiting;
 
 /** Checks the new primary's first write: it must use the new epoch, exceed all earlier versions, and name its base version. */
-function mustLead({ node, heard, forgotten }: Scene): void {
+function mustLead({ node, heard, forgotten }: TakeoverScene): void {
   const base = node.store.get(KEY)?.version ?? null;
   const { answers } = node.ask({ kind: "set" });
   node.sync();
@@ -43,7 +43,7 @@ function mustLead({ node, heard, forgotten }: Scene): void {
 }
 
 /** Checks that the node redirects a write to the first unsuspected replica. Returns that write, which the node must never execute. */
-function sendElsewhere({ pick, node, replicas }: Scene): Asked | null {
+function sendElsewhere({ pick, node, replicas }: TakeoverScene): Asked | null {
   const rank = replicas.indexOf(node.parts.self);
   if (rank === 0) return null;
   const place = rank < 0 ? 0 : pick(rank);
@@ -58,7 +58,7 @@ function sendElsewhere({ pick, node, replicas }: Scene): Asked | null {
 }
 
 /** Gives the node a random history: it may hold a record or have purged one, and may have followed a rival. */
-function drawPast(scene: Scene): void {
+function drawPast(scene: TakeoverScene): void {
   const { pick, node } = scene;
   const [epoch, past] = [pick(7), oneOf(pick, ["held", "forgotten", null])];
   if (past === "held") node.store.apply(recordOf("past", (scene.heard = epoch), 2));
@@ -78,7 +78,7 @@ function takeOver(pick: RandomInt): void {
     hasDisk: pick(3) > 0,
   });
   const suspects = [...replicas.slice(0, replicas.indexOf(self)), ...someOf(pick, node.othersOf())];
-  const scene: Scene = { pick, node, replicas, suspects, heard: 0, forgotten: 0 };
+  const scene: TakeoverScene = { pick, node, replicas, suspects, heard: 0, forgotten: 0 };
   const refused = sendElsewhere(scene);
   if (!replicas.includes(self)) return;
   drawPast(scene);

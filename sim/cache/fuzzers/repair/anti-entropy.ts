@@ -40,9 +40,10 @@ export function checkEqualReplicas(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, options, async ({ pass, restart, within }) => {
     await pass(1);
     const newest = scatter(pick, kits);
-    const hasRoom = ({ self }: PolicyKit): boolean => !isCramped || self !== CRAMPED;
+    const hasCapacity = ({ self }: PolicyKit): boolean => !isCramped || self !== CRAMPED;
     await pass(TURNS_MS);
-    for (const kit of kits.filter(hasRoom)) mustHold(kit, newest, "had compared its records with all others");
+    for (const kit of kits.filter(hasCapacity))
+      mustHold(kit, newest, "had compared its records with all others");
     const isIdle = ({ rpc, underWay }: PolicyKit): boolean =>
       rpc.unanswered === 0 && underWay.oldestMs() === Infinity;
     must(

@@ -7,7 +7,7 @@ import type { Json, Message } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";
 import { TTL_MS } from "../harness/settings.ts";
-import { amongFakePeers, SELF, type Stage } from "../harness/fake-peers.ts";
+import { amongFakePeers, SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
 
@@ -50,7 +50,7 @@ export function checkBarrierAnswers(pick: RandomInt): Promise<string | null> {
   });
 }
 
-function createAsk({ onSend, deliver }: Stage): Ask {
+function createAsk({ onSend, deliver }: FakePeerStage): Ask {
   const head = { type: "policy", incarnation: 1, kind: "barrier", key: "", record: null } as const;
   const sent: Message[] = [];
   let requests = 0;
@@ -63,7 +63,7 @@ function createAsk({ onSend, deliver }: Stage): Ask {
 }
 
 /** Starts backdated in-flight work on the node: either an operation or a hint. */
-function begin(pick: RandomInt, { kit, nowMs }: Stage, key: string): Work {
+function begin(pick: RandomInt, { kit, nowMs }: FakePeerStage, key: string): Work {
   const sinceMs = nowMs() - pick(100);
   kit.rpc.nextRequest();
   if (pick(2) === 0) return { sinceMs, end: kit.underWay.begin(sinceMs) };
@@ -72,7 +72,7 @@ function begin(pick: RandomInt, { kit, nowMs }: Stage, key: string): Work {
   return { sinceMs, end: () => kit.hints.settle("b", record) };
 }
 
-function mustReport({ kit, nowMs }: Stage, ask: Ask, begun: readonly Work[]): void {
+function mustReport({ kit, nowMs }: FakePeerStage, ask: Ask, begun: readonly Work[]): void {
   const usedUpTo = kit.rpc.lastRequest;
   const { lastRequest, ...times } = ask(null) as { readonly lastRequest: number };
   const oldestMs = Math.min(...begun.map(({ sinceMs }) => sinceMs));
@@ -82,7 +82,12 @@ function mustReport({ kit, nowMs }: Stage, ask: Ask, begun: readonly Work[]): vo
   must(lastRequest >= usedUpTo, `${reported}, and had made request ${usedUpTo}`);
 }
 
-function mustIgnore({ cache, kit, deliver }: Stage, key: string, request: number, upTo: number): void {
+function mustIgnore(
+  { cache, kit, deliver }: FakePeerStage,
+  key: string,
+  request: number,
+  upTo: number,
+): void {
   const record = recordOf(key, 1, "1", kit.ttl.nowMs() + TTL_MS);
   deliver("c", { type: "store", incarnation: 1, request, record });
   const [found, wanted] = [hasRecord(cache, key), request > upTo].map((is) => (is ? "took" : "ignored"));

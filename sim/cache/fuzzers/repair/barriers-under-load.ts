@@ -1,7 +1,7 @@
 /** Tombstones must be purged even while nodes always have work in flight, and without disturbing that work. */
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import { must } from "../../workload/api/api-call.ts";
-import { hearsLate } from "../harness/skew.ts";
+import { delayIncoming } from "../harness/skew.ts";
 import { hasRecord } from "../harness/node-states.ts";
 import { keysOf, TTL_MS, SOON_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cluster.ts";
@@ -28,7 +28,7 @@ export function checkBusyBarriers(pick: RandomInt): Promise<string | null> {
     members: ["a", "b", "c"],
     limits: { recordsMax: keys.length },
     timing: { healthMs: 60_000, statisticsMs: 60_000, expiryMs: 60, retryMs: 20, retryMsMax: 40 },
-    connect: (transport, clock) => (pick(3) === 0 ? hearsLate(transport, clock, pick(15)) : transport),
+    connect: (transport, clock) => (pick(3) === 0 ? delayIncoming(transport, clock, pick(15)) : transport),
   };
   const heeding = ({ kit }: Work, request: number): boolean[] =>
     kits

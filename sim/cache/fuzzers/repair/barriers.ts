@@ -8,7 +8,7 @@ import { generationKeyOf, tagKeyOf } from "../../../../src/base/key-names.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { FakeReplicas } from "./fake-replicas.ts";
-import { amongFakePeers, type FakeOptions, SELF, type Stage } from "../harness/fake-peers.ts";
+import { amongFakePeers, type FakeOptions, SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
 import { FakeWork, WORK_MS_MAX } from "./fake-work.ts";
@@ -26,7 +26,7 @@ const EVENTS = 24;
 const ASKED_MAX = 5;
 
 /** Different limit settings, each of which puts the node under memory pressure. */
-const ROOMS: readonly Partial<FakeOptions>[] = [
+const CAPACITIES: readonly Partial<FakeOptions>[] = [
   { limits: { recordsMax: LASTING.length } },
   { eviction: "lru", limits: { recordsMax: 5, stubsMax: 5 } },
   { eviction: "lru", limits: { recordsMax: 1000, bytesMax: 100_000, stubsMax: LASTING.length } },
@@ -40,7 +40,7 @@ interface Cast {
 
 function drawOptions(pick: RandomInt): FakeOptions {
   return {
-    ...oneOf(pick, ROOMS),
+    ...oneOf(pick, CAPACITIES),
     peers: NODES.slice(1),
     members: [SELF, ...REPLICAS],
     works: ["expiry"],
@@ -69,14 +69,14 @@ export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
     for (const key of LASTING) replicas.put(recordOf(key, 1, null, kit.ttl.nowMs() + pick(2) * TTL_MS));
     await disturb(pick, stage, { replicas, work, linkDelays });
     linkDelays.isCalm = true;
-    await mustMakeRoom(pick, stage, { replicas, work, linkDelays });
+    await mustFreeCapacity(pick, stage, { replicas, work, linkDelays });
   });
 }
 
 /** Ends records and starts work while peers restart, go silent and lose their connections. Afterwards, only the guest may be down. */
 async function disturb(
   pick: RandomInt,
-  stage: Stage,
+  stage: FakePeerStage,
   { replicas, work, linkDelays: { silent } }: Cast,
 ): Promise<void> {
   const { cache, kit, after, pass, reset } = stage;
@@ -110,9 +110,9 @@ async function disturb(
 }
 
 /** With all peers responsive but busy, the node must purge its records within two barriers: the current one and the next. */
-async function mustMakeRoom(
+async function mustFreeCapacity(
   pick: RandomInt,
-  { cache, kit, pass }: Stage,
+  { cache, kit, pass }: FakePeerStage,
   { replicas, work, linkDelays }: Cast,
 ): Promise<void> {
   const barrierMs = 4 * (RETRIES.retryMsMax + RETRIES.retryMs + 2 * linkDelays.oneWayMs) + 2 * WORK_MS_MAX;

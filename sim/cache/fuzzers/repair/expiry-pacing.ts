@@ -7,7 +7,7 @@ import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf } from "../harness/settings.ts";
 import { FakeReplicas } from "./fake-replicas.ts";
-import { amongFakePeers, type Stage } from "../harness/fake-peers.ts";
+import { amongFakePeers, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
 
@@ -19,7 +19,7 @@ const LOOK_MS = 0.1;
 /** An upper bound on the total duration of all steps and the pauses between them. */
 const STEPS_MS = 2500;
 
-export function checkBriskClearing(pick: RandomInt): Promise<string | null> {
+export function checkPurgePacing(pick: RandomInt): Promise<string | null> {
   const sizes = {
     recordsPerSettling: 1 + pick(2),
     dropsTogether: 1 + pick(2),
@@ -44,7 +44,7 @@ export function checkBriskClearing(pick: RandomInt): Promise<string | null> {
 }
 
 /** Checks that the rest after each round is proportional to that round's duration, and is capped at `restMsMax`. */
-function mustRest(pick: RandomInt, { clock, shift }: Stage): void {
+function mustRest(pick: RandomInt, { clock, shift }: FakePeerStage): void {
   const restMsMax = oneOf(pick, [50, 60_000]);
   const steps = createShortSteps(clock, restMsMax);
   for (let round = 0; round < 10; round++) {

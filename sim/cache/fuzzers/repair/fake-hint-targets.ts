@@ -2,7 +2,7 @@
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { StoreRequest } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
-import type { Stage } from "../harness/fake-peers.ts";
+import type { FakePeerStage } from "../harness/fake-peers.ts";
 import type { RandomInt } from "../harness/random.ts";
 import { headOf } from "./fake-messages.ts";
 
@@ -20,7 +20,7 @@ interface Hint {
   arrivesMs: number;
 }
 
-export interface FakeTakers {
+export interface FakeHintTargets {
   /** The unacknowledged hints, by replica and key. */
   readonly hints: Map<string, Hint>;
   readonly silent: Set<string>;
@@ -34,12 +34,12 @@ export interface FakeTakers {
 
 export const isLong = ({ value }: CacheRecord): boolean => value?.length === LONG.length;
 
-export function playTakers(pick: RandomInt, stage: Stage): FakeTakers {
+export function fakeHintTargets(pick: RandomInt, stage: FakePeerStage): FakeHintTargets {
   const { kit, after, nowMs, deliver } = stage;
   const hints = new Map<string, Hint>();
   /** By replica, when it last acknowledged a hint (`tookMs`) and when it was last sent one (`sentMs`). */
   const [tookMs, sentMs] = [new Map<string, number>(), new Map<string, number>()];
-  const takers: FakeTakers = {
+  const takers: FakeHintTargets = {
     hints,
     silent: new Set(),
     isCalm: false,

@@ -2,7 +2,7 @@
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { PullReply, PullRequest } from "../../../../src/base/messages.ts";
 import { TTL_MS } from "../harness/settings.ts";
-import { type Stage } from "../harness/fake-peers.ts";
+import { type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { headOf, recordOf } from "./fake-messages.ts";
 
@@ -17,7 +17,7 @@ export interface Page {
   readonly held: readonly CacheRecord[];
 }
 
-export interface FakeGiver {
+export interface FakePullSource {
   /** The pages that reached the node, in arrival order and without duplicates. */
   readonly pages: Page[];
   /** If true, the peer no longer drops or duplicates replies. */
@@ -29,10 +29,13 @@ export interface FakeGiver {
   write(key: string): void;
 }
 
-export function playGiver(pick: RandomInt, { kit, after, onSend, deliver }: Stage): FakeGiver {
+export function fakePullSource(
+  pick: RandomInt,
+  { kit, after, onSend, deliver }: FakePeerStage,
+): FakePullSource {
   const records = new Map<string, CacheRecord>();
   let counter = 0;
-  const giver: FakeGiver = {
+  const giver: FakePullSource = {
     pages: [],
     isCalm: false,
     isSilent: false,

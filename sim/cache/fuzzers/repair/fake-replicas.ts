@@ -7,7 +7,7 @@ import { sizeOf } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { SettleRequest } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
-import { SELF, type Stage } from "../harness/fake-peers.ts";
+import { SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { headOf } from "./fake-messages.ts";
 
 /** How a replica responds to one settle request. */
@@ -42,13 +42,13 @@ interface Confirmation {
 export class FakeReplicas {
   /** The records that the node is expected to hold. */
   readonly held = new Map<string, CacheRecord>();
-  private readonly stage: Stage;
+  private readonly stage: FakePeerStage;
   private readonly options: ReplicasOptions;
   private confirmations: Confirmation[] = [];
   /** The forget messages that the node has sent and that are not yet matched to a purge, as "replica counter key". */
   private readonly reported = new Set<string>();
 
-  constructor(stage: Stage, options: ReplicasOptions) {
+  constructor(stage: FakePeerStage, options: ReplicasOptions) {
     this.stage = stage;
     this.options = options;
     stage.onSend((to, message) => {
@@ -75,7 +75,7 @@ export class FakeReplicas {
       this.held.set(record.key, record);
   };
 
-  readonly move: Stage["move"] = (members, previous) => {
+  readonly move: FakePeerStage["move"] = (members, previous) => {
     const { membership } = this.stage.kit;
     this.confirmations = [];
     this.stage.move(members, previous);

@@ -2,7 +2,7 @@
 import { isBarrier, readOver } from "../../../../src/replication/repair/barrier.ts";
 import type { Json, PolicyRequest } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
-import { SELF, type Stage } from "../harness/fake-peers.ts";
+import { SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import type { RandomInt } from "../harness/random.ts";
 import { headOf } from "./fake-messages.ts";
 import type { LinkDelays } from "./link-delays.ts";
@@ -29,13 +29,13 @@ interface FakeIncarnation {
 
 export class FakeWork {
   private readonly pick: RandomInt;
-  private readonly stage: Stage;
+  private readonly stage: FakePeerStage;
   private readonly linkDelays: LinkDelays;
   /** The incarnation of the real node. */
   private readonly own: FakeIncarnation;
   private readonly incarnations: FakeIncarnation[];
 
-  constructor(pick: RandomInt, stage: Stage, linkDelays: LinkDelays) {
+  constructor(pick: RandomInt, stage: FakePeerStage, linkDelays: LinkDelays) {
     const { kit } = stage;
     this.pick = pick;
     this.stage = stage;

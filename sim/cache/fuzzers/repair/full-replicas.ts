@@ -124,7 +124,7 @@ function drawPair(pick: RandomInt, isCut: boolean) {
 }
 
 /** One comparison must fetch every newer record that fits. */
-export function checkCrampedComparison(pick: RandomInt): string | null {
+export function checkComparisonOnFullNode(pick: RandomInt): string | null {
   const [host, { tooLarge, lacking, run }] = drawPair(pick, pick(3) === 0);
   const session = new TreeSession(host, PEER);
   session.send();
@@ -135,7 +135,7 @@ export function checkCrampedComparison(pick: RandomInt): string | null {
 }
 
 /** A node may release a departing peer only after it has stored all of that peer's records. */
-export function checkCrampedHandover(pick: RandomInt): string | null {
+export function checkHandoverToFullNode(pick: RandomInt): string | null {
   const [host, pair] = drawPair(pick, pick(4) === 0);
   const { clock, tooLarge, lacking, run } = pair;
   const pulls = createPulls(host);

@@ -7,7 +7,7 @@ import type { CacheEvent } from "../../../../src/index.ts";
 import { createNodeHealth } from "../../../../src/base/observe/node-health.ts";
 import { newNode, type NodeInfo } from "../../../../src/base/state.ts";
 import { must } from "../../workload/api/api-call.ts";
-import { amongFakePeers, type Stage } from "../harness/fake-peers.ts";
+import { amongFakePeers, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { headOf } from "./fake-messages.ts";
 
@@ -70,7 +70,7 @@ export function checkPingRounds(pick: RandomInt): Promise<string | null> {
 }
 
 /** Plays peers that reply promptly, late, twice or never, and whose connections reset. Returns the rounds, with a `reset` function. */
-function playPings(pick: RandomInt, stage: Stage, nodes: ReadonlyMap<string, NodeInfo>) {
+function playPings(pick: RandomInt, stage: FakePeerStage, nodes: ReadonlyMap<string, NodeInfo>) {
   const { after, nowMs, deliver } = stage;
   const rounds: Round[] = [];
   const drawDelayMs = (): number =>
@@ -114,7 +114,7 @@ function playPings(pick: RandomInt, stage: Stage, nodes: ReadonlyMap<string, Nod
 
 /** Checks the node's events and state at the end of a round against the round's outcomes. */
 function conclude(
-  { cache, clock }: Stage,
+  { cache, clock }: FakePeerStage,
   { recordError, recordSuccess }: ReturnType<typeof createNodeHealth>,
   nodes: Map<string, NodeInfo>,
   { outcomes }: Round,

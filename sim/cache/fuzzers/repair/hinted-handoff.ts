@@ -5,15 +5,15 @@
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
-import { amongFakePeers, type FakeOptions, SELF, type Stage } from "../harness/fake-peers.ts";
+import { amongFakePeers, type FakeOptions, SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import {
   GRACE_MS,
   HINT_MS,
   isLong,
   LONG,
-  type FakeTakers,
-  playTakers,
+  type FakeHintTargets,
+  fakeHintTargets,
   ROUND_MS,
 } from "./fake-hint-targets.ts";
 import { recordOf } from "./fake-messages.ts";
@@ -32,10 +32,10 @@ const OPTIONS: FakeOptions = {
   timing: { repairMs: ROUND_MS, graceMs: GRACE_MS },
 };
 
-export function checkHandedHints(pick: RandomInt): Promise<string | null> {
+export function checkHintedHandoff(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, OPTIONS, async (stage) => {
     const { cache, kit, move, nowMs, pass } = stage;
-    const takers = playTakers(pick, stage);
+    const takers = fakeHintTargets(pick, stage);
     const { hints } = takers;
     await disturb(pick, stage, takers);
     if (pick(3) === 0) {
@@ -55,7 +55,11 @@ export function checkHandedHints(pick: RandomInt): Promise<string | null> {
 }
 
 /** Makes replicas miss writes, go silent and lose connections, and steps the wall clock. In the last round, they miss most keys. */
-async function disturb(pick: RandomInt, stage: Stage, { add, reset, silent }: FakeTakers): Promise<void> {
+async function disturb(
+  pick: RandomInt,
+  stage: FakePeerStage,
+  { add, reset, silent }: FakeHintTargets,
+): Promise<void> {
   const { kit, nowMs, pass, shift } = stage;
   let counter = 0;
 

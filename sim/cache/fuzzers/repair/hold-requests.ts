@@ -7,7 +7,7 @@ import type { SettleReply } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";
 import { FIVE, keysOf, TTL_MS } from "../harness/settings.ts";
-import { amongFakePeers, type Stage } from "../harness/fake-peers.ts";
+import { amongFakePeers, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
 
@@ -16,7 +16,7 @@ const MEMBERS = FIVE.slice(0, 4);
 const SYNC_MS = 4;
 const QUESTIONS = 10;
 
-export function checkVouchedRecords(pick: RandomInt): Promise<string | null> {
+export function checkTombstoneConfirmations(pick: RandomInt): Promise<string | null> {
   const [recordsMax, syncMs] = [oneOf(pick, [2, 4, 100]), oneOf(pick, [undefined, SYNC_MS])];
   const options = { peers: MEMBERS.slice(1), members: MEMBERS, works: [], limits: { recordsMax }, syncMs };
   return amongFakePeers(pick, options, async (stage) => {
@@ -48,10 +48,10 @@ export function checkVouchedRecords(pick: RandomInt): Promise<string | null> {
 }
 
 function mustBeTrue(
-  { kit }: Stage,
+  { kit }: FakePeerStage,
   asked: readonly CacheRecord[],
   reply: SettleReply,
-  hasRoom: boolean,
+  hasCapacity: boolean,
 ): void {
   const { store, catchUp, membership, incarnations } = kit;
   const lacking = asked
@@ -61,7 +61,7 @@ function mustBeTrue(
     .map(({ key }) => key);
   const [found, wanted] = [reply.refused, lacking].map((keys) => keys.toSorted().join());
   must(found === wanted, `the node could not vouch for [${wanted}], and refused [${found}]`);
-  const isWilling = !hasRoom || !catchUp.isDone() || !lacking.some((key) => membership.mayHold(key));
+  const isWilling = !hasCapacity || !catchUp.isDone() || !lacking.some((key) => membership.mayHold(key));
   must(isWilling, `the node had room, and refused [${found}]`);
   const incarnation = reply.known.find(({ node }) => node === "c")?.incarnation ?? 1;
   must(

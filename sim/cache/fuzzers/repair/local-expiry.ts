@@ -12,7 +12,7 @@ import { recordOf } from "./fake-messages.ts";
 const TIMING = { expiryMs: 100, graceMs: 400 };
 const TTL_MS_MAX = 600;
 
-export function checkLoneClearing(pick: RandomInt): Promise<string | null> {
+export function checkLocalPurging(pick: RandomInt): Promise<string | null> {
   const options = { peers: ["b", "c"], policy: { hasFixedOwners: false }, timing: TIMING };
   return amongFakePeers(pick, { ...options, works: ["expiry"] }, async ({ cache, kit, pass }) => {
     const startMs = kit.ttl.nowMs();

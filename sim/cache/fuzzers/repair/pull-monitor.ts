@@ -7,14 +7,14 @@ import { NO_VOTES, type Votes } from "../../../../src/base/votes.ts";
 import type { Pulled } from "../../../../src/base/state.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf } from "../harness/settings.ts";
-import { type Page, PAGE_MS_MAX, type FakeGiver } from "./fake-pull-source.ts";
-import type { Stage } from "../harness/fake-peers.ts";
+import { type Page, PAGE_MS_MAX, type FakePullSource } from "./fake-pull-source.ts";
+import type { FakePeerStage } from "../harness/fake-peers.ts";
 import type { RandomInt } from "../harness/random.ts";
 import { Steps } from "../../../../src/base/steps.ts";
 
 export const KEYS = keysOf(6);
 
-export function mustHold({ kit }: Stage, records: readonly CacheRecord[]): void {
+export function mustHold({ kit }: FakePeerStage, records: readonly CacheRecord[]): void {
   const lacking = records.find(
     ({ key, version }) => (kit.store.get(key)?.version.counter ?? 0) < version.counter,
   );
@@ -25,7 +25,7 @@ export function mustHold({ kit }: Stage, records: readonly CacheRecord[]): void 
 }
 
 /** Builds the host, whose simulated disk is slow and sometimes fails. */
-export function hostOf(pick: RandomInt, stage: Stage, giver: FakeGiver): PullHost {
+export function hostOf(pick: RandomInt, stage: FakePeerStage, giver: FakePullSource): PullHost {
   const { kit, after, judged } = stage;
   const { store, membership } = kit;
 

@@ -11,20 +11,20 @@ import type { Message, PullReply, RequestMessage, TreeReply } from "../../../../
 import { must } from "../../workload/api/api-call.ts";
 import { FIVE } from "../harness/settings.ts";
 import { drawRecord, drawSizes, MIXED_KEYS, RANKS } from "./drawn-records.ts";
-import { amongFakePeers, type Stage } from "../harness/fake-peers.ts";
+import { amongFakePeers, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const ASKER = "b";
 const MEMBERS = FIVE.slice(0, 4);
 const ROUNDS = 14;
 
-interface Scene extends Stage {
+interface Scene extends FakePeerStage {
   /** The records of the keys that both the node and the requester own, sorted by key. */
   readonly shared: readonly CacheRecord[];
   readonly ask: <Reply extends Message>(fields: Partial<RequestMessage>) => Reply;
 }
 
-export function checkGivenPages(pick: RandomInt): Promise<string | null> {
+export function checkPullResponses(pick: RandomInt): Promise<string | null> {
   const hooks = { ...NO_HOOKS, sizes: drawSizes(pick) };
   return amongFakePeers(pick, { peers: MEMBERS.slice(1), works: [], hooks }, async (stage) => {
     const { store, membership, catchUp, ttl } = stage.kit;
@@ -46,7 +46,7 @@ export function checkGivenPages(pick: RandomInt): Promise<string | null> {
   });
 }
 
-function createAsk({ kit, onSend, deliver }: Stage): Scene["ask"] {
+function createAsk({ kit, onSend, deliver }: FakePeerStage): Scene["ask"] {
   const sent: Message[] = [];
   let request = 0;
   onSend((to, message) => void (to === ASKER && "requester" in message && sent.push(message)));

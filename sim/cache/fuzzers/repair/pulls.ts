@@ -6,8 +6,8 @@ import { createPulls, type Pulls } from "../../../../src/replication/repair/pull
 import { takeAll } from "../../../../src/replication/repair/take-all.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
-import { GIVER, PAGE_MS_MAX, type FakeGiver, playGiver } from "./fake-pull-source.ts";
-import { amongFakePeers, SELF, type Stage } from "../harness/fake-peers.ts";
+import { GIVER, PAGE_MS_MAX, type FakePullSource, fakePullSource } from "./fake-pull-source.ts";
+import { amongFakePeers, SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { hostOf, KEYS, mustHold } from "./pull-monitor.ts";
 
@@ -21,10 +21,10 @@ interface Waiter {
   giveUp: () => void;
 }
 
-export function checkWholePulls(pick: RandomInt): Promise<string | null> {
+export function checkPullCompleteness(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, { peers: [GIVER, "c"], works: [] }, async (stage) => {
     const { cache, kit, clock, judged, nowMs, pass } = stage;
-    const giver = playGiver(pick, stage);
+    const giver = fakePullSource(pick, stage);
     const pulls = createPulls(hostOf(pick, stage, giver));
     watchBeginnings(stage, pulls);
     const waiters: Waiter[] = [];
@@ -87,7 +87,7 @@ export function checkWholePulls(pick: RandomInt): Promise<string | null> {
 }
 
 /** Checks that a pull counts as in-flight work from its first page request. */
-function watchBeginnings({ nowMs, onSend }: Stage, pulls: Pulls): void {
+function watchBeginnings({ nowMs, onSend }: FakePeerStage, pulls: Pulls): void {
   let first = { request: 0, sentMs: 0 };
   onSend((_to, page) => {
     if (page.type !== "pull") return;
@@ -102,9 +102,9 @@ function watchBeginnings({ nowMs, onSend }: Stage, pulls: Pulls): void {
 
 /** Checks that pulls end through `tend` alone, once the peer either replies to everything or is down. */
 async function mustEnd(
-  { cache, pass }: Stage,
+  { cache, pass }: FakePeerStage,
   pulls: Pulls,
-  giver: FakeGiver,
+  giver: FakePullSource,
   isGone: boolean,
 ): Promise<void> {
   Object.assign(giver, { isCalm: true, isSilent: isGone });

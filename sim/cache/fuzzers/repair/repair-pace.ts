@@ -5,7 +5,7 @@
 import { isRollCall } from "../../../../src/replication/membership/roll-call.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { FIVE } from "../harness/settings.ts";
-import { amongFakePeers, SELF, type Stage } from "../harness/fake-peers.ts";
+import { amongFakePeers, SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const PEERS = FIVE.filter((node) => node !== SELF);
@@ -51,7 +51,7 @@ export function checkRepairPace(pick: RandomInt): Promise<string | null> {
   });
 }
 
-function createListen({ kit, nowMs, onSend, pass }: Stage): Listen {
+function createListen({ kit, nowMs, onSend, pass }: FakePeerStage): Listen {
   const questions: Question[] = [];
   onSend((to, message) => {
     const isAsked = message.type === "tree" || (message.type === "pull" && !isRollCall(message));
@@ -64,7 +64,7 @@ function createListen({ kit, nowMs, onSend, pass }: Stage): Listen {
   };
 }
 
-async function mustTakeTurns({ kit, nowMs }: Stage, listen: Listen): Promise<void> {
+async function mustTakeTurns({ kit, nowMs }: FakePeerStage, listen: Listen): Promise<void> {
   const { others } = kit.membership;
   const turns = (await listen(others.length + 1)).filter(({ type }) => type === "tree").map(({ to }) => to);
   const skipped = others.find((peer) => !turns.includes(peer));
@@ -76,7 +76,11 @@ async function mustTakeTurns({ kit, nowMs }: Stage, listen: Listen): Promise<voi
   must(sinceMs <= nowMs(), `the node waited for comparisons, and told of work under way since ${sinceMs}`);
 }
 
-async function mustHurry({ kit, nowMs }: Stage, listen: Listen, givers: readonly string[]): Promise<void> {
+async function mustHurry(
+  { kit, nowMs }: FakePeerStage,
+  listen: Listen,
+  givers: readonly string[],
+): Promise<void> {
   const { repairMs } = kit.timing;
   const questions = await listen(4);
   for (const giver of givers) {
@@ -97,7 +101,11 @@ async function mustHurry({ kit, nowMs }: Stage, listen: Listen, givers: readonly
 }
 
 /** After the node has caught up, its remaining pulls must continue for live peers and stop for down ones. */
-async function mustTend(pick: RandomInt, { kit, nowMs, reset }: Stage, listen: Listen): Promise<void> {
+async function mustTend(
+  pick: RandomInt,
+  { kit, nowMs, reset }: FakePeerStage,
+  listen: Listen,
+): Promise<void> {
   const { others } = kit.membership;
   const [caughtUpMs, gone] = [nowMs(), others.filter(() => pick(2) === 0)];
   gone.forEach(reset);

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { BackgroundWork } from "../../../../src/replication/repair/background.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { KEY, TTL_MS } from "../harness/settings.ts";
-import { amongFakePeers, type Stage } from "../harness/fake-peers.ts";
+import { amongFakePeers, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
 
@@ -61,7 +61,7 @@ export function checkSupervisedWork(pick: RandomInt): Promise<string | null> {
  * round.
  */
 function watchRounds(
-  { cache, judged, nowMs, onSend }: Stage,
+  { cache, judged, nowMs, onSend }: FakePeerStage,
   periods: Readonly<Record<BackgroundWork, number>>,
 ) {
   const reported: string[] = [];

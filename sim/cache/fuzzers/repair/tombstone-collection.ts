@@ -8,7 +8,7 @@ import type { CacheRecord } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { FIVE, keysOf, TTL_MS } from "../harness/settings.ts";
 import { FakeReplicas, type Treatment } from "./fake-replicas.ts";
-import { amongFakePeers, type FakeOptions, SELF, type Stage } from "../harness/fake-peers.ts";
+import { amongFakePeers, type FakeOptions, SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
 
@@ -47,7 +47,7 @@ function drawOptions(pick: RandomInt): FakeOptions & { readonly members: readonl
   };
 }
 
-export function checkSettledTogether(pick: RandomInt): Promise<string | null> {
+export function checkTombstoneCollection(pick: RandomInt): Promise<string | null> {
   const options = drawOptions(pick);
   return amongFakePeers(pick, options, async (stage) => {
     const { cache, kit, after, nowMs, pass } = stage;
@@ -98,7 +98,7 @@ export function checkSettledTogether(pick: RandomInt): Promise<string | null> {
 /** Writes and overwrites records, steps the wall clock, and changes the membership. */
 async function disturb(
   pick: RandomInt,
-  stage: Stage,
+  stage: FakePeerStage,
   { put, move }: FakeReplicas,
   first: readonly string[],
 ): Promise<void> {
@@ -135,7 +135,7 @@ async function disturb(
 
 /** Checks that records are purged in time. Replicas take turns to start the purge, one grace period apart in rank order. */
 async function mustDropInTime(
-  { kit, pass }: Stage,
+  { kit, pass }: FakePeerStage,
   { held }: FakeReplicas,
   isBlocked: (key: string) => boolean,
 ): Promise<void> {

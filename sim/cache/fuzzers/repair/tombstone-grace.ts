@@ -13,7 +13,7 @@ const BRIEF_MS = 300;
 const FORGOTTEN_MS = BRIEF_MS + 4 * TIMING.graceMs;
 
 /** A partitioned node may delay the purge of only the keys that it owns. */
-export function checkForgottenBesideSilent(pick: RandomInt): Promise<string | null> {
+export function checkPurgeDuringPartition(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits(oneOf(pick, SAFE_POLICIES));
   const options = { nodes: FIVE, policy, timing: TIMING, defaultTtlMs: BRIEF_MS };
   return inTimedCluster(pick, options, async ({ caches, network, within }) => {
@@ -34,7 +34,7 @@ export function checkForgottenBesideSilent(pick: RandomInt): Promise<string | nu
 }
 
 /** Purging a tombstone must not appear in the change feed. */
-export function checkFollowedForgetting(pick: RandomInt): Promise<string | null> {
+export function checkPurgeInChangeFeed(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, SAFE_POLICIES), timing: TIMING, defaultTtlMs: BRIEF_MS };
   return inTimedCluster(pick, options, async ({ caches, pass, within }) => {
     const heard: unknown[] = [];

@@ -13,7 +13,7 @@ const idsOf = (members: readonly Member[] | null): Group => (members ?? []).map(
 /** Returns how many other nodes of a group are needed to intersect every majority that included this node. */
 const meetingMajorities = (size: number): number => size - Math.floor(size / 2);
 
-export class Gifts {
+export class CatchUpModel {
   isDone = false;
   isFirst = false;
   votes: Votes = NO_VOTES;

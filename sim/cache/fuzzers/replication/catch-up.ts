@@ -13,7 +13,7 @@ import { createInitialState, type Pulled } from "../../../../src/base/state.ts";
 import { keysOf } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { mustMatch } from "./expected.ts";
-import { Gifts, SELF } from "./catch-up-model.ts";
+import { CatchUpModel, SELF } from "./catch-up-model.ts";
 import { Steps } from "../../../../src/base/steps.ts";
 
 const PEERS = ["b", "c", "d", "e", "f"];
@@ -44,7 +44,7 @@ function createScene(pick: RandomInt, clock: Clock, replication: number, configu
   });
   const incarnations = createIncarnations(state, new Set([SELF, ...PEERS]));
   const catchUp = createCatchUp(SELF, state, membership, incarnations, needed);
-  return { pick, state, membership, incarnations, catchUp, gifts: new Gifts(membership, needed) };
+  return { pick, state, membership, incarnations, catchUp, gifts: new CatchUpModel(membership, needed) };
 }
 
 type Scene = ReturnType<typeof createScene>;

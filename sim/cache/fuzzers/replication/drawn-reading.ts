@@ -3,7 +3,7 @@ import type { CacheRecord } from "../../../../src/index.ts";
 import { isValue } from "../../../../src/storage/store/stored-value.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
-import { closeVersions, give, recordsOf, type Scene, tripMs } from "./scene.ts";
+import { closeVersions, give, recordsOf, type ReplicationScene, tripMs } from "./scene.ts";
 
 /** The stored form of a negative entry, which records that a loader found no value. */
 const NO_VALUE = "@0:";
@@ -19,7 +19,7 @@ export interface Reading {
   readonly replacement: CacheRecord | undefined;
 }
 
-export function drawReading(scene: Scene): Reading {
+export function drawReading(scene: ReplicationScene): Reading {
   const { pick, key, replicas, voters, read, clock, clockSkewMs, counter } = scene;
   const [startMs, answersMs] = [clock.now().wallMs, tripMs(scene, read)];
   const lifetimes = [TTL_MS, TTL_MS, 0, answersMs - MOMENT_MS, answersMs + MOMENT_MS];
@@ -48,13 +48,13 @@ export function drawReading(scene: Scene): Reading {
   return { startMs, made: [...made, replacement], newest, isAgreed, replacement };
 }
 
-function isLive({ clockSkewMs }: Scene, record: CacheRecord | undefined, atMs: number): boolean {
+function isLive({ clockSkewMs }: ReplicationScene, record: CacheRecord | undefined, atMs: number): boolean {
   return record !== undefined && isValue(record.value) && atMs + clockSkewMs < record.expireAtMs;
 }
 
 /** Returns the record that a call must find if it decides at `atMs`, or undefined for a miss. */
 export function presentAt(
-  scene: Scene,
+  scene: ReplicationScene,
   { startMs, newest, replacement }: Reading,
   atMs: number,
 ): CacheRecord | undefined {
@@ -63,7 +63,7 @@ export function presentAt(
 }
 
 /** Whether the value may expire during the call, which can cost extra round trips. */
-export function mayReadAgain(scene: Scene, { startMs, newest }: Reading): boolean {
+export function mayReadAgain(scene: ReplicationScene, { startMs, newest }: Reading): boolean {
   const leftMs = (newest?.expireAtMs ?? 0) - scene.clockSkewMs - startMs;
   return leftMs > 0 && leftMs < TTL_MS;
 }

@@ -46,6 +46,6 @@ function tryNodes(pick: RandomInt, nodes: readonly string[]): Promise<string | n
   });
 }
 
-export async function checkLastMoments(pick: RandomInt): Promise<string | null> {
+export async function checkReadsNearExpiry(pick: RandomInt): Promise<string | null> {
   return (await tryNodes(pick, ["a"])) ?? tryNodes(pick, ["a", "b", "c"]);
 }

@@ -16,7 +16,7 @@ export class Replica {
   kit!: PolicyKit;
   node!: PolicyNode;
   end: WriteEnd = "kept";
-  hasRoom = true;
+  hasCapacity = true;
   /** The pending disk writes, or null if the disk completes them immediately. */
   writes: (() => void)[] | null = null;
   readonly replies: ReplyMessage[] = [];
@@ -28,8 +28,8 @@ export class Replica {
       else this.writes.push(write);
     };
     const reply: PolicyKit["reply"] = (to, message) => void (to === SUCCESSOR && this.replies.push(message));
-    const wants = (record: CacheRecord): boolean => this.hasRoom && kit.store.wants(record);
-    const apply = (record: CacheRecord): boolean => this.hasRoom && kit.store.apply(record);
+    const wants = (record: CacheRecord): boolean => this.hasCapacity && kit.store.wants(record);
+    const apply = (record: CacheRecord): boolean => this.hasCapacity && kit.store.apply(record);
     this.kit = kit;
     return (this.node = asyncPrimary.create({ ...kit, store: { ...kit.store, wants, apply }, keep, reply }));
   }

@@ -35,8 +35,8 @@ function tryFollower(pick: RandomInt, replica: Replica): void {
     const record = pick(3) === 0 ? null : recordAt(counterAt(epoch) + 1 + pick(4));
     const isNew = epoch >= heard && (record?.version.counter ?? 0) > (held?.version.counter ?? 0);
     replica.end = oneOf(pick, ["kept", "kept", "full", "failed"] as const);
-    replica.hasRoom = !isNew || replica.end !== "full" || pick(2) === 0;
-    replica.writes = replica.hasRoom && pick(2) === 0 ? [] : null;
+    replica.hasCapacity = !isNew || replica.end !== "full" || pick(2) === 0;
+    replica.writes = replica.hasCapacity && pick(2) === 0 ? [] : null;
     const done = `an owner in epoch ${heard} got ${JSON.stringify({ epoch, record })}, and its disk said "${replica.end}"`;
     replica.ask(record === null ? "lead" : "append", record, record === null ? { epoch } : { base: null });
     must(

@@ -1,14 +1,14 @@
 import type { Fuzzer } from "../harness/fuzzer.ts";
 import { checkFollowingReplicas } from "./followers.ts";
-import { checkLastMoments } from "./expiry-agreement.ts";
+import { checkReadsNearExpiry } from "./expiry-agreement.ts";
 import { checkLoadsInPlace } from "./loads-in-place.ts";
 import { checkMissedWrites } from "./missed-writes.ts";
 import { checkRenewedValues } from "./renewed-values.ts";
 import { checkQuorumParts, checkRepairParts } from "./replica-parts.ts";
-import { checkCosts, checkHedgedReads, checkLastKeys } from "./round-trips.ts";
+import { checkCosts, checkHedgedReads, checkRecentKeyCache } from "./round-trips.ts";
 import { checkAbdReads, checkAbdWrites, checkQuorumReads, checkQuorumWrites } from "./scripted-policies.ts";
 import { checkLostConfirmation, checkRenewedMeanwhile } from "./lost-replies.ts";
-import { checkWrongStamps } from "./skewed-timestamps.ts";
+import { checkSkewedTimestamps } from "./skewed-timestamps.ts";
 
 /** The fuzzers of quorums and replicas. */
 export const REPLICATION_FUZZERS = {
@@ -17,8 +17,8 @@ export const REPLICATION_FUZZERS = {
   costs: checkCosts,
   "following-owners": checkFollowingReplicas,
   "hedged-reads": checkHedgedReads,
-  "last-keys": checkLastKeys,
-  "last-moments": checkLastMoments,
+  "last-keys": checkRecentKeyCache,
+  "last-moments": checkReadsNearExpiry,
   "loads-in-place": checkLoadsInPlace,
   "lost-confirmation": checkLostConfirmation,
   "missed-writes": checkMissedWrites,
@@ -28,5 +28,5 @@ export const REPLICATION_FUZZERS = {
   "renewed-meanwhile": checkRenewedMeanwhile,
   "renewed-values": checkRenewedValues,
   "repair-parts": checkRepairParts,
-  "wrong-stamps": checkWrongStamps,
+  "wrong-stamps": checkSkewedTimestamps,
 } as const satisfies Record<string, Fuzzer>;

@@ -67,7 +67,7 @@ export function checkCosts(pick: RandomInt): Promise<string | null> {
 }
 
 /** With `paxos`, a node caches the keys that it changed most recently. Changing one of those again must take one round trip. */
-export function checkLastKeys(pick: RandomInt): Promise<string | null> {
+export function checkRecentKeyCache(pick: RandomInt): Promise<string | null> {
   const count = 2 + pick(4);
   const hooks = { ...NO_HOOKS, sizes: { ownRecords: count, ownVersions: count } };
   const options = {

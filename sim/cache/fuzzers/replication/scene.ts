@@ -5,13 +5,13 @@ import type { CacheEvent } from "../../../../src/base/observe/events.ts";
 import { problemOf, must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { oneOf, shuffled } from "../harness/random.ts";
-import { DEADLINE_MS, LIMITS, type Stage, type ScriptedNode } from "./scripted-cluster.ts";
+import { DEADLINE_MS, LIMITS, type ScriptedCluster, type ScriptedNode } from "./scripted-cluster.ts";
 
 export const STAMPS_PER_MS = 1024;
 /** Enough time for every response that is not lost to arrive. */
 export const SETTLED_MS = DEADLINE_MS / 2;
 
-export interface Scene extends Stage {
+export interface ReplicationScene extends ScriptedCluster {
   readonly key: string;
   readonly asker: ScriptedNode;
   /** The key's replicas, nearest first. */
@@ -24,9 +24,9 @@ export interface Scene extends Stage {
   readonly notes: string[];
 }
 
-export type Story = (scene: Scene) => Promise<void>;
+export type Story = (scene: ReplicationScene) => Promise<void>;
 
-function drawScene(stage: Stage, key: string): Scene {
+function drawScene(stage: ScriptedCluster, key: string): ReplicationScene {
   const { pick, links, read, write, clock } = stage;
   const nodes = shuffled(pick, stage.nodes);
   const asker = nodes[0] as ScriptedNode;
@@ -52,7 +52,7 @@ function drawScene(stage: Stage, key: string): Scene {
   return { ...stage, key, asker, replicas, voters, counter, notes };
 }
 
-export async function play(stage: Stage, stories: readonly Story[]): Promise<void> {
+export async function play(stage: ScriptedCluster, stories: readonly Story[]): Promise<void> {
   for (const [place, story] of stories.entries()) {
     const scene = drawScene(stage, `key ${place}`);
     await story(scene).catch((error) => must(false, `${scene.notes.join("; ")}: ${problemOf(error)}`));
@@ -64,31 +64,35 @@ export async function play(stage: Stage, stories: readonly Story[]): Promise<voi
 export const namesOf = (nodes: readonly ScriptedNode[]): string[] => nodes.map(({ name }) => name);
 
 /** Returns the round-trip time to the nearest `count` responding replicas. */
-export const tripMs = ({ voters }: Scene, count: number): number => 2 * (voters[count - 1]?.distanceMs ?? 0);
+export const tripMs = ({ voters }: ReplicationScene, count: number): number =>
+  2 * (voters[count - 1]?.distanceMs ?? 0);
 
 export function compareRecords(one: CacheRecord | undefined, other: CacheRecord | undefined): number {
   return compareMaybeVersions(one?.version ?? null, other?.version ?? null);
 }
 
 /** Returns these replicas' records of the key, newest first. */
-export function recordsOf({ key }: Scene, replicas: readonly ScriptedNode[]): CacheRecord[] {
+export function recordsOf({ key }: ReplicationScene, replicas: readonly ScriptedNode[]): CacheRecord[] {
   return replicas.flatMap((replica) => replica.recordOf(key) ?? []).toSorted((a, b) => compareRecords(b, a));
 }
 
 /** The replicas that hold this record or a newer one. */
-export function holdersOf({ key, replicas }: Scene, record: CacheRecord | undefined): ScriptedNode[] {
+export function holdersOf(
+  { key, replicas }: ReplicationScene,
+  record: CacheRecord | undefined,
+): ScriptedNode[] {
   return replicas.filter((replica) => compareRecords(replica.recordOf(key), record) >= 0);
 }
 
 /** Returns ascending versions, each of which differs minimally from the previous one. */
-export function closeVersions({ counter }: Scene): Version[] {
+export function closeVersions({ counter }: ReplicationScene): Version[] {
   const write = { counter, node: "y", incarnation: 1 };
   const load = { number: 0x1_0000_0000, node: "y", incarnation: 1 };
   const writes = [{ incarnation: 2 }, { node: "z" }, { counter: counter + 1 }];
   return [write, { ...write, revision: load }, ...writes.map((other) => ({ ...write, ...other }))];
 }
 
-export function give({ notes }: Scene, replica: ScriptedNode, record: CacheRecord): void {
+export function give({ notes }: ReplicationScene, replica: ScriptedNode, record: CacheRecord): void {
   replica.kit.store.apply(record);
   const { version, value, expireAtMs } = record;
   const leftMs = expireAtMs - replica.kit.ttl.nowMs();
@@ -96,8 +100,8 @@ export function give({ notes }: Scene, replica: ScriptedNode, record: CacheRecor
 }
 
 /** Fills a node with other keys until it reaches the limit. Unless `hasReserve` is true, also fills its reserve capacity. */
-export function cram(
-  scene: Scene,
+export function fillToCapacity(
+  scene: ReplicationScene,
   node: ScriptedNode,
   limit: keyof typeof LIMITS,
   hasReserve: boolean,

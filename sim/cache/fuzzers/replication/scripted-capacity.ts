@@ -7,33 +7,35 @@ import { mustMatch } from "./expected.ts";
 import {
   closeVersions,
   compareRecords,
-  cram,
+  fillToCapacity,
   eventsOf,
   give,
   namesOf,
   recordsOf,
-  type Scene,
+  type ReplicationScene,
   SETTLED_MS,
   tripMs,
 } from "./scene.ts";
 import { LIMITS, type ScriptedNode } from "./scripted-cluster.ts";
 import { drawPast } from "./scripted-writes.ts";
 
-export async function tryCrampedWrite(scene: Scene): Promise<void> {
+export async function tryCrampedWrite(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, voters, write, isAbd } = scene;
   const known = drawPast(scene)[replicas.length - write];
   const [limit, hasReserve] = [oneOf(pick, ["recordsMax", "bytesMax"] as const), pick(2) === 0];
-  for (const node of scene.nodes) if (pick(3) > 0) cram(scene, node, limit, hasReserve);
+  for (const node of scene.nodes) if (pick(3) > 0) fillToCapacity(scene, node, limit, hasReserve);
   const value = oneOf(pick, [2, 2000, 20_000, 20_000]);
-  const lacksRoom = ({ kit }: ScriptedNode): boolean => !kit.store.hasRoomFor({ key, value: String(value) });
-  const [full, asksFirst] = [replicas.filter(lacksRoom), isAbd || lacksRoom(asker)];
-  const isBlocked = asksFirst && voters.slice(0, write).filter(lacksRoom).length > replicas.length - write;
-  const hasRoom = voters.filter((replica) => !full.includes(replica)).length >= write;
+  const lacksCapacity = ({ kit }: ScriptedNode): boolean =>
+    !kit.store.hasRoomFor({ key, value: String(value) });
+  const [full, asksFirst] = [replicas.filter(lacksCapacity), isAbd || lacksCapacity(asker)];
+  const isBlocked =
+    asksFirst && voters.slice(0, write).filter(lacksCapacity).length > replicas.length - write;
+  const hasCapacity = voters.filter((replica) => !full.includes(replica)).length >= write;
   const { error } = await endOf(asker.cache.set(key, value));
   await scene.pass(SETTLED_MS);
   const keepers = replicas.filter((replica) => replica.recordOf(key)?.value === String(value));
   scene.notes.push(`a set of ${value} ended with ${String(error)}, and ${namesOf(keepers).join()} kept it`);
-  must(error === null || !hasRoom, "enough owners had room");
+  must(error === null || !hasCapacity, "enough owners had room");
   must(
     error instanceof StoreFullError === isBlocked,
     "a write must be refused exactly if too many say so first",
@@ -58,7 +60,7 @@ const REFUSALS = {
  * the reason.
  */
 export function requireRefusals(
-  { asker, replicas, write }: Scene,
+  { asker, replicas, write }: ReplicationScene,
   error: unknown,
   mayRefuse: readonly string[],
   reason: keyof typeof REFUSALS,
@@ -86,9 +88,9 @@ export function requireRefusals(
 }
 
 /** A delete on full nodes must succeed by using their reserve capacity, without extra round trips. */
-export async function tryCrampedDelete(scene: Scene): Promise<void> {
+export async function tryCrampedDelete(scene: ReplicationScene): Promise<void> {
   const { key, asker, clock, isAbd, write } = scene;
-  for (const node of scene.nodes) cram(scene, node, "recordsMax", true);
+  for (const node of scene.nodes) fillToCapacity(scene, node, "recordsMax", true);
   const startMs = clock.now().monoMs;
   await asker.cache.delete(key);
   const [tookMs, mostMs] = [clock.now().monoMs - startMs, tripMs(scene, write) * (isAbd ? 2 : 1)];
@@ -96,18 +98,18 @@ export async function tryCrampedDelete(scene: Scene): Promise<void> {
 }
 
 /** Under `abd`, a read must fail if it cannot write its value back to a majority. Otherwise the next read could miss that value. */
-export async function tryCrampedRead(scene: Scene): Promise<void> {
+export async function tryCrampedRead(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, voters, write, clock } = scene;
   const [holder, version] = [oneOf(pick, voters.slice(0, write)), oneOf(pick, closeVersions(scene))];
   give(scene, holder, { key, version, value: "1", expireAtMs: clock.now().wallMs + TTL_MS, operation: 1 });
-  for (const replica of replicas) cram(scene, replica, "recordsMax", false);
+  for (const replica of replicas) fillToCapacity(scene, replica, "recordsMax", false);
   const { value, error } = await endOf(asker.cache.get(key));
   const done = `a get that too few have room for ended with ${String(value ?? error)}`;
   must(error instanceof UnavailableError && error.answers?.needed === write, done);
 }
 
 /** With `lru`, a value larger than the whole store must not be sent to any replica. */
-export async function tryOversized(scene: Scene): Promise<void> {
+export async function tryOversized(scene: ReplicationScene): Promise<void> {
   const { key, asker, replicas } = scene;
   const value = "x".repeat(LIMITS.bytesMax);
   const { error } = await endOf(asker.cache.set(key, value));

@@ -70,7 +70,7 @@ export class ScriptedNode {
   }
 }
 
-export interface Stage extends VirtualTime {
+export interface ScriptedCluster extends VirtualTime {
   readonly pick: RandomInt;
   readonly isAbd: boolean;
   readonly nodes: readonly ScriptedNode[];
@@ -93,7 +93,7 @@ function scripted(name: string, nodeOf: (name: string) => ScriptedNode): Policy 
 export function inScriptedCluster(
   pick: RandomInt,
   { policy, eviction }: { readonly policy: "abd" | "quorum"; readonly eviction?: "lru" },
-  play: (stage: Stage) => Promise<void>,
+  play: (stage: ScriptedCluster) => Promise<void>,
 ): Promise<string | null> {
   const replication = oneOf(pick, [3, 3, 4, 5]);
   const nodes = FIVE.slice(0, replication + 1).map((name) => new ScriptedNode(name));

@@ -4,7 +4,15 @@ import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
 import { mustMatch } from "./expected.ts";
-import { closeVersions, compareRecords, give, namesOf, type Scene, SETTLED_MS, tripMs } from "./scene.ts";
+import {
+  closeVersions,
+  compareRecords,
+  give,
+  namesOf,
+  type ReplicationScene,
+  SETTLED_MS,
+  tripMs,
+} from "./scene.ts";
 import { DEADLINE_MS, LATE_MS, type ScriptedNode } from "./scripted-cluster.ts";
 
 /** A margin around the late-reply limit, which grows by an eighth of `clockSkewMs` because the grace period does. */
@@ -15,7 +23,7 @@ const MARGIN_MS = 3;
  * tombstones.
  */
 export async function requireHints(
-  scene: Scene,
+  scene: ReplicationScene,
   written: CacheRecord | undefined,
   sinceMs: number,
 ): Promise<void> {
@@ -40,7 +48,7 @@ export async function requireHints(
 }
 
 /** A read is in flight until its last reply. It must repair that late replica, unless a tombstone may have been purged by then. */
-export async function tryLateReplica(scene: Scene): Promise<void> {
+export async function tryLateReplica(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, voters, read, clock } = scene;
   if (voters.length === read || tripMs(scene, read) === 0) return;
   const [late, isTooLate] = [voters.at(-1) as ScriptedNode, pick(2) === 0];

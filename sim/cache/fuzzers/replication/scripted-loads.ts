@@ -4,12 +4,21 @@ import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
 import { mustMatch } from "./expected.ts";
-import { closeVersions, cram, eventsOf, give, recordsOf, type Scene, SETTLED_MS, tripMs } from "./scene.ts";
+import {
+  closeVersions,
+  fillToCapacity,
+  eventsOf,
+  give,
+  recordsOf,
+  type ReplicationScene,
+  SETTLED_MS,
+  tripMs,
+} from "./scene.ts";
 
 const LOADED = 7;
 
 /** Gives all replicas an expired or deleted record. Some have since purged it, along with newer records of other keys. */
-function drawEnded(scene: Scene): void {
+function drawEnded(scene: ReplicationScene): void {
   const { pick, key, replicas, voters, read, clock } = scene;
   const [version, value] = [oneOf(pick, closeVersions(scene)), oneOf(pick, [null, "1"])];
   const ended: CacheRecord = { key, version, value, expireAtMs: clock.now().wallMs, operation: 1 };
@@ -24,7 +33,7 @@ function drawEnded(scene: Scene): void {
   }
 }
 
-export async function tryLoad(scene: Scene): Promise<void> {
+export async function tryLoad(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, voters, read, write, clock } = scene;
   drawEnded(scene);
   const isRegular = Math.min(read, write) + write > replicas.length;
@@ -50,10 +59,10 @@ export async function tryLoad(scene: Scene): Promise<void> {
 }
 
 /** A full replica must not store a loaded value. Once there is capacity again, loads must soon return to their usual cost. */
-export async function tryCrampedLoad(scene: Scene): Promise<void> {
+export async function tryCrampedLoad(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, nodes, read, write, clock } = scene;
   const readsMeanwhile = pick(2) === 0;
-  for (const node of nodes) cram(scene, node, "recordsMax", true);
+  for (const node of nodes) fillToCapacity(scene, node, "recordsMax", true);
   const load = async (): Promise<number> => (readsMeanwhile && (await asker.cache.get("other 0")), LOADED);
   // Make every node respond, since the loader may read another key with different replicas.
   for (const node of nodes)

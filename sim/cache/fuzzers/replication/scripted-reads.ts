@@ -9,10 +9,18 @@ import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
 import { drawReading, mayReadAgain, presentAt, type Reading } from "./drawn-reading.ts";
 import { mustMatch } from "./expected.ts";
-import { compareRecords, eventsOf, holdersOf, recordsOf, type Scene, SETTLED_MS, tripMs } from "./scene.ts";
+import {
+  compareRecords,
+  eventsOf,
+  holdersOf,
+  recordsOf,
+  type ReplicationScene,
+  SETTLED_MS,
+  tripMs,
+} from "./scene.ts";
 import type { ScriptedNode } from "./scripted-cluster.ts";
 
-export async function tryRead(scene: Scene): Promise<void> {
+export async function tryRead(scene: ReplicationScene): Promise<void> {
   const { key, asker, clock, isAbd, read } = scene;
   const reading = drawReading(scene);
   const [held, [newestOfAll]] = [asker.recordOf(key), recordsOf(scene, scene.voters)];
@@ -35,7 +43,7 @@ export async function tryRead(scene: Scene): Promise<void> {
 }
 
 /** Returns the most requests that a get may send: one read per replica, and each record at most once to replicas that lack it. */
-function requestsMax(scene: Scene, { newest, isAgreed }: Reading): number {
+function requestsMax(scene: ReplicationScene, { newest, isAgreed }: Reading): number {
   const { key, asker, replicas, voters, read, isAbd } = scene;
   const reported = [...new Set(recordsOf(scene, voters))];
   function storesAt(replica: ScriptedNode): number {
@@ -46,7 +54,7 @@ function requestsMax(scene: Scene, { newest, isAgreed }: Reading): number {
   return replicas.reduce((sum, replica) => (replica === asker ? sum : sum + 1 + storesAt(replica)), 0);
 }
 
-export async function tryTouch(scene: Scene): Promise<void> {
+export async function tryTouch(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, clock, read, write } = scene;
   const reading = drawReading(scene);
   const [ttlMs, [newestOfAll]] = [oneOf(pick, [TTL_MS / 2, 2 * TTL_MS]), recordsOf(scene, scene.voters)];
@@ -70,7 +78,7 @@ export async function tryTouch(scene: Scene): Promise<void> {
   }
 }
 
-function newRecords(scene: Scene, { made }: Reading): CacheRecord[] {
+function newRecords(scene: ReplicationScene, { made }: Reading): CacheRecord[] {
   const isSame = (one: CacheRecord, other: CacheRecord): boolean =>
     compareRecords(one, other) === 0 && one.value === other.value && one.expireAtMs === other.expireAtMs;
   return recordsOf(scene, scene.replicas).filter((record) => !made.some((other) => isSame(record, other)));
@@ -80,7 +88,11 @@ function newRecords(scene: Scene, { made }: Reading): CacheRecord[] {
  * Checks read repair. `abd` must store the newest record on a majority before returning. `quorum` must send it to every
  * responder, even late ones.
  */
-async function requireRepair(scene: Scene, { newest }: Reading, newestOfAll?: CacheRecord): Promise<void> {
+async function requireRepair(
+  scene: ReplicationScene,
+  { newest }: Reading,
+  newestOfAll?: CacheRecord,
+): Promise<void> {
   const { isAbd, voters, read, write } = scene;
   if (isAbd) must(holdersOf(scene, newest).length >= write, "no majority holds what was read");
   await scene.pass(SETTLED_MS);

@@ -5,12 +5,12 @@
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { mustMatch } from "./expected.ts";
-import { give, namesOf, type Scene, SETTLED_MS, STAMPS_PER_MS } from "./scene.ts";
+import { give, namesOf, type ReplicationScene, SETTLED_MS, STAMPS_PER_MS } from "./scene.ts";
 import { requireRefusals } from "./scripted-capacity.ts";
 
 const FAR_MS = 20_000;
 
-export async function tryWriteAhead(scene: Scene): Promise<void> {
+export async function tryWriteAhead(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, voters, write } = scene;
   const behind = replicas.filter((replica) => replica !== asker && pick(3) > 0);
   for (const node of scene.nodes) if (!behind.includes(node)) node.shift.wallMs += FAR_MS;
@@ -36,7 +36,7 @@ export async function tryWriteAhead(scene: Scene): Promise<void> {
 }
 
 /** A record far in the future must block a write. A purged counter must not, or clocks could never be set back. */
-export async function tryWriteBehind(scene: Scene): Promise<void> {
+export async function tryWriteBehind(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, write, clock } = scene;
   const version = { counter: scene.counter + 3 * FAR_MS * STAMPS_PER_MS, node: "y", incarnation: 1 };
   const record = { key, version, value: "0", expireAtMs: clock.now().wallMs + FOREVER_MS, operation: 1 };

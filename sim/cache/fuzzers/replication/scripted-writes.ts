@@ -15,7 +15,7 @@ import {
   holdersOf,
   namesOf,
   recordsOf,
-  type Scene,
+  type ReplicationScene,
   SETTLED_MS,
   tripMs,
 } from "./scene.ts";
@@ -31,7 +31,7 @@ const KINDS_OF_PAST = [true, false].flatMap((holds) =>
  * Gives each replica a random history. Returns, newest first, the record that each holds or has purged, which a later write must
  * follow.
  */
-export function drawPast(scene: Scene): CacheRecord[] {
+export function drawPast(scene: ReplicationScene): CacheRecord[] {
   const { pick, key, replicas, clock } = scene;
   const usual = oneOf(pick, KINDS_OF_PAST);
   const past = replicas.flatMap((replica) => {
@@ -49,7 +49,7 @@ export function drawPast(scene: Scene): CacheRecord[] {
   return past.toSorted((a, b) => compareRecords(b, a));
 }
 
-export async function tryWrite(scene: Scene): Promise<void> {
+export async function tryWrite(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, write, clock } = scene;
   // Every write quorum includes a replica that knows this record or a newer one.
   const known = drawPast(scene)[replicas.length - write];
@@ -77,7 +77,7 @@ export async function tryWrite(scene: Scene): Promise<void> {
 }
 
 /** The node stops receiving responses during a write. It may report a definite failure only if no replica stored the write. */
-export async function tryUnheardWrite(scene: Scene): Promise<void> {
+export async function tryUnheardWrite(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, links, clock } = scene;
   drawPast(scene);
   const [before, { delayOf }] = [recordsOf(scene, replicas), links];

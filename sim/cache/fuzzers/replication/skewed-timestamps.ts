@@ -20,7 +20,7 @@ interface Scene extends VirtualTime {
   readonly aheadMs: number;
 }
 
-export async function checkWrongStamps(pick: RandomInt): Promise<string | null> {
+export async function checkSkewedTimestamps(pick: RandomInt): Promise<string | null> {
   const [time, network] = [createVirtualTime(), createInMemoryNetwork({ nodes: NODES })];
   const firstShift = { wallMs: 0, monoMs: 0 };
   const [clockSkewMs, stampAheadMs] = [oneOf(pick, [0, 30]), oneOf(pick, [50, 500])];

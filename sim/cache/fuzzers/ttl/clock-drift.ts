@@ -24,7 +24,7 @@ const WAYS_OF: Readonly<Record<string, typeof WAYS>> = {
   "async-primary": COMPARING,
 };
 
-export async function checkDriftingEnds(pick: RandomInt): Promise<string | null> {
+export async function checkExpiryUnderDrift(pick: RandomInt): Promise<string | null> {
   let problem: string | null = null;
   for (const policy of POLICIES) problem ??= await tryPolicy(pick, policy);
   return problem;

@@ -12,7 +12,7 @@ const POLICIES = ["abd", "paxos", "paxos", "async-primary"];
 const ERRORS_MS = [1000, 100_000, 4_000_000, 100_000_000, 320_000_000_000];
 const WRITES = 6;
 
-export function checkFarClocks(pick: RandomInt): Promise<string | null> {
+export function checkWrongWallClocks(pick: RandomInt): Promise<string | null> {
   const errorsMs: number[] = [];
   function clockOf(_node: string, clock: Clock): Clock {
     const errorMs = (pick(3) - 1) * oneOf(pick, ERRORS_MS);

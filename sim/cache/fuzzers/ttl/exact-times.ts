@@ -91,7 +91,7 @@ export function checkLongLoads(pick: RandomInt): Promise<string | null> {
 }
 
 /** A loader failure must pause loads of only that key on only that node, for exactly `pauseMs`. */
-export function checkPauses(pick: RandomInt): Promise<string | null> {
+export function checkLoaderBackoff(pick: RandomInt): Promise<string | null> {
   const partOf = drawPart(pick);
   return inTimedCluster(pick, { policy: oneOf(pick, POLICIES) }, async ({ caches, shift, pass }) => {
     const [cache, other] = caches;

@@ -20,7 +20,7 @@ export const MILLION = 1_000_000;
 /** The wire formats plus an invented later one, so that the node has to choose a version. */
 const FORMATS = [...WIRE_FORMATS, { ...(WIRE_FORMATS.at(-1) as WireFormat), version: WIRE_VERSION + 1 }];
 
-export interface End {
+export interface LinkEnd {
   /** The node's monotonic time. Its wall clock returns random values. */
   readonly clock: { nowMs: number };
   readonly codec: Codec;
@@ -32,7 +32,7 @@ export interface End {
   readonly say: (to: string, frame: Uint8Array) => Uint8Array;
 }
 
-export function createEnd(pick: RandomInt, clockDriftPpm: number): End {
+export function createEnd(pick: RandomInt, clockDriftPpm: number): LinkEnd {
   const newCodec = (): Codec => createCodec({ frameBytesMax: MILLION, formats: FORMATS });
   let receive = (_from: string, _frame: Uint8Array): void => {};
   let sent: Uint8Array = new Uint8Array(0);

@@ -7,7 +7,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 /** The interval between the expiry times of consecutive values. */
 const GAP_MS = 300;
 
-export function checkMixedEnds(pick: RandomInt): Promise<string | null> {
+export function checkMixedTtls(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), replication: oneOf(pick, [1, 3]) };
   const expiries = keysOf(3 + pick(3)).map((key, place) => ({ key, ttlMs: (place + 1) * GAP_MS }));
   return inTimedCluster(pick, options, async ({ caches, shift, pass }) => {

@@ -7,7 +7,7 @@ import { TICK_MS } from "../../../../src/storage/ttl/ttl-clock.ts";
 import type { Message } from "../../../../src/base/messages.ts";
 import { drawMessage } from "../components/drawn-messages.ts";
 import { must, problemOf } from "../../workload/api/api-call.ts";
-import { createEnd, type End, INCARNATION, MILLION } from "./link-end.ts";
+import { createEnd, type LinkEnd, INCARNATION, MILLION } from "./link-end.ts";
 import { recordOf } from "../repair/fake-messages.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -17,12 +17,12 @@ const MESSAGES = 40;
 const ROUNDING_MS = 1e-6;
 const PING: Message = { type: "ping", incarnation: INCARNATION, request: 1 };
 
-interface Side extends End {
+interface Side extends LinkEnd {
   /** How far this side's clock advances per true millisecond. */
   readonly rate: number;
 }
 
-export function checkRestatedTimes(pick: RandomInt): string | null {
+export function checkTimeConversion(pick: RandomInt): string | null {
   try {
     for (let story = 0; story < STORIES; story++) tryClocks(pick, oneOf(pick, [0, 1000, 50_000]));
     return null;

@@ -8,7 +8,7 @@ import { readStamp, type Stamp, STAMP_BYTES, stamped, withoutStamp } from "../..
 import { TICK_MS } from "../../../../src/storage/ttl/ttl-clock.ts";
 import { WIRE_VERSION } from "../../../../src/wire/codec.ts";
 import { must, problemOf } from "../../workload/api/api-call.ts";
-import { createEnd, type End, INCARNATION, MILLION, PEERS } from "./link-end.ts";
+import { createEnd, type LinkEnd, INCARNATION, MILLION, PEERS } from "./link-end.ts";
 import { recordOf } from "../repair/fake-messages.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -64,7 +64,7 @@ export function checkStampedFrames(pick: RandomInt): string | null {
 }
 
 /** Checks that damaged frames are rejected. They claim a clock far ahead, which later checks would notice if the node believed it. */
-function mustRefuse(pick: RandomInt, { plain, hear }: End, peer: string, incarnation: number): void {
+function mustRefuse(pick: RandomInt, { plain, hear }: LinkEnd, peer: string, incarnation: number): void {
   const frame = plain.encode({ type: "ping", incarnation, request: 1 });
   const whole = stamped(frame, {
     sentMs: 100 * MILLION,
@@ -90,7 +90,7 @@ function mustRefuse(pick: RandomInt, { plain, hear }: End, peer: string, incarna
 /** Even if the sender misjudges the node's clock, the value must expire no later than if the message had taken no time. */
 function mustTake(
   pick: RandomInt,
-  { plain, codec, clock, hear }: End,
+  { plain, codec, clock, hear }: LinkEnd,
   peer: string,
   incarnation: number,
   sentMs: number,
@@ -124,7 +124,7 @@ function mustTake(
 }
 
 /** Checks that stamping leaves the rest of the frame unchanged, and returns the stamp. */
-function mustPass(pick: RandomInt, { plain, codec, say }: End, to: string): Stamp {
+function mustPass(pick: RandomInt, { plain, codec, say }: LinkEnd, to: string): Stamp {
   const said = [
     { type: "ping", incarnation: INCARNATION, request: 1 },
     1 + pick(5),

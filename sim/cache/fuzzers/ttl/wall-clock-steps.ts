@@ -32,7 +32,7 @@ function createWall() {
   return wall;
 }
 
-export function checkSetWalls(pick: RandomInt): string | null {
+export function checkWallClockSteps(pick: RandomInt): string | null {
   for (let story = 0; story < STORIES; story++) {
     const problem = tryEnds(pick) ?? tryWatches(pick);
     if (problem !== null) return problem;

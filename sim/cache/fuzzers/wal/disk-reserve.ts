@@ -8,7 +8,7 @@ import { createDiskOn } from "../../../../src/storage/wal/file-disk.ts";
 import { InvalidArgumentError } from "../../../../src/base/errors.ts";
 import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { UnluckyComputer } from "./faulty-computer.ts";
+import { FaultyComputer } from "./faulty-computer.ts";
 import { runStories } from "../harness/stories.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
@@ -26,24 +26,24 @@ export async function checkReserves(pick: RandomInt): Promise<string | null> {
 }
 
 async function useReserve(pick: RandomInt, trail: string[]): Promise<void> {
-  let [roomBytes, nowUs] = [Infinity, 0];
-  const machine = new UnluckyComputer(new FileTree(() => nowUs), (bytes) => {
-    if (bytes > roomBytes) throw new Error("the disk is full");
-    roomBytes -= bytes;
+  let [freeBytes, nowUs] = [Infinity, 0];
+  const machine = new FaultyComputer(new FileTree(() => nowUs), (bytes) => {
+    if (bytes > freeBytes) throw new Error("the disk is full");
+    freeBytes -= bytes;
   });
   const disk = createDiskOn(machine.computer, FOLDER, 100);
   const start = async (bytes: number): Promise<unknown> =>
     (await endOf(disk.appendFirst?.(new Uint8Array(bytes)) ?? Promise.resolve())).error;
   for (let round = 0; round < ROUNDS; round++) {
-    for (roomBytes of shuffled(pick, [oneOf(pick, [100, 20_000, Infinity]), Infinity])) {
-      trail.push(`a rewrite with room for ${roomBytes} bytes`);
+    for (freeBytes of shuffled(pick, [oneOf(pick, [100, 20_000, Infinity]), Infinity])) {
+      trail.push(`a rewrite with room for ${freeBytes} bytes`);
       await disk.replace([Uint8Array.of(1)]);
     }
     trail.push("a start that meets EIO", "a write and a start on a full disk");
     machine.plan("EIO", 0);
     await start(1);
     // Simulate other programs taking the space that the replaced log freed.
-    [roomBytes, nowUs] = [0, nowUs + 1];
+    [freeBytes, nowUs] = [0, nowUs + 1];
     const { error } = await endOf(disk.append(new Uint8Array(START_BYTES)));
     must(isDiskFull(error), `the write ended with ${String(error)}`);
     // Rolling back that write freed some bytes. Let other programs take those too, so that only the reserve is left.
@@ -53,11 +53,11 @@ async function useReserve(pick: RandomInt, trail: string[]): Promise<void> {
     must(isDiskFull(again), `one more start ended with ${String(again)}`);
   }
   await disk.close();
-  must(machine.lucky.countOpen() === 0, "a file stayed open");
+  must(machine.faultless.countOpen() === 0, "a file stayed open");
 }
 
 async function useNote(pick: RandomInt, trail: string[]): Promise<void> {
-  const machine = new UnluckyComputer(new FileTree(() => 0));
+  const machine = new FaultyComputer(new FileTree(() => 0));
   const { computer } = machine;
   const noPath = oneOf(pick, ["", undefined, 1]) as string;
   const { error } = await endOf((async () => createDiskOn(computer, noPath, 1))());

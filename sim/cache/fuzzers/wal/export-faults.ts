@@ -7,7 +7,7 @@ import { type Cache, createCache, DiskError, InvalidArgumentError } from "../../
 import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { NO_ROOM, UnluckyComputer } from "./faulty-computer.ts";
+import { DISK_FULL_CODES, FaultyComputer } from "./faulty-computer.ts";
 
 const FOLDER = "/backups";
 const FILE = `${FOLDER}/values`;
@@ -18,8 +18,8 @@ const TEXT = "\u00e9\u{1f600}\u2028\ufeff\r\n";
 
 type Open = (computer: Computer) => Cache;
 
-export async function checkUnluckyExport(pick: RandomInt, clock: Clock): Promise<string | null> {
-  const machine = new UnluckyComputer(new FileTree(() => 0));
+export async function checkExportFaults(pick: RandomInt, clock: Clock): Promise<string | null> {
+  const machine = new FaultyComputer(new FileTree(() => 0));
   const started: Cache[] = [];
   const open: Open = (computer) => {
     const sizes = { snapshotBytesPerPart: 20 + pick(200) };
@@ -28,42 +28,42 @@ export async function checkUnluckyExport(pick: RandomInt, clock: Clock): Promise
     return started.at(-1) as Cache;
   };
   try {
-    await machine.lucky.mkdir(FOLDER, { recursive: true });
+    await machine.faultless.mkdir(FOLDER, { recursive: true });
     await exportWithMishap(pick, machine, open);
-    await refuseDamaged(pick, machine.lucky, open(machine.lucky));
+    await refuseDamaged(pick, machine.faultless, open(machine.faultless));
     return null;
   } catch (error) {
-    return `an export met ${machine.met ?? "no mishap"}: ${String(error)}`;
+    return `an export met ${machine.firedFault ?? "no mishap"}: ${String(error)}`;
   } finally {
     await Promise.all(started.map((cache) => cache.stop()));
   }
 }
 
-async function exportWithMishap(pick: RandomInt, machine: UnluckyComputer, open: Open): Promise<void> {
+async function exportWithMishap(pick: RandomInt, machine: FaultyComputer, open: Open): Promise<void> {
   const cache = open(machine.computer);
   const fill = (round: number): Promise<unknown> =>
     cache.setMany(new Map(KEYS.map((key) => [key, TEXT.repeat(round)])), FOREVER_MS);
 
   async function requireWhole(round: number): Promise<void> {
-    const reader = open(machine.lucky);
+    const reader = open(machine.faultless);
     await reader.importFrom(FILE);
     const found = await Promise.all(KEYS.map((key) => reader.get(key)));
     const isWhole = found.every((value) => value === TEXT.repeat(round));
     must(isWhole, `its file held ${JSON.stringify(found)}`);
-    must(machine.lucky.countOpen() === 0, "a file stayed open");
-    must((await machine.lucky.readdir(FOLDER)).length === 1, "half a file stayed, and takes up room");
+    must(machine.faultless.countOpen() === 0, "a file stayed open");
+    must((await machine.faultless.readdir(FOLDER)).length === 1, "half a file stayed, and takes up room");
   }
 
   await fill(1);
   await cache.exportTo(FILE);
   await fill(2);
-  const mishap = oneOf(pick, [...NO_ROOM, "EIO", "EACCES"]);
-  machine.plan(mishap, pick(10));
+  const fault = oneOf(pick, [...DISK_FULL_CODES, "EIO", "EACCES"]);
+  machine.plan(fault, pick(10));
   const { error } = await endOf(cache.exportTo(FILE));
-  machine.plan(mishap, Infinity);
-  const code = NO_ROOM.includes(mishap) ? "disk-full" : "disk-failed";
+  machine.plan(fault, Infinity);
+  const code = DISK_FULL_CODES.includes(fault) ? "disk-full" : "disk-failed";
   const isReported =
-    machine.met === null ? error === null : error instanceof DiskError && error.code === code;
+    machine.firedFault === null ? error === null : error instanceof DiskError && error.code === code;
   must(isReported, `it ended with ${String(error)}`);
   await requireWhole(String(error).includes("was not written") ? 1 : 2);
   await fill(3);

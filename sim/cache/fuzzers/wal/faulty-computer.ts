@@ -7,15 +7,15 @@ import type { Computer, OpenFile } from "../../../../src/storage/wal/file-system
 import type { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { createSimulatedComputer, type SimulatedComputer } from "../../adapter/simulated-computer.ts";
 
-export const NO_ROOM = ["ENOSPC", "EDQUOT", "EFBIG"];
+export const DISK_FULL_CODES = ["ENOSPC", "EDQUOT", "EFBIG"];
 export const POWER_CUT = "a power cut";
-export const MISHAPS = [...NO_ROOM, "EIO", "EIO", POWER_CUT, POWER_CUT];
+export const DISK_FAULTS = [...DISK_FULL_CODES, "EIO", "EIO", POWER_CUT, POWER_CUT];
 
 /** Runs before each call, and may delay it or make it fail. */
 type Before = (call: string) => void | Promise<void>;
 
 interface Plan {
-  readonly mishap: string;
+  readonly fault: string;
   callsLeft: number;
   readonly second?: string | undefined;
 }
@@ -33,42 +33,42 @@ export function intercepted<Parts extends object>(parts: Parts, before: Before):
   return Object.fromEntries(entries) as Parts;
 }
 
-export class UnluckyComputer {
+export class FaultyComputer {
   readonly computer: Computer;
   /** A view of the same files without injected faults. */
-  readonly lucky: SimulatedComputer;
+  readonly faultless: SimulatedComputer;
   /** The injected fault and the call that it hit, or null if none has fired yet. */
-  met: string | null = null;
+  firedFault: string | null = null;
   isOff = false;
   /** The number of `datasync` calls so far. */
   syncCount = 0;
   /** Whether a directory entry was still unsynced at the last `datasync`. */
   wasSyncInVain = false;
-  private planned: Plan = { mishap: "", callsLeft: Infinity };
+  private planned: Plan = { fault: "", callsLeft: Infinity };
   private readonly unsynced = new Set<string>();
 
   /** @param takeRoom throws if the disk has no space for this many more bytes */
   constructor(files: FileTree, takeRoom: (bytes: number) => void = () => {}) {
-    const lucky = createSimulatedComputer({ files, sync: async () => {}, takeRoom });
+    const faultless = createSimulatedComputer({ files, sync: async () => {}, takeRoom });
     const watched: Computer = {
-      ...lucky,
-      open: async (path, flags) => this.watch(await lucky.open(path, flags), plain(path)),
-      rename: (from, to) => lucky.rename(from, to).then(() => void this.unsynced.add(plain(to))),
+      ...faultless,
+      open: async (path, flags) => this.watch(await faultless.open(path, flags), plain(path)),
+      rename: (from, to) => faultless.rename(from, to).then(() => void this.unsynced.add(plain(to))),
       mkdir: async (path, options) => {
-        const first = await lucky.mkdir(path, options);
+        const first = await faultless.mkdir(path, options);
         if (first === undefined) return first;
         for (let made = plain(path); made.startsWith(first); made = posix.dirname(made))
           this.unsynced.add(made);
         return first;
       },
     };
-    this.lucky = lucky;
+    this.faultless = faultless;
     this.computer = intercepted(watched, (call) => this.before(call));
   }
 
   /** Schedules a fault after `callsLeft` successful calls. The optional `second` fault hits the next call, which is often cleanup. */
-  plan(mishap: string, callsLeft: number, second?: string): void {
-    this.planned = { mishap, callsLeft, second };
+  plan(fault: string, callsLeft: number, second?: string): void {
+    this.planned = { fault, callsLeft, second };
   }
 
   /** Whether a power cut could undo a rename or the creation of a folder. Windows needs no folder sync for those. */
@@ -90,13 +90,14 @@ export class UnluckyComputer {
   }
 
   private before(call: string): void {
-    const { mishap, second } = this.planned;
-    const canMeet = !NO_ROOM.includes(mishap) || /^(open|write|writeFile|sync|datasync|rename)$/.test(call);
-    if (!canMeet || this.planned.callsLeft-- !== 0) return;
-    this.met = `${mishap} in ${call}`;
+    const { fault, second } = this.planned;
+    const canFail =
+      !DISK_FULL_CODES.includes(fault) || /^(open|write|writeFile|sync|datasync|rename)$/.test(call);
+    if (!canFail || this.planned.callsLeft-- !== 0) return;
+    this.firedFault = `${fault} in ${call}`;
     if (second !== undefined) this.plan(second, 0);
-    if (mishap !== POWER_CUT) throw systemError(mishap);
+    if (fault !== POWER_CUT) throw systemError(fault);
     this.isOff = true;
-    this.lucky.cutOff();
+    this.faultless.cutOff();
   }
 }

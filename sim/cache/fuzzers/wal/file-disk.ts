@@ -8,7 +8,7 @@ import { createDiskOn, type FileDisk } from "../../../../src/storage/wal/file-di
 import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { computerOf } from "../../adapter/simulated-computer.ts";
 import { type End, endOf, must } from "../../workload/api/api-call.ts";
-import { NO_ROOM, UnluckyComputer } from "./faulty-computer.ts";
+import { DISK_FULL_CODES, FaultyComputer } from "./faulty-computer.ts";
 import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -36,8 +36,8 @@ interface Expected {
 export function checkDiskCalls(pick: RandomInt): Promise<string | null> {
   return runStories("a disk in a folder", STORIES, async (trail) => {
     const files = new FileTree(() => 0);
-    const machine = new UnluckyComputer(files);
-    const expected = await prepare(pick, machine.lucky);
+    const machine = new FaultyComputer(files);
+    const expected = await prepare(pick, machine.faultless);
     const disk = createDiskOn(inPieces(pick, machine.computer), FOLDER, 1 + pick(30));
     for (let round = 0; round < ROUNDS; round++) await playRound(pick, machine, disk, expected, trail);
     const isCrash = pick(2) === 0;
@@ -95,36 +95,37 @@ function ask(pick: RandomInt, disk: FileDisk, kind: Call["kind"]): Call {
 /** Makes several concurrent disk calls with an injected fault, and checks their outcomes. */
 async function playRound(
   pick: RandomInt,
-  machine: UnluckyComputer,
+  machine: FaultyComputer,
   disk: FileDisk,
   expected: Expected,
   trail: string[],
 ): Promise<void> {
-  const mishap = oneOf(pick, [...NO_ROOM, "EIO"]);
+  const fault = oneOf(pick, [...DISK_FULL_CODES, "EIO"]);
   const second = oneOf(pick, [undefined, undefined, "EIO"]);
-  machine.met = null;
-  machine.plan(mishap, pick(oneOf(pick, [4, 12, 40])), second);
+  machine.firedFault = null;
+  machine.plan(fault, pick(oneOf(pick, [4, 12, 40])), second);
   const kinds = pick(3) === 0 ? (["append"] as const) : KINDS;
   const calls = Array.from({ length: 1 + pick(CALLS_MAX) }, () => ask(pick, disk, oneOf(pick, kinds)));
   const ends = await Promise.all(calls.map(({ end }) => end));
-  machine.plan(mishap, Infinity);
-  trail.push(`${calls.map(({ kind }) => kind).join(" + ")} with ${machine.met ?? "no mishap"}`);
-  const met = String(machine.met);
+  machine.plan(fault, Infinity);
+  trail.push(`${calls.map(({ kind }) => kind).join(" + ")} with ${machine.firedFault ?? "no mishap"}`);
+  const firedFault = String(machine.firedFault);
   for (const [place, end] of ends.entries()) {
     const call = calls[place] as Call;
     const { error } = end;
-    const mayBeFull = machine.met !== null && mishap !== "EIO" && !met.endsWith(" truncate");
+    const mayBeFull = machine.firedFault !== null && fault !== "EIO" && !firedFault.endsWith(" truncate");
     // If the folder cannot be synced after a replacement, it is unspecified which file survives a crash.
-    const mayFail = met.startsWith("EIO") || (call.kind === "replace" && / (open|sync)$/.test(met));
+    const mayFail =
+      firedFault.startsWith("EIO") || (call.kind === "replace" && / (open|sync)$/.test(firedFault));
     const isRight = error instanceof DiskError && (isDiskFull(error) ? mayBeFull : mayFail);
     must(error === null || isRight, `${call.kind} ended with ${String(error)}`);
     follow(expected, call, end);
-    if (call.kind !== "replace" || met.endsWith(" rm") || calls.length > 1) continue;
-    const names = await machine.lucky.readdir(FOLDER).catch((): string[] => []);
-    const isReached = error === null || /write|rename/.test(met);
+    if (call.kind !== "replace" || firedFault.endsWith(" rm") || calls.length > 1) continue;
+    const names = await machine.faultless.readdir(FOLDER).catch((): string[] => []);
+    const isReached = error === null || /write|rename/.test(firedFault);
     must(!isReached || !names.includes("log.new"), "half a journal stayed, and takes up room");
   }
-  const found = await textOn(machine.lucky);
+  const found = await textOn(machine.faultless);
   must(found === (expected.text ?? found), `the file held "${found}", and not "${expected.text}"`);
 }
 
@@ -151,7 +152,7 @@ function follow(
 }
 
 /** Checks that closing the disk completes earlier calls, and rejects later ones. */
-async function close(machine: UnluckyComputer, disk: FileDisk, expected: Expected): Promise<void> {
+async function close(machine: FaultyComputer, disk: FileDisk, expected: Expected): Promise<void> {
   const bytes = Buffer.from("last");
   const last = endOf(disk.append(bytes));
   const closing = endOf(Promise.all([disk.close(), disk.close()]));
@@ -163,5 +164,5 @@ async function close(machine: UnluckyComputer, disk: FileDisk, expected: Expecte
   );
   must((await closing).error === null && (await last).error === null, "closing it made a call fail");
   if (expected.text !== null) expected.text += "last";
-  must(machine.lucky.countOpen() === 0, "a file stayed open");
+  must(machine.faultless.countOpen() === 0, "a file stayed open");
 }

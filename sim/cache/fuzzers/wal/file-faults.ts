@@ -13,7 +13,7 @@ import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { createVirtualTime, type VirtualTime } from "../harness/virtual-time.ts";
 import { POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { intercepted, MISHAPS, systemError, UnluckyComputer } from "./faulty-computer.ts";
+import { intercepted, DISK_FAULTS, systemError, FaultyComputer } from "./faulty-computer.ts";
 
 const FOLDER = "/data/of/node";
 const LOG = `${FOLDER}/log`;
@@ -36,7 +36,7 @@ interface Story {
   readonly trail: string[];
 }
 
-export async function checkUnluckyJournal(pick: RandomInt): Promise<string | null> {
+export async function checkJournalFaults(pick: RandomInt): Promise<string | null> {
   const time = createVirtualTime();
   const possible = new Map(KEYS.map((key): [string, unknown[]] => [key, [undefined]]));
   const files = new FileTree(() => 0);
@@ -54,7 +54,7 @@ async function liveAll(story: Story): Promise<void> {
 
 async function live(story: Story, incarnation: number): Promise<void> {
   const { pick, time, files, policy, possible, trail } = story;
-  const machine = new UnluckyComputer(files);
+  const machine = new FaultyComputer(files);
   const logSlackBytes = oneOf(pick, [1, 500, 100_000]);
   let limitBytes = Infinity;
   const cache = await openCache({
@@ -69,38 +69,33 @@ async function live(story: Story, incarnation: number): Promise<void> {
     },
   });
   try {
-    limitBytes = 2 * (await machine.lucky.stat(LOG)).size + logSlackBytes;
+    limitBytes = 2 * (await machine.faultless.stat(LOG)).size + logSlackBytes;
     for (const [key, values] of possible)
       must(values.includes(await cache.get(key)), `"${key}" lost its confirmed value in a crash`);
-    if (incarnation < INCARNATIONS) machine.plan(oneOf(pick, MISHAPS), pick(CALLS_MAX));
+    if (incarnation < INCARNATIONS) machine.plan(oneOf(pick, DISK_FAULTS), pick(CALLS_MAX));
     for (let round = 1; round <= ROUNDS && !machine.isOff; round++) {
-      const [metBefore, syncsBefore] = [machine.met, machine.syncCount];
+      const [metBefore, syncsBefore] = [machine.firedFault, machine.syncCount];
       const isConfirmed = await writeAll(story, machine, cache, `${incarnation}.${round}`);
-      if (machine.met !== metBefore) {
-        trail.push(String(machine.met));
+      if (machine.firedFault !== metBefore) {
+        trail.push(String(machine.firedFault));
         if (pick(2) === 0) return;
         if (!machine.isOff) await time.pass(1000);
         continue;
       }
       must(isConfirmed, "a write failed although the disk worked");
       must(machine.syncCount - syncsBefore < KEYS.length, "writes that waited together did not share a sync");
-      const { size } = await machine.lucky.stat(LOG);
-      must(machine.met !== null || size <= limitBytes + ROUND_BYTES, `it grew to ${size} bytes`);
+      const { size } = await machine.faultless.stat(LOG);
+      must(machine.firedFault !== null || size <= limitBytes + ROUND_BYTES, `it grew to ${size} bytes`);
     }
   } finally {
-    machine.lucky.cutOff();
+    machine.faultless.cutOff();
     files.crash(() => pick(100) / 100);
     await cache.stop();
   }
 }
 
 /** Writes all keys concurrently. Returns whether all writes were acknowledged. */
-async function writeAll(
-  story: Story,
-  machine: UnluckyComputer,
-  cache: Cache,
-  name: string,
-): Promise<boolean> {
+async function writeAll(story: Story, machine: FaultyComputer, cache: Cache, name: string): Promise<boolean> {
   const { pick, time, possible } = story;
   const ends: boolean[] = [];
   let isEarly = false;

@@ -42,7 +42,7 @@ class StartDisk extends FakeDisk {
   }
 }
 
-export function checkCrampedStarts(pick: RandomInt, clock: Clock): Promise<string | null> {
+export function checkStartsOnFullDisk(pick: RandomInt, clock: Clock): Promise<string | null> {
   return runStories("a node with a journal", 1, async (trail) => {
     const policy = oneOf(pick, ["abd", "quorum"]);
     const torn = createLogFormat().record(recordOf("torn", 1));

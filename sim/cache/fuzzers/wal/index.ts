@@ -1,5 +1,5 @@
 import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkCrampedStarts } from "./full-disk-starts.ts";
+import { checkStartsOnFullDisk } from "./full-disk-starts.ts";
 import { checkDiskCalls } from "./file-disk.ts";
 import { checkFolderOwners } from "./folder-lock.ts";
 import { checkFolderRace } from "./folder-races.ts";
@@ -10,13 +10,13 @@ import { checkPromisesAndVotes } from "./promises-and-votes.ts";
 import { checkReadJournals } from "./read-log.ts";
 import { checkReserves } from "./disk-reserve.ts";
 import { checkSnapshotFiles } from "./snapshot-files.ts";
-import { checkUnluckyExport } from "./export-faults.ts";
-import { checkUnluckyJournal } from "./file-faults.ts";
+import { checkExportFaults } from "./export-faults.ts";
+import { checkJournalFaults } from "./file-faults.ts";
 import { checkWaitingRequests } from "./waiting-requests.ts";
 
 /** The fuzzers of write-ahead logs, snapshots and restarts. */
 export const WAL_FUZZERS = {
-  "cramped-starts": checkCrampedStarts,
+  "cramped-starts": checkStartsOnFullDisk,
   "disk-calls": checkDiskCalls,
   "folder-owners": checkFolderOwners,
   "folder-race": checkFolderRace,
@@ -27,7 +27,7 @@ export const WAL_FUZZERS = {
   "read-journals": checkReadJournals,
   reserves: checkReserves,
   "snapshot-files": checkSnapshotFiles,
-  "unlucky-export": checkUnluckyExport,
-  "unlucky-journal": checkUnluckyJournal,
+  "unlucky-export": checkExportFaults,
+  "unlucky-journal": checkJournalFaults,
   "waiting-requests": checkWaitingRequests,
 } as const satisfies Record<string, Fuzzer>;

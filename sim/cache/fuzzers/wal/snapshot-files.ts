@@ -13,7 +13,7 @@ import {
 import { DiskError, InvalidArgumentError, StoppedError } from "../../../../src/index.ts";
 import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { intercepted, systemError, UnluckyComputer } from "./faulty-computer.ts";
+import { intercepted, systemError, FaultyComputer } from "./faulty-computer.ts";
 import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
@@ -36,7 +36,7 @@ const EARLIER = [
 
 interface Story {
   readonly pick: RandomInt;
-  readonly machine: UnluckyComputer;
+  readonly machine: FaultyComputer;
   readonly trail: string[];
   readonly write: (path: string, entries: readonly SnapshotEntry[], failure?: Error) => Promise<number>;
   readonly read: (path: string) => Promise<SnapshotEntry[]>;
@@ -45,30 +45,30 @@ interface Story {
 export function checkSnapshotFiles(pick: RandomInt): Promise<string | null> {
   return runStories("a snapshot", STORIES, async (trail) => {
     const story = createStory(pick, trail);
-    const { lucky } = story.machine;
-    await lucky.writeFile(FILE, EARLIER);
+    const { faultless } = story.machine;
+    await faultless.writeFile(FILE, EARLIER);
     must((await story.read(FILE))[0]?.key === "key", "one of the first release was read wrongly");
-    await lucky.mkdir(FOLDER, { recursive: true });
-    await lucky.symlink(FILE, LINK);
+    await faultless.mkdir(FOLDER, { recursive: true });
+    await faultless.symlink(FILE, LINK);
     const entries = Array.from({ length: pick(6) }, () => drawEntry(pick));
     const path = oneOf(pick, [FILE, LINK]);
-    if (pick(2) === 0) await lucky.writeFile(FILE + SUFFIX, "what a crash has left ".repeat(100));
-    trail.push(`${entries.length} values for ${path} beside ${(await lucky.readdir("/")).join()}`);
+    if (pick(2) === 0) await faultless.writeFile(FILE + SUFFIX, "what a crash has left ".repeat(100));
+    trail.push(`${entries.length} values for ${path} beside ${(await faultless.readdir("/")).join()}`);
     must((await story.write(path, entries)) === entries.length, "it counted wrongly");
     must(!story.machine.mayLoseName(), "it ended while a power cut could bring the old file back");
     await failToWrite(story);
     const [name, edit] = oneOf(pick, Object.entries(EDITS));
     trail.push(name);
-    await lucky.writeFile(FILE, edit(await lucky.readFile(FILE, "utf8")));
+    await faultless.writeFile(FILE, edit(await faultless.readFile(FILE, "utf8")));
     const found = await story.read(FILE);
     must(isDeepStrictEqual(found, entries), `${JSON.stringify(entries)} became ${JSON.stringify(found)}`);
     await failToRead(story);
-    must(lucky.countOpen() === 0, "a file stayed open");
+    must(faultless.countOpen() === 0, "a file stayed open");
   });
 }
 
 function createStory(pick: RandomInt, trail: string[]): Story {
-  const machine = new UnluckyComputer(new FileTree(() => 0));
+  const machine = new FaultyComputer(new FileTree(() => 0));
   let lastCall = "";
   const isPipe = pick(3) === 0;
   const computer: Computer = {
@@ -110,9 +110,9 @@ function drawEntry(pick: RandomInt): SnapshotEntry {
 }
 
 /** Checks that failed exports leave the file system unchanged. */
-async function failToWrite({ pick, machine: { lucky }, trail, write }: Story): Promise<void> {
-  await lucky.listen(SOCKET);
-  const names = (await lucky.readdir("/")).join();
+async function failToWrite({ pick, machine: { faultless }, trail, write }: Story): Promise<void> {
+  await faultless.listen(SOCKET);
+  const names = (await faultless.readdir("/")).join();
   trail.push("exports that fail");
   const noFile = oneOf(pick, [FOLDER, SOCKET]);
   const { error } = await endOf(write(noFile, []));
@@ -124,10 +124,10 @@ async function failToWrite({ pick, machine: { lucky }, trail, write }: Story): P
     stopped.error === failure,
     `an export met ${String(failure)}, and ended with ${String(stopped.error)}`,
   );
-  must((await lucky.readdir("/")).join() === names, "an export that had failed left a file");
-  await lucky.symlink("elsewhere", FILE + SUFFIX);
+  must((await faultless.readdir("/")).join() === names, "an export that had failed left a file");
+  await faultless.symlink("elsewhere", FILE + SUFFIX);
   await endOf(write(FILE, [], systemError("EIO")));
-  const links = await endOf(Promise.all([lucky.readlink(LINK), lucky.readlink(FILE + SUFFIX)]));
+  const links = await endOf(Promise.all([faultless.readlink(LINK), faultless.readlink(FILE + SUFFIX)]));
   must(links.error === null, "an export took away a link that it had not made");
 }
 
@@ -135,6 +135,6 @@ async function failToRead({ pick, machine, trail, read }: Story): Promise<void> 
   const path = oneOf(pick, [FILE, FILE, FOLDER, "/missing"]);
   machine.plan(oneOf(pick, ["EIO", "EACCES"]), path === FILE ? pick(3) : Infinity);
   const { error } = await endOf(read(path));
-  trail.push(`an import of ${path} with ${machine.met ?? "no mishap"}`);
+  trail.push(`an import of ${path} with ${machine.firedFault ?? "no mishap"}`);
   must(error instanceof DiskError && error.code === "disk-failed", `it ended with ${String(error)}`);
 }

@@ -49,7 +49,7 @@ const CERTAIN = 0.75;
  * A client's report of holding a lock, which the `exclusive-locks` invariant checks. Times come from the clock of the client's
  * machine.
  */
-export interface Held {
+export interface LockReport {
   readonly token: number;
   readonly heldMs: number;
   /** The time from the end of the holding period until the operation returned. */

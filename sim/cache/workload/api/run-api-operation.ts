@@ -77,7 +77,7 @@ async function load(apiCall: ApiCall): Promise<void> {
 const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ApiName>(["ask", "load", "crowd"]);
 
 /** The facts about the run that API operations need. */
-export type ApiSurroundings = Pick<
+export type ApiRunFacts = Pick<
   ApiCall,
   | "files"
   | "policy"
@@ -98,15 +98,15 @@ export async function runApiOperation(
   cache: Cache,
   clock: Clock,
   { f, key, input, deadlineMs }: CacheRequest,
-  surroundings: ApiSurroundings,
+  facts: ApiRunFacts,
 ): Promise<OperationAnswer> {
   const { value: id = "", check } = (input ?? {}) as Partial<EdgeInput>;
   if (f === "edge") {
     await fuzzEntry().edge(id, check);
     return { result: "ok", output: null, error: null };
   }
-  if (!surroundings.isRegular && !WITHOUT_PROMISES.has(f)) return { result: "fail", error: REFUSED };
-  if (f === "model" && !suitsModel(surroundings, deadlineMs)) return { result: "fail", error: REFUSED };
+  if (!facts.isRegular && !WITHOUT_PROMISES.has(f)) return { result: "fail", error: REFUSED };
+  if (f === "model" && !suitsModel(facts, deadlineMs)) return { result: "fail", error: REFUSED };
   const untilMs = clock.now().monoMs + deadlineMs;
   const left = () => {
     const leftMs = Math.floor(untilMs - clock.now().monoMs);
@@ -114,19 +114,19 @@ export async function runApiOperation(
     return { deadlineMs: leftMs };
   };
   const number = numberOf(id);
-  const internalCheck = surroundings.checksAccounting === false ? () => {} : must;
-  const apiCall: ApiCall = { cache, clock, key, id, number, left, internalCheck, ...surroundings };
+  const internalCheck = facts.checksAccounting === false ? () => {} : must;
+  const apiCall: ApiCall = { cache, clock, key, id, number, left, internalCheck, ...facts };
   try {
     const output = (await PERFORM[f as keyof typeof PERFORM](apiCall)) ?? null;
     requirePlannedCluster(apiCall);
     return { result: "ok", output, error: null };
   } catch (error) {
     // In a fault-free run, an unexpected `LoadError` is a bug.
-    if (!isFailure(error) || (surroundings.isUndisturbed && error instanceof LoadError)) throw error;
+    if (!isFailure(error) || (facts.isUndisturbed && error instanceof LoadError)) throw error;
     const isRefused = error.code === REFUSED;
     // A timeout may only mean that the run is slow. A scenario bounds that with `expect`.
     const hasTimeLeft = 2 * (untilMs - clock.now().monoMs) > deadlineMs;
-    const isNeedless = surroundings.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && hasTimeLeft;
+    const isNeedless = facts.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && hasTimeLeft;
     must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
     return { result: isRefused || isRead(f) ? "fail" : "indeterminate", error: error.code };
   }
@@ -151,7 +151,7 @@ function requirePlannedCluster({ cache, fixedCluster }: ApiCall): void {
 /** The policies whose guarantees and fault tolerance the model knows. */
 const MODELLED_POLICIES = ["abd", "quorum", "async-primary", "paxos", "multi-paxos"];
 
-function suitsModel({ policy, isUndisturbed }: ApiSurroundings, deadlineMs: number): boolean {
+function suitsModel({ policy, isUndisturbed }: ApiRunFacts, deadlineMs: number): boolean {
   return (
     isUndisturbed && deadlineMs >= MODEL_DEADLINE_MS && MODELLED_POLICIES.some((known) => known === policy)
   );
