@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 import { messageOf } from "../base/errors.ts";
 import { COMPUTER, type Computer, PENDING_WRITES } from "../storage/wal/file-system.ts";
-import { isNoRoom } from "../storage/wal/folders.ts";
+import { isOutOfSpace } from "../storage/wal/folders.ts";
 import type { Log } from "./log.ts";
 
 /** Time is counted in ticks, so that a pause of the process is not blamed on the disk. */
@@ -82,7 +82,7 @@ export class DiskWatch {
     // A full disk still responds, so it does not make the node unready.
     this.probeError = await this.writeProbeFile().then(
       () => null,
-      (error: unknown) => (isNoRoom(error) ? null : messageOf(error)),
+      (error: unknown) => (isOutOfSpace(error) ? null : messageOf(error)),
     );
     if (this.probeError === null) this.unsyncedSinceTick = null;
     this.runningProbe = null;

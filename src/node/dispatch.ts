@@ -21,7 +21,7 @@ import {
 import type { Questions } from "../operations/questions.ts";
 import type { PolicyNode } from "../policies/policy.ts";
 
-export interface AnswersOptions {
+export interface DispatcherOptions {
   readonly self: string;
   readonly incarnation: number;
   readonly incarnations: Incarnations;
@@ -42,7 +42,7 @@ export interface AnswersOptions {
 }
 
 /** The request types that a retired node (one that is shutting down) still responds to. */
-const STILL_ANSWERED: ReadonlySet<RequestMessage["type"]> = new Set([
+const SERVED_WHEN_RETIRED: ReadonlySet<RequestMessage["type"]> = new Set([
   "ping",
   "pull",
   "tree",
@@ -54,7 +54,7 @@ const STILL_ANSWERED: ReadonlySet<RequestMessage["type"]> = new Set([
 export type RequestDispatcher = (from: string, request: RequestMessage) => ReplyMessage | null;
 
 /** Routes each type of request to the part of the node that handles it. */
-export function createAnswers(options: AnswersOptions): RequestDispatcher {
+export function createAnswers(options: DispatcherOptions): RequestDispatcher {
   const { self, incarnation, incarnations, membership, hasFixedOwners } = options;
   const { policy, loadTurns, onBarrier, questions, repair, watches, near, onForget } = options;
   const { answerOnMembers, isRetired } = options;
@@ -64,13 +64,13 @@ export function createAnswers(options: AnswersOptions): RequestDispatcher {
     return membership.ownersOf(key).includes(self);
   }
 
-  function isStillAnswered(request: RequestMessage): boolean {
-    if (request.type !== "policy") return STILL_ANSWERED.has(request.type);
+  function isServedWhenRetired(request: RequestMessage): boolean {
+    if (request.type !== "policy") return SERVED_WHEN_RETIRED.has(request.type);
     return policy.retire !== undefined && !isBarrier(request) && !isQuestion(request) && !isLoadTurn(request);
   }
 
   return (from, request) => {
-    if (isRetired() && !isStillAnswered(request)) return null;
+    if (isRetired() && !isServedWhenRetired(request)) return null;
     switch (request.type) {
       case "store":
         // The key has moved to other replicas since this write was sent, for example as a hint, or while it waited for the disk.

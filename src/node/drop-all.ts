@@ -21,7 +21,7 @@ export function dropAllOf(cache: object): DropAll | undefined {
   return (cache as { readonly [DROP_ALL]?: DropAll })[DROP_ALL];
 }
 
-interface Parts extends Pick<OperationHost, "state" | "store" | "counts" | "operations" | "clock"> {
+interface DropAllParts extends Pick<OperationHost, "state" | "store" | "counts" | "operations" | "clock"> {
   /** The longest time for which new operations are held back while running ones finish. */
   readonly patienceMs: number;
   /** Whether no operation is running, and no record is waiting for the disk. */
@@ -30,7 +30,7 @@ interface Parts extends Pick<OperationHost, "state" | "store" | "counts" | "oper
   readonly onDropped: () => Promise<boolean>;
 }
 
-export async function dropAll(parts: Parts, namespaces: Parameters<DropAll>[0]): Promise<boolean> {
+export async function dropAll(parts: DropAllParts, namespaces: Parameters<DropAll>[0]): Promise<boolean> {
   const { state, store, counts, operations, clock } = parts;
   const keptKeys = () => (state.deref().nodes.size === 0 ? counts.keysBesides(namespaces) : null);
   const resume = keptKeys() === null ? null : operations.hold();

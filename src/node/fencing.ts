@@ -28,7 +28,7 @@ const STUB_SHARE = 2 / 3;
  * How long a node may be absent before it is fenced, in units of `healthMs`. Without eviction, a few tombstones in a nearly full
  * store already reach `STUB_SHARE`, and a node should have time to restart.
  */
-const PATIENCE = 5;
+const ABSENT_HEALTH_ROUNDS = 5;
 /** The time limit for a fence's membership change. After it, the change watchdog completes the change. */
 const CHANGE_MS = 10_000;
 
@@ -71,7 +71,7 @@ class Fencing {
     this.kit = kit;
     this.parts = parts;
     this.absentMax = absentMaxOf(policy, membership.replication, kit.parameters);
-    this.patienceMs = store.evicts ? 0 : PATIENCE * timing.healthMs;
+    this.patienceMs = store.evicts ? 0 : ABSENT_HEALTH_ROUNDS * timing.healthMs;
 
     // A returning node stays suspected until a full health round has seen it, so do not fence it again before then.
     fence.onLift(() => (this.notBeforeMs = clock.now().monoMs + 2 * timing.healthMs));

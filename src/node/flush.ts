@@ -24,7 +24,7 @@ export function flusherOf(cache: object): Flusher | null {
   return (cache as { readonly [FLUSH]?: Flusher | null })[FLUSH] ?? null;
 }
 
-interface Parts extends Pick<OperationHost, "counts" | "steps" | "operations" | "questions"> {
+interface FlusherParts extends Pick<OperationHost, "counts" | "steps" | "operations" | "questions"> {
   readonly reconfiguration: Reconfiguration;
   /** The policy's lease duration (`PolicyNode.leaseMs`). A flush waits this long after it is decided. */
   readonly leaseMs: number;
@@ -32,7 +32,7 @@ interface Parts extends Pick<OperationHost, "counts" | "steps" | "operations" | 
 
 const TOPIC = "cache.flush";
 /** The time limits for the steps of a flush, as multiples of `timing.deadlineMs`. */
-const PATIENCE = {
+const TIME_LIMITS = {
   /** The wait for a node's running operations to finish. */
   drain: 1 / 8,
   /** The wait for a node to report that it is ready. */
@@ -46,12 +46,12 @@ const PATIENCE = {
 
 export class Flusher {
   private readonly kit: PolicyKit;
-  private readonly parts: Parts;
+  private readonly parts: FlusherParts;
   /** The latest incarnation of each node that is known to support flushes. */
   private supporters: Map<string, number> | null = null;
   private endHold: (() => void) | null = null;
 
-  constructor(kit: PolicyKit, parts: Parts) {
+  constructor(kit: PolicyKit, parts: FlusherParts) {
     this.kit = kit;
     this.parts = parts;
     parts.questions.onAsk(TOPIC, async (mustHold, from) => {
@@ -72,7 +72,7 @@ export class Flusher {
 
   /** Asks peers in advance whether they support flushes, since a node may be down during one. Call this periodically. */
   tend(): void {
-    if (this.isWorthwhile()) void this.ask(this.doubted(), false);
+    if (this.isWorthwhile()) void this.ask(this.unconfirmedPeers(), false);
   }
 
   /**
@@ -82,7 +82,7 @@ export class Flusher {
    */
   async flush(deadlineMs?: number): Promise<boolean> {
     const { operations, reconfiguration, leaseMs } = this.parts;
-    const limitMs = deadlineMs ?? this.patienceMs(reconfiguration.isPending() ? "change" : "flush");
+    const limitMs = deadlineMs ?? this.limitMsOf(reconfiguration.isPending() ? "change" : "flush");
     const untilMs = this.kit.clock.now().monoMs + (deadlineMs ?? Infinity);
     let isProposed = false;
     try {
@@ -125,18 +125,18 @@ export class Flusher {
   private async prepare(): Promise<boolean> {
     const { self, state } = this.kit;
     const peers = [...state.deref().nodes.keys()];
-    if (this.doubted().length > 0) await this.ask(peers, false);
-    if (this.doubted().length > 0) return false;
+    if (this.unconfirmedPeers().length > 0) await this.ask(peers, false);
+    if (this.unconfirmedPeers().length > 0) return false;
     await this.ask([self, ...peers], true);
     // Check again, because the responses may have revealed that a node restarted.
-    return this.doubted().length === 0;
+    return this.unconfirmedPeers().length === 0;
   }
 
   /**
    * Returns the peers that are not known to support flushes. Non-members that are down are ignored, since they cannot restore
    * keys.
    */
-  private doubted(): string[] {
+  private unconfirmedPeers(): string[] {
     const { state, membership, incarnations } = this.kit;
     const running = [...state.deref().nodes.keys()].filter((peer) => !incarnations.isDown(peer));
     return [...new Set([...membership.others, ...running])].filter(
@@ -146,7 +146,7 @@ export class Flusher {
 
   private async ask(nodes: readonly string[], mustHold: boolean): Promise<void> {
     const { state, incarnations } = this.kit;
-    const deadlineMs = this.patienceMs("answer");
+    const deadlineMs = this.limitMsOf("answer");
     const answers = nodes.map(async (node) => {
       if (incarnations.isDown(node) || state.deref().nodes.get(node)?.isSuspected === true) return;
       try {
@@ -173,19 +173,19 @@ export class Flusher {
     const { operations } = this.parts;
     const resume = operations.hold();
     if (resume !== null) {
-      const timer = after(clock, this.patienceMs("hold"), () => this.endHold?.());
+      const timer = after(clock, this.limitMsOf("hold"), () => this.endHold?.());
       this.endHold = () => {
         this.endHold = null;
         timer.cancel();
         resume();
       };
     }
-    const untilMs = clock.now().monoMs + this.patienceMs("drain");
+    const untilMs = clock.now().monoMs + this.limitMsOf("drain");
     do await inBackground(clock).sleep(ms(1));
     while (operations.oldestMs() !== Infinity && clock.now().monoMs < untilMs);
   }
 
-  private patienceMs(what: keyof typeof PATIENCE): number {
-    return Math.ceil(PATIENCE[what] * this.kit.timing.deadlineMs);
+  private limitMsOf(what: keyof typeof TIME_LIMITS): number {
+    return Math.ceil(TIME_LIMITS[what] * this.kit.timing.deadlineMs);
   }
 }

@@ -20,7 +20,7 @@ import { compareVersions } from "../base/version.ts";
 import type { OperationSettings } from "../operations/host.ts";
 import type { Operation } from "../replication/operation.ts";
 import { isMissOf } from "../replication/quorum/revisions.ts";
-import { HEAP_BYTES } from "../storage/store/heap-room.ts";
+import { HEAP_BYTES } from "../storage/store/heap-budget.ts";
 import { isValue } from "../storage/store/stored-value.ts";
 import type { CacheNode } from "./cache-node.ts";
 
@@ -50,18 +50,18 @@ interface Claim extends Loss {
 }
 
 /** The delay of a claim for each replica that precedes this node, and the delay before a retry. */
-const TURN_MS = 500;
+const CLAIM_DELAY_MS = 500;
 /**
  * Delays a claim until other replicas have evicted the value too. Otherwise it would count as a use there, and displace a newer
  * value.
  */
-const EVICTED_MS = 100;
+const EVICTION_DELAY_MS = 100;
 const ATTEMPTS_MAX = 20;
 const RUNNING_MAX = 64;
 /** A claim takes about 200 bytes, so all of them take up to a tenth of the heap. */
 const CLAIMS_MAX = HEAP_BYTES / 2048;
 /** The tolerance for clock skew: a peer may consider a value expired this much earlier. */
-const CLOCKS_APART_MS = 1000;
+const SKEW_TOLERANCE_MS = 1000;
 
 const isSameWrite = (earlier: CacheRecord, later: CacheRecord): boolean =>
   compareVersions(lastChange(earlier), lastChange(later)) === 0 || isMissOf(later.version, earlier.version);
@@ -77,7 +77,7 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     if (next.value !== null) return null;
     // A tombstone with a different version was written by a peer that found the value gone.
     const isOwn = compareVersions(held.version, next.version) === 0;
-    if (leftMs <= (isOwn ? 0 : CLOCKS_APART_MS)) return "expired";
+    if (leftMs <= (isOwn ? 0 : SKEW_TOLERANCE_MS)) return "expired";
     return parts.eviction === "lru" ? "evicted" : null;
   }
 
@@ -97,7 +97,7 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
       // The announcement can only fail if the node is stopping.
       if (beganAfter(held)) announceIf(claim, async () => true).catch(() => {});
     } else if (!queue.isFull) {
-      const evictedMs = membership.others.length === 0 ? 0 : EVICTED_MS;
+      const evictedMs = membership.others.length === 0 ? 0 : EVICTION_DELAY_MS;
       queue.add(claim, cause === "expired" ? Math.max(0, Math.ceil(ttl.remainingMs(held))) : evictedMs);
     }
   }
@@ -117,7 +117,7 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
 
   /** The fallback for a policy without `bury`: the first replica confirms the loss with a read. */
   async function isMissing(operation: Operation): Promise<boolean> {
-    return placeFor(node, operation.key) === 0 && (await policy.get(operation)) === null;
+    return replicaRank(node, operation.key) === 0 && (await policy.get(operation)) === null;
   }
 
   async function announceIf(loss: Loss, confirm: () => Promise<boolean>): Promise<void> {
@@ -172,7 +172,7 @@ class ClaimQueue {
 
   private wait(claim: Claim, atLeastMs: number): void {
     if (this.arrived.size === 0) void Promise.resolve().then(() => this.startTimers());
-    const delayMs = atLeastMs + TURN_MS * Math.max(0, placeFor(this.node, claim.record.key));
+    const delayMs = atLeastMs + CLAIM_DELAY_MS * Math.max(0, replicaRank(this.node, claim.record.key));
     const together = this.arrived.get(delayMs) ?? [];
     this.arrived.set(delayMs, together);
     together.push(claim);
@@ -207,7 +207,7 @@ class ClaimQueue {
         await this.attempt(claim);
         this.claims--;
       } catch {
-        if (++claim.attempts < ATTEMPTS_MAX) this.wait(claim, TURN_MS);
+        if (++claim.attempts < ATTEMPTS_MAX) this.wait(claim, CLAIM_DELAY_MS);
         else this.claims--;
       }
     }
@@ -226,7 +226,7 @@ class ClaimQueue {
 }
 
 /** Returns this node's position among the key's replicas that appear to be up, or -1 if it is not a replica. */
-function placeFor({ self, state, membership }: CacheNode, key: string): number {
+function replicaRank({ self, state, membership }: CacheNode, key: string): number {
   const { nodes } = state.deref();
   const present = membership.ownersOf(key).filter((replica) => nodes.get(replica)?.isSuspected !== true);
   return present.indexOf(self);

@@ -7,7 +7,7 @@ import { sizeOf } from "../base/hooks.ts";
 import type { ReplyMessage } from "../base/messages.ts";
 import type { QuorumCallHost } from "../replication/quorum/quorum-call.ts";
 import type { WriteAhead } from "../replication/write-ahead.ts";
-import { LONG_VALUES_CHARACTERS } from "../storage/store/heap-room.ts";
+import { LONG_VALUES_CHARACTERS } from "../storage/store/heap-budget.ts";
 import { createEvictionLog, type EvictionLog } from "../storage/wal/eviction-log.ts";
 import { frameBytesMax } from "../wire/frame-bytes.ts";
 import { createLongUnanswered } from "../wire/transport/long-unanswered.ts";

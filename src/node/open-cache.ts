@@ -25,11 +25,11 @@ import { createReplicaSets } from "../replication/membership/placement.ts";
 import { abd } from "../policies/abd.ts";
 import { type CacheSetup, completeOptions } from "./setup.ts";
 import { type RecordMap, VALUES } from "../base/records/record-map.ts";
-import { HEAP_BYTES } from "../storage/store/heap-room.ts";
+import { HEAP_BYTES } from "../storage/store/heap-budget.ts";
 import { InvalidArgumentError } from "../base/errors.ts";
 
 /** Repairing a log rewrites all of it, so its maximum retry delay is this many times that of a request to a replica. */
-const MENDING_FACTOR = 4;
+const REPAIR_DELAY_FACTOR = 4;
 /** The share of the heap that replaying a log may use. It exceeds what a running node may fill, so a node can read its own log. */
 const READ_HEAP_SHARE = 0.7;
 
@@ -130,13 +130,13 @@ export async function openNode(
 ): Promise<{ readonly node: CacheNode; readonly resolved: ResolvedOptions; readonly log: RecordLog }> {
   const { transport, clock, policy = abd } = options;
   const disk = options.disk as Disk;
-  const { life, policyEntries = new PolicyEntries() } = found;
-  if (life !== null) requireOwnLog(life, transport.self);
+  const { life: nodeState, policyEntries = new PolicyEntries() } = found;
+  if (nodeState !== null) requireOwnLog(nodeState, transport.self);
   const resolved = resolveOptions(
     Object.assign({}, options, nextIncarnation(found, options, clock.now().wallMs)),
   );
   const { incarnation, mustCatchUp, limits, timing } = resolved;
-  const membership = life?.membership ?? { configuration: resolved.configuration, votes: NO_VOTES };
+  const membership = nodeState?.membership ?? { configuration: resolved.configuration, votes: NO_VOTES };
   const replicasOf = createReplicaSets(membership.configuration, resolved.replication);
   const isOurs = (key: string): boolean => !policy.hasFixedOwners || replicasOf(key).includes(transport.self);
   // The log may still have keys that the node gave up in a membership change, so drop those again. Records past their grace
@@ -144,8 +144,8 @@ export async function openNode(
   const { members } = membership.configuration;
   const ownsAll = members.length <= resolved.replication && members.some(({ id }) => id === transport.self);
   const records = ownsAll ? found.records : await found.records.only(isOurs, clock.giveWay);
-  const { forgotten = 0, promised, policyState } = life ?? {};
-  const known = life?.known.filter(({ node }) => node !== transport.self) ?? [];
+  const { forgotten = 0, promised, policyState } = nodeState ?? {};
+  const known = nodeState?.known.filter(({ node }) => node !== transport.self) ?? [];
   if (mustCatchUp) await forgetVotes(records, clock);
   const ownIncarnation = {
     node: transport.self,
@@ -165,7 +165,7 @@ export async function openNode(
       clock,
       format: createLogFormat(),
       retryMs: timing.retryMs,
-      retryMsMax: timing.retryMsMax * MENDING_FACTOR,
+      retryMsMax: timing.retryMsMax * REPAIR_DELAY_FACTOR,
       random: resolved.random,
       slackBytes: limits.logSlackBytes,
       hasPatches: found.hasPatches,
@@ -214,11 +214,11 @@ async function cutTornTail(disk: Disk, { droppedAt }: FoundLog): Promise<boolean
  * `start` option says whether one was lost.
  */
 function nextIncarnation(
-  { status, life, discarded }: FoundLog,
+  { status, life: nodeState, discarded }: FoundLog,
   { incarnation, start }: CacheOptions,
   wallMs: number,
 ): Pick<CacheOptions, "incarnation" | "start"> {
-  const last = life?.incarnation ?? 0;
+  const last = nodeState?.incarnation ?? 0;
   if (incarnation !== undefined && incarnation <= last) {
     throw invalid(
       "incarnation",
@@ -229,8 +229,9 @@ function nextIncarnation(
   // A rejoining node gets a time-based number from `resolveOptions`, which exceeds any counted one.
   if (status === "none" && start === "rejoin") return { incarnation, start };
   if (status === "none") return { incarnation: incarnation ?? 1, start: "new" };
-  const isWhole = status === "whole" && life?.isWhole === true;
+  const isWhole = status === "whole" && nodeState?.isWhole === true;
   // If the log may have lost the last number, use the wall time, which exceeds every incarnation counted from 1.
-  const next = life === null || discarded !== undefined ? Math.max(last + 1, Math.trunc(wallMs)) : last + 1;
+  const next =
+    nodeState === null || discarded !== undefined ? Math.max(last + 1, Math.trunc(wallMs)) : last + 1;
   return { incarnation: incarnation ?? next, start: isWhole ? "new" : "rejoin" };
 }

@@ -22,13 +22,13 @@ const DISCARDS = {
  * How many repair rounds to wait before starting over after too many replicas lost their data. `blank` outlasts the operations
  * that began before the loss. `partial` gives an operator time to start a node with `start: "new"`, and keep the remaining data.
  */
-const PATIENCE = { blank: 3, partial: 30 };
+const START_OVER_ROUNDS = { blank: 3, partial: 30 };
 
 /**
  * How long a starting cluster waits (twice) for an unresponsive node, as a share of `deadlineMs`, so that early requests still
  * succeed.
  */
-const SILENCE = 1 / 4;
+const SILENCE_SHARE = 1 / 4;
 
 export interface OwnIncarnationOptions {
   readonly clock: Clock;
@@ -92,8 +92,8 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
   }
 
   const quorum = policy.acknowledgedBy?.(replication, parameters) ?? 1;
-  const blankMs = Math.max(PATIENCE.blank * timing.repairMs, 2 * timing.deadlineMs);
-  const partialMs = PATIENCE.partial * timing.repairMs;
+  const blankMs = Math.max(START_OVER_ROUNDS.blank * timing.repairMs, 2 * timing.deadlineMs);
+  const partialMs = START_OVER_ROUNDS.partial * timing.repairMs;
   const arrival = createArrival({
     self,
     clock: options.clock,
@@ -107,7 +107,7 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     quorum: Math.max(quorum, hasForgotten ? 2 : 1),
     // If the others start without an unreachable node, that node discards its records when it reconnects.
     silentMax: hasRepair ? replication - Math.max(quorum, majorityOf(replication)) : 0,
-    silenceMs: timing.deadlineMs * SILENCE,
+    silenceMs: timing.deadlineMs * SILENCE_SHARE,
     retryMs: timing.retryMs,
     // A best-effort policy keeps the remaining data anyway, so the longer wait would gain nothing.
     patienceMs: { blank: blankMs, partial: isBestEffort ? Math.min(blankMs, partialMs) : partialMs },

@@ -28,7 +28,7 @@ import { type PolicyParameters, resolveParameters } from "../base/policy-paramet
 import type { Transport } from "../wire/transport/transport.ts";
 import { DEFAULT_CLOCK_DRIFT_PPM, slowestRate, type TtlMode } from "../storage/ttl/ttl-clock.ts";
 import type { OperationSettings } from "../operations/host.ts";
-import { HEAP_BYTES } from "../storage/store/heap-room.ts";
+import { HEAP_BYTES } from "../storage/store/heap-budget.ts";
 
 const CLOCK_DRIFT_PPM_MAX = 200_000;
 

@@ -18,7 +18,7 @@ export interface CacheSetup extends Omit<CacheOptions, "transport" | "clock" | "
   readonly policy?: string | Policy | undefined;
 }
 
-const ALONE = "n1";
+const SINGLE_NODE_NAME = "n1";
 
 export const SETUP_OPTIONS: readonly string[] = Object.keys({
   transport: true,
@@ -67,34 +67,34 @@ export function completeOptions(setup: CacheSetup | undefined): CacheOptions {
 }
 
 function aloneTransport(): Transport {
-  return createInMemoryNetwork({ nodes: [ALONE] }).join(ALONE);
+  return createInMemoryNetwork({ nodes: [SINGLE_NODE_NAME] }).join(SINGLE_NODE_NAME);
 }
 
-interface Port {
+interface ExpectedInterface {
   /** Describes a valid value. It follows the word "expected" in the error message. */
   readonly what: string;
   readonly methods: readonly string[];
 }
 
-const TRANSPORT: Port = {
+const TRANSPORT: ExpectedInterface = {
   what: "a Transport, such as createInMemoryNetwork({ nodes }).join(node)",
   methods: ["send", "onFrame", "onReset"],
 };
-const CLOCK: Port = {
+const CLOCK: ExpectedInterface = {
   what: "a Clock, such as createSystemClock(), or none",
   methods: ["now", "sleep"],
 };
-const DISK: Port = {
+const DISK: ExpectedInterface = {
   what: "a Disk, such as createFileDisk(folder)",
   methods: ["read", "append", "sync", "replace"],
 };
-const SERIALIZER: Port = {
+const SERIALIZER: ExpectedInterface = {
   what: "an object with stringify and parse methods, such as JSON",
   methods: ["stringify", "parse"],
 };
-const JOURNAL: Port = { what: "a Journal of @phyxius/journal", methods: ["append"] };
+const JOURNAL: ExpectedInterface = { what: "a Journal of @phyxius/journal", methods: ["append"] };
 
-function requireMethods<Value>(name: string, value: Value, { what, methods }: Port): Value {
+function requireMethods<Value>(name: string, value: Value, { what, methods }: ExpectedInterface): Value {
   const found = value as Readonly<Record<string, unknown>> | null;
   if ((typeof found === "object" && found !== null) || typeof found === "function") {
     const missing = methods.filter((method) => typeof found[method] !== "function");

@@ -3,7 +3,7 @@
  * current generation concurrently. If the two differ, the read is retried.
  */
 import { InvalidArgumentError, NotSupportedError, UnavailableError } from "../base/errors.ts";
-import { type GenerationViews, TOO_LATE, type View } from "./generation-views.ts";
+import { type GenerationViews, TOO_LATE, type GenerationView } from "./generation-views.ts";
 import type { KeyedOperations } from "./keyed-operations.ts";
 import type { CountEnd, KeyedParts } from "./key-calls.ts";
 import type { OperationOptions } from "./operation-options.ts";
@@ -120,7 +120,7 @@ function createReadLoop({ clock, resolved }: KeyedParts, { latest, present }: Ge
       // Let invalid arguments reject before the generation lookup starts. Later errors are returned below, or no longer matter.
       await Promise.race([attempt, Promise.resolve()]);
       attempt.catch(() => {});
-      let now: View;
+      let now: GenerationView;
       try {
         now = await present(left?.deadlineMs);
       } catch (error) {

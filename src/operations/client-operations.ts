@@ -45,7 +45,7 @@ export interface ClientOperations {
   explain(operation: PendingOperation, thrown: unknown): unknown;
 }
 
-const ALONE_AT_ONCE = 64;
+const SYNCHRONOUS_RUN_MAX = 64;
 
 export function createClientOperations(
   host: OperationHost,
@@ -121,9 +121,9 @@ function createSharedSteps(
   latencies: Latencies,
 ): SharedSteps {
   /** Operations that complete synchronously are cheap, so only some of them yield to the event loop. */
-  let doneAlone = 0;
+  let synchronousCount = 0;
   function yieldIfDue(): Promise<void> | null {
-    return ++doneAlone % ALONE_AT_ONCE === 0 ? operations.giveWay() : null;
+    return ++synchronousCount % SYNCHRONOUS_RUN_MAX === 0 ? operations.giveWay() : null;
   }
 
   function recordLatency({ kind, startedMonoMs }: PendingOperation): void {

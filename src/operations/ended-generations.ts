@@ -13,7 +13,7 @@ import type { Generations } from "./generations.ts";
 import type { OperationHost } from "./host.ts";
 
 /** The maximum number of generations to look up in one round. */
-const ASKED_MAX = 16;
+const LOOKUPS_MAX = 16;
 
 export function freeEndedGenerations(
   node: OperationHost,
@@ -61,7 +61,7 @@ export function freeEndedGenerations(
         return;
       }
       if (unasked.length === 0) unasked = counts.prefixes();
-      for (const prefix of unasked.splice(-ASKED_MAX)) void lookUp(prefix);
+      for (const prefix of unasked.splice(-LOOKUPS_MAX)) void lookUp(prefix);
     });
     operations.onEnd(() => timer.cancel());
   });

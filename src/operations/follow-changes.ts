@@ -48,7 +48,7 @@ const SILENCE_MS = 3000;
 const EVERYTHING_MS = 10_000;
 const RETRY_MS = 500;
 /** The pause between two polls of a node. Changes within it are reported in one batch. */
-const TOGETHER_MS = 2;
+const POLL_PAUSE_MS = 2;
 
 export interface FollowingParts {
   readonly clock: Clock;
@@ -70,7 +70,7 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
 
   return async (listener) => {
     /** Passes a change to the listener, unless it has unsubscribed. */
-    const hear: ChangeListener = (change) => {
+    const notify: ChangeListener = (change) => {
       try {
         if (followers.has(move)) listener(change);
       } catch {
@@ -97,8 +97,8 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
           reportedMs = Number.NEGATIVE_INFINITY;
           wasDown = false;
           if (Array.isArray(changes)) for (const change of changes) emit(change as RecordChange);
-          else if (hasBegun) hear(null);
-          if (changes === null || changes.length > 0) pauseMs = TOGETHER_MS;
+          else if (hasBegun) notify(null);
+          if (changes === null || changes.length > 0) pauseMs = POLL_PAUSE_MS;
         } catch (error) {
           if (error instanceof StoppedError) return;
           const { monoMs } = clock.now();
@@ -106,14 +106,14 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
           if (!(isDown && wasDown) && monoMs - reportedMs >= EVERYTHING_MS) {
             reportedMs = monoMs;
             wasDown = isDown;
-            if (hasBegun) hear(null);
+            if (hasBegun) notify(null);
           }
           pauseMs = RETRY_MS;
         }
         onBegun();
         // Each pause gets its own task, because this endless task would accumulate their cleanup callbacks. The short pause after
         // a change keeps the process alive, but the pause before retrying an unresponsive node does not.
-        const waiting = pauseMs === TOGETHER_MS ? parts.clock : clock;
+        const waiting = pauseMs === POLL_PAUSE_MS ? parts.clock : clock;
         if (pauseMs > 0) await operations.task((context) => pause(waiting, context, pauseMs), null);
       }
       followed.delete(node);
@@ -123,8 +123,8 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
       if (isLockKey(full)) return;
       const named = namedKeyOf(full);
       // The changed key is a generation key, so a whole tag or namespace was deleted.
-      if (named === null) hear(null);
-      else hear({ key: named.key, namespace: named.namespace, version, operation, hasValue });
+      if (named === null) notify(null);
+      else notify({ key: named.key, namespace: named.namespace, version, operation, hasValue });
     }
 
     function begin(): void {
@@ -138,7 +138,7 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
     }
 
     function move(): void {
-      hear(null);
+      notify(null);
       begin();
     }
 

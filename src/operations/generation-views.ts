@@ -10,7 +10,7 @@ import type { Reads } from "./reads.ts";
 export const TOO_LATE = "the call has no time left after it was asked whether the namespace was cleared";
 
 /** The operations on the keys of one generation of a namespace. */
-export interface View {
+export interface GenerationView {
   readonly generation: Version | null;
   readonly keyed: KeyedOperations;
   /** Reads that do not update statistics, for callers that may retry and count the outcome themselves. */
@@ -19,9 +19,9 @@ export interface View {
 
 export interface GenerationViews {
   /** Returns the view of the latest generation that this node has seen, without a lookup. */
-  readonly latest: () => View;
+  readonly latest: () => GenerationView;
   /** Looks up the generation, and returns the view of one that was current at some moment during the call. */
-  readonly present: (deadlineMs?: number, waitsForGone?: boolean) => Promise<View>;
+  readonly present: (deadlineMs?: number, waitsForGone?: boolean) => Promise<GenerationView>;
   /** Whether a read may use `latest` without a lookup. With near copies, the generation may be as stale as they are. */
   readonly mayBeOutdated: () => boolean;
   /** Operations on a placeholder generation that never holds values, for when the real one cannot be read. */
@@ -37,20 +37,20 @@ export function createGenerationViews(parts: KeyedParts, name: string, count: Co
   const { deadlineMs: usualMs } = resolved.timing;
   const staleMsMax = resolved.nearCopies?.staleMsMax ?? 0;
   const group = generationKeyOf(name);
-  let known: View = viewOf(cleared.latestOf(group));
+  let known: GenerationView = viewOf(cleared.latestOf(group));
   const unknown = keyedOf("?");
   /** The monotonic start time of the last lookup that confirmed the known generation. */
   let askedMs = Number.NEGATIVE_INFINITY;
   /** How many `clear` calls had finished on this node when that lookup started. */
   let endsThen = 0;
 
-  function latest(): View {
+  function latest(): GenerationView {
     const generation = cleared.latestOf(group);
     if (compareMaybeVersions(generation, known.generation) !== 0) known = viewOf(generation);
     return known;
   }
 
-  function viewOf(generation: Version | null): View {
+  function viewOf(generation: Version | null): GenerationView {
     const text = generation === null ? "" : formatVersion(generation);
     let uncounted: Reads | null = null;
     return {
@@ -68,7 +68,7 @@ export function createGenerationViews(parts: KeyedParts, name: string, count: Co
     return generation === "" ? own : withGeneration(own, generation);
   }
 
-  async function present(deadlineMs = usualMs, waitsForGone = true): Promise<View> {
+  async function present(deadlineMs = usualMs, waitsForGone = true): Promise<GenerationView> {
     const { monoMs } = clock.now();
     const before = cleared.endsOf(group);
     const asked = cleared.noteAsked();

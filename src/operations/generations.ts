@@ -32,7 +32,7 @@ export interface Generations {
   end(group: string, options: OperationOptions | undefined, deadlineMs: number): Promise<void>;
 }
 
-interface Answer {
+interface GenerationRead {
   readonly version: Version | null;
   /** The wall time at which the generation began, or an empty string if that value was evicted. */
   readonly sinceText: string;
@@ -55,7 +55,7 @@ export function createGenerations(
   const upcoming = new Map<string, Promise<Version | null>>();
   hooks.holds?.("generations to be asked for", () => upcoming.size);
 
-  async function ask(group: string, deadlineMs: number, waitsForGone: boolean): Promise<Answer> {
+  async function ask(group: string, deadlineMs: number, waitsForGone: boolean): Promise<GenerationRead> {
     const operation = client.begin("get", group, deadlineMs);
     operation.waitsForGone = waitsForGone;
     try {

@@ -7,13 +7,13 @@ import type { Generations, NamedGeneration } from "./generations.ts";
 import { generationKeyOf, namedKeyOf, tagKeyOf } from "../base/key-names.ts";
 import type { OperationHost } from "./host.ts";
 
-export type Lookup = (group: string) => Promise<NamedGeneration>;
+export type GenerationLookup = (group: string) => Promise<NamedGeneration>;
 
 /** The generation of keys that belong to no namespace. */
 export const NO_GROUP: NamedGeneration = { version: "", name: "" };
 
 /** Returns a function that reads each group's current generation once, and caches it. */
-export function createLookup(generations: Generations, deadlineMs: number): Lookup {
+export function createGenerationLookup(generations: Generations, deadlineMs: number): GenerationLookup {
   const known = new Map<string, Promise<NamedGeneration>>();
   return (group) => {
     const asked = known.get(group) ?? generations.named(group, deadlineMs);
@@ -23,12 +23,12 @@ export function createLookup(generations: Generations, deadlineMs: number): Look
 }
 
 /** How many records are converted concurrently. Each may need a generation lookup. */
-const TOGETHER = 64;
+const BATCH_SIZE = 64;
 
 export async function* heldValues(
   node: Pick<OperationHost, "ttl" | "clock">,
   records: () => Iterable<CacheRecord>,
-  generationOf: Lookup,
+  generationOf: GenerationLookup,
 ): AsyncGenerator<SnapshotEntry> {
   const { clock } = node;
   let some: CacheRecord[] = [];
@@ -45,7 +45,7 @@ export async function* heldValues(
     if (turn !== null) await turn;
     if (held.value === null || isLockKey(held.key)) continue;
     some.push(held);
-    if (some.length < TOGETHER) continue;
+    if (some.length < BATCH_SIZE) continue;
     yield* values();
     some = [];
   }
@@ -56,7 +56,7 @@ export async function* heldValues(
 export function entryOf(
   node: Pick<OperationHost, "ttl" | "clock">,
   held: CacheRecord,
-  generationOf: Lookup,
+  generationOf: GenerationLookup,
 ): Promise<SnapshotEntry | null> {
   // Reading the time makes the TTL clock notice if the wall clock was set back.
   node.ttl.nowMs();
@@ -67,7 +67,7 @@ export function entryOf(
 export async function valueEntryOf(
   { ttl, clock }: Pick<OperationHost, "ttl" | "clock">,
   record: Pick<CacheRecord, "key" | "value" | "expireAtMs">,
-  generationOf: Lookup,
+  generationOf: GenerationLookup,
 ): Promise<SnapshotEntry | null> {
   const remainingMs = ttl.remainingMs(record);
   const untilMs = clock.now().wallMs + remainingMs;
@@ -95,7 +95,7 @@ export async function valueEntryOf(
 
 export function tagsNow(
   tags: readonly string[],
-  generationOf: Lookup,
+  generationOf: GenerationLookup,
 ): Promise<readonly (readonly [tag: string, now: NamedGeneration])[]> {
   return Promise.all(tags.map(async (tag) => [tag, await generationOf(tagKeyOf(tag))] as const));
 }

@@ -1,6 +1,6 @@
 /** Runs a single load: calls the loader, and stores its value in the cache. */
 import { sizeOf } from "../base/hooks.ts";
-import { type AskLoader, createAskLoader, type Given } from "./ask-loader.ts";
+import { type RunLoader, createRunLoader, type LoaderResult } from "./run-loader.ts";
 import type { ClientOperations } from "./client-operations.ts";
 import { countLoadError, countLoading, failureKind } from "../base/observe/counting.ts";
 import { LoadError, LoadShedError, messageOf, StoppedError, UnavailableError } from "../base/errors.ts";
@@ -24,18 +24,18 @@ export const STALE_PAUSE_MS = 1000;
  */
 const STALE_END_MS = 1;
 
-export interface FlightEnd extends Given {
+export interface FlightEnd extends LoaderResult {
   readonly isStored: boolean;
   /** Set if another node loaded the value meanwhile, and it was read from the cache instead. */
   readonly found?: Found | undefined;
 }
 
 /** The version that a caller's cache read saw. It is null if the key had none, and undefined if the read failed. */
-export type Met = Version | null | undefined;
+export type SeenVersion = Version | null | undefined;
 
 /** The outcome of the cache read that precedes a load. */
-export interface Looked {
-  readonly met: Met;
+export interface ReadOutcome {
+  readonly seenVersion: SeenVersion;
   /** The read's `Operation.forgotten`: the highest version counter that the responding replicas have dropped. */
   readonly forgotten: number;
   /** True if the read found a stale value, which is served only until it has been reloaded. */
@@ -45,7 +45,7 @@ export interface Looked {
 export interface Flight {
   readonly number: number;
   /** The version that the load's caller saw. It is updated if the cache is read again before the loader runs. */
-  met: Met;
+  seenVersion: SeenVersion;
   end: Promise<FlightEnd>;
   /** Whether this node has written the key, or a flush has deleted it, since the load began. */
   readonly isOutdated: () => boolean;
@@ -74,7 +74,7 @@ export class Flights {
   private readonly node: OperationHost;
   private readonly client: ClientOperations;
   private readonly options: FlightsOptions;
-  private readonly askLoader: AskLoader;
+  private readonly runLoader: RunLoader;
 
   constructor(node: OperationHost, client: ClientOperations, options: FlightsOptions) {
     const { clock, hooks } = node;
@@ -86,7 +86,7 @@ export class Flights {
     this.failures = createLoadFailures(clock, sizeOf(hooks, "failedLoads"));
     const limiter = Number.isFinite(limits.loadsMax) ? createLoadLimiter(limits, this.waits) : null;
     this.limiter = limiter;
-    this.askLoader = createAskLoader(node, this.waits, limits);
+    this.runLoader = createRunLoader(node, this.waits, limits);
     if (limiter !== null) hooks.holds?.("entries of the load limiter", () => limiter.size());
     hooks.holds?.("failed loads beyond the limit", this.failures.excess);
   }
@@ -94,7 +94,7 @@ export class Flights {
   /** Calls the loader, and stores its value as the successor of the version that the caller saw. */
   async fly(
     request: LoadRequest,
-    { met, forgotten, isStale = false }: Looked,
+    { seenVersion, forgotten, isStale = false }: ReadOutcome,
     next: Flight,
   ): Promise<FlightEnd> {
     const { node, limiter } = this;
@@ -114,14 +114,14 @@ export class Flights {
     // Read the tags before calling the loader, so that deleting a tag during the load also invalidates the loaded value.
     const tags = request.tags.length === 0 ? undefined : await this.tagsOf(request.tags);
     next.generations = tags ?? null;
-    let given: Given;
+    let given: LoaderResult;
     try {
       const turn = limiter?.acquire(flight, key, request.batch?.()) ?? null;
       if (turn !== null) {
         request.onWait();
         await turn;
       }
-      given = await this.askLoader(request, flight);
+      given = await this.runLoader(request, flight);
       this.failures.forget(key);
     } catch (error) {
       this.recordFailure(request, id, error);
@@ -139,9 +139,9 @@ export class Flights {
     );
     const isStored =
       lifetimeMs > 0 &&
-      met !== undefined &&
+      seenVersion !== undefined &&
       tags !== null &&
-      (await this.store(operation, text, lifetimeMs, met, isOutdated));
+      (await this.store(operation, text, lifetimeMs, seenVersion, isOutdated));
     state.swap((current) => countLoading(current, "loads"));
     emit({ type: "cache.load.completed", operation: id, key, isStored, isNegative: json === null });
     return { json, ttlMs, isStored };

@@ -26,9 +26,9 @@ const TAKE = "load-turn";
 const END = "load-over";
 
 /** Each request for a turn removes up to this many expired turns of other keys. */
-const CLEARED = 4;
+const EXPIRED_REMOVED_MAX = 4;
 
-interface Asker {
+interface TurnRequest {
   readonly from: string;
   readonly request: PolicyRequest;
 }
@@ -40,7 +40,7 @@ interface Turn {
   /** When the turn expires, by the monotonic clock. */
   readonly untilMs: number;
   /** The requests that wait for this turn, keyed by sender and request number. */
-  readonly waiting: Map<string, Asker>;
+  readonly waiting: Map<string, TurnRequest>;
 }
 
 export function isLoadTurn({ kind }: PolicyRequest): boolean {
@@ -52,7 +52,7 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
   const turns = new Map<string, Turn>();
 
   /** Returns the node that grants turns for the key: its first replica that appears to be up. */
-  function giverOf(key: string): string {
+  function grantorOf(key: string): string {
     const { nodes } = state.deref();
     const replicas = membership.ownersOf(key);
     const isThere = (replica: string): boolean =>
@@ -64,7 +64,7 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
     return { type: "policy", incarnation, request: rpc.nextRequest(), kind, key, record: null, body };
   }
 
-  function go({ request, incarnation: requester }: PolicyRequest): PolicyReply {
+  function grantReply({ request, incarnation: requester }: PolicyRequest): PolicyReply {
     const { restarted: known } = incarnations;
     return { type: "policy-reply", incarnation, request, requester, known, record: null, body: null };
   }
@@ -73,7 +73,7 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
     return nowMs >= untilMs || incarnations.latestOf(holder) > incarnation;
   }
 
-  function give(key: string, { from, request }: Asker, waiting: Turn["waiting"]): PolicyReply {
+  function grant(key: string, { from, request }: TurnRequest, waiting: Turn["waiting"]): PolicyReply {
     const lastsMs = Number(request.body);
     turns.delete(key);
     turns.set(key, {
@@ -82,7 +82,7 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
       untilMs: clock.now().monoMs + lastsMs,
       waiting,
     });
-    return go(request);
+    return grantReply(request);
   }
 
   function answerTake(from: string, request: PolicyRequest): PolicyReply | null {
@@ -90,14 +90,14 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
     const { monoMs } = clock.now();
     let cleared = 0;
     for (const [other, turn] of turns) {
-      if (cleared++ === CLEARED || !isOver(turn, monoMs)) break;
+      if (cleared++ === EXPIRED_REMOVED_MAX || !isOver(turn, monoMs)) break;
       if (other !== key) turns.delete(other);
     }
     const turn = turns.get(key);
     const id = `${from} ${request.request}`;
-    if (turn === undefined) return give(key, { from, request }, new Map());
+    if (turn === undefined) return grant(key, { from, request }, new Map());
     turn.waiting.delete(id);
-    if (turn.holder === from || isOver(turn, monoMs)) return give(key, { from, request }, turn.waiting);
+    if (turn.holder === from || isOver(turn, monoMs)) return grant(key, { from, request }, turn.waiting);
     turn.waiting.set(id, { from, request });
     return null;
   }
@@ -110,9 +110,9 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
     turns.delete(key);
     for (const [id, asker] of turn.waiting) {
       turn.waiting.delete(id);
-      if (isStored) kit.reply(asker.from, go(asker.request));
+      if (isStored) kit.reply(asker.from, grantReply(asker.request));
       else {
-        kit.reply(asker.from, give(key, asker, turn.waiting));
+        kit.reply(asker.from, grant(key, asker, turn.waiting));
         return;
       }
     }
@@ -125,7 +125,7 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
       try {
         await operations.run(operation, async (running) => {
           const request = requestOf(TAKE, key, waitMs);
-          await kit.gather(running, { targets: [giverOf(key)], needed: 1, request }).ended;
+          await kit.gather(running, { targets: [grantorOf(key)], needed: 1, request }).ended;
         });
       } catch (error) {
         // After a timeout, or if the replica is unreachable, load without a turn.
@@ -134,9 +134,9 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
     },
 
     end(key, isStored) {
-      const giver = giverOf(key);
-      if (giver === self) answerEnd(self, key, isStored);
-      else rpc.send(giver, rpc.encode(requestOf(END, key, isStored)));
+      const grantor = grantorOf(key);
+      if (grantor === self) answerEnd(self, key, isStored);
+      else rpc.send(grantor, rpc.encode(requestOf(END, key, isStored)));
     },
 
     answer(from, request) {

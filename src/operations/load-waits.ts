@@ -79,7 +79,7 @@ export function createLoadWaits(hooks: Pick<Hooks, "holds" | "whenCutOff"> = {})
 
 function ignore(): void {}
 
-export function refuseCircle(key: string): InvalidArgumentError {
+export function circularLoadError(key: string): InvalidArgumentError {
   return new InvalidArgumentError(
     "invalid-loader",
     `a loader asked for ${keyText(key)}, whose load waits for that same loader; let it ask the source, or use get`,

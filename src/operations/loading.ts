@@ -22,18 +22,18 @@ import {
   UnreadableValueError,
 } from "../base/errors.ts";
 import { haveSameTags } from "./tags.ts";
-import { refuseForNow } from "./load-failures.ts";
+import { pausedLoadError } from "./load-failures.ts";
 import {
   Flights,
   type Flight,
   type FlightEnd,
   type FlightsOptions,
-  type Looked,
-  type Met,
+  type ReadOutcome,
+  type SeenVersion,
   STALE_PAUSE_MS,
 } from "./load-flight.ts";
 import type { LoadRequest } from "./load-request.ts";
-import { type LoadWaits, refuseCircle } from "./load-waits.ts";
+import { type LoadWaits, circularLoadError } from "./load-waits.ts";
 import { endOf, type Loaded } from "../base/results.ts";
 import { decodeStored } from "../storage/store/stored-value.ts";
 import { compareMaybeVersions } from "../base/version.ts";
@@ -50,7 +50,7 @@ export interface Loading {
 }
 
 /** A placeholder for a load's result until the load has started. */
-const NO_END = new Promise<never>(() => {});
+const NOT_STARTED = new Promise<never>(() => {});
 
 /** One call that waits for a key to be loaded. */
 interface Caller {
@@ -60,7 +60,7 @@ interface Caller {
 }
 
 /** The loading state of one key: its current callers and its latest load. It exists only while there is a caller or a running load. */
-interface Interest {
+interface KeyLoadState {
   callers: number;
   /** The sequence number of the latest caller. */
   lastCaller: number;
@@ -90,7 +90,7 @@ class SharedLoads {
   private readonly flights: Flights;
   /** The deadline of each read from the cache. */
   private readonly operationMs: number;
-  private readonly interests = new Map<string, Interest>();
+  private readonly loadStates = new Map<string, KeyLoadState>();
   private readonly aborts = createAborts();
   private lastFlight = 0;
 
@@ -99,7 +99,7 @@ class SharedLoads {
     this.client = client;
     this.flights = flights;
     this.operationMs = operationMs;
-    node.hooks.holds?.("keys that are being loaded", () => this.interests.size);
+    node.hooks.holds?.("keys that are being loaded", () => this.loadStates.size);
   }
 
   async load<T>(request: LoadRequest): Promise<Loaded<T>> {
@@ -109,10 +109,10 @@ class SharedLoads {
     if (signal?.aborted === true) throw new AbortedError(key);
     const sinceMonoMs = clock.now().monoMs;
     const endMs = sinceMonoMs + deadlineMs;
-    const interest = this.interests.get(key) ?? { callers: 0, lastCaller: 0, writes: 0, flight: null };
-    this.interests.set(key, interest);
-    interest.callers++;
-    const caller: Caller = { number: ++interest.lastCaller, sinceMonoMs };
+    const loadState = this.loadStates.get(key) ?? { callers: 0, lastCaller: 0, writes: 0, flight: null };
+    this.loadStates.set(key, loadState);
+    loadState.callers++;
+    const caller: Caller = { number: ++loadState.lastCaller, sinceMonoMs };
     let removeCaller: (() => void) | undefined;
     try {
       const operation = this.client.begin("get", key, Math.min(this.operationMs, deadlineMs));
@@ -124,7 +124,11 @@ class SharedLoads {
       if (found.status === "hit" || found.status === "negative") return found;
       if (found.status === "stale") {
         if (failures.recent(key, request.pauseMs ?? STALE_PAUSE_MS) === null) {
-          this.flightFor(request, interest, caller, { met: operation.seen, forgotten: 0, isStale: true });
+          this.flightFor(request, loadState, caller, {
+            seenVersion: operation.seen,
+            forgotten: 0,
+            isStale: true,
+          });
         }
         return found;
       }
@@ -133,43 +137,48 @@ class SharedLoads {
       if (isUnknown && request.whenUnavailable === "fail") throw found.error;
       const pauseMs = request.pauseMs ?? 0;
       const failure = failures.recent(key, pauseMs);
-      if (failure !== null) throw refuseForNow(failure, pauseMs);
-      const last = interest.flight?.number;
-      if (last !== undefined && waits.isWaitingForCaller(last)) throw refuseCircle(key);
-      const met = isUnknown ? undefined : operation.seen;
-      const looked = { met, forgotten: operation.forgotten };
+      if (failure !== null) throw pausedLoadError(failure, pauseMs);
+      const last = loadState.flight?.number;
+      if (last !== undefined && waits.isWaitingForCaller(last)) throw circularLoadError(key);
+      const seenVersion = isUnknown ? undefined : operation.seen;
+      const read = { seenVersion, forgotten: operation.forgotten };
       removeCaller = limiter?.addCaller(key);
       for (;;) {
-        const other = interest.flight;
-        const flight = this.flightFor(request, interest, caller, looked);
+        const other = loadState.flight;
+        const flight = this.flightFor(request, loadState, caller, read);
         if (flight === other) request.onWait();
         const ending = () => (flight === other ? this.sharedEnd(flight, request) : flight.end);
         const loaded = await this.waitFor<T>(request, flight, ending, endMs);
         if (loaded === undefined) {
           // The result is expired or invalidated, so no later caller may share this load.
-          if (interest.flight === flight) interest.flight = null;
+          if (loadState.flight === flight) loadState.flight = null;
         } else if (caller.sinceMonoMs < flight.overMonoMs) return loaded;
       }
     } finally {
       removeCaller?.();
-      interest.callers--;
-      this.forgetUnlessNeeded(key, interest);
+      loadState.callers--;
+      this.forgetUnlessNeeded(key, loadState);
     }
   }
 
   noteWrite(key: string): void {
-    const interest = this.interests.get(key);
-    if (interest !== undefined) interest.writes++;
+    const loadState = this.loadStates.get(key);
+    if (loadState !== undefined) loadState.writes++;
   }
 
   /** Returns the existing load if this caller may share it, and otherwise starts a new one. */
-  private flightFor(request: LoadRequest, interest: Interest, caller: Caller, looked: Looked): Flight {
+  private flightFor(
+    request: LoadRequest,
+    loadState: KeyLoadState,
+    caller: Caller,
+    read: ReadOutcome,
+  ): Flight {
     const { node, flights } = this;
-    const { met } = looked;
-    const { flight, writes } = interest;
+    const { seenVersion } = read;
+    const { flight, writes } = loadState;
     if (
       flight !== null &&
-      isShareable(flight, met) &&
+      isShareable(flight, seenVersion) &&
       caller.sinceMonoMs < flight.overMonoMs &&
       (flight.lastCaller === null || caller.number <= flight.lastCaller)
     ) {
@@ -178,9 +187,9 @@ class SharedLoads {
     const { epoch } = node.membership;
     const next: Flight = {
       number: ++this.lastFlight,
-      met,
-      end: NO_END,
-      isOutdated: () => interest.writes !== writes || node.membership.isFlushed(request.key, epoch),
+      seenVersion,
+      end: NOT_STARTED,
+      isOutdated: () => loadState.writes !== writes || node.membership.isFlushed(request.key, epoch),
       startMonoMs: Number.POSITIVE_INFINITY,
       overMonoMs: Number.POSITIVE_INFINITY,
       tags: request.tags,
@@ -189,17 +198,17 @@ class SharedLoads {
     };
     // The load's write depends on the caller's read, so the work counts as in flight from the start of that read.
     const endUnderWay = node.underWay.begin(caller.sinceMonoMs);
-    const isAlone = request.waitForOthersMs === 0 || met === undefined;
+    const isAlone = request.waitForOthersMs === 0 || seenVersion === undefined;
     next.end = (
-      isAlone ? flights.fly(request, looked, next) : this.flyInTurn(request, looked, next, interest)
+      isAlone ? flights.fly(request, read, next) : this.flyInTurn(request, read, next, loadState)
     ).finally(() => {
       endUnderWay();
-      next.lastCaller = interest.lastCaller;
-      this.forgetUnlessNeeded(request.key, interest);
+      next.lastCaller = loadState.lastCaller;
+      this.forgetUnlessNeeded(request.key, loadState);
     });
     // Prevents an unhandled rejection if no caller waits for the load.
     next.end.catch(() => {});
-    interest.flight = next;
+    loadState.flight = next;
     return next;
   }
 
@@ -209,9 +218,9 @@ class SharedLoads {
    */
   private async flyInTurn(
     request: LoadRequest,
-    looked: Looked,
+    read: ReadOutcome,
     next: Flight,
-    interest: Interest,
+    loadState: KeyLoadState,
   ): Promise<FlightEnd> {
     const { clock, loadTurns } = this.node;
     const { key, waitForOthersMs } = request;
@@ -222,20 +231,21 @@ class SharedLoads {
       again.waitsForGone = false;
       again.precedesLoad = true;
       const found = await this.client.look(again).catch(() => undefined);
-      if (found === undefined) return await this.flights.fly(request, looked, next);
+      if (found === undefined) return await this.flights.fly(request, read, next);
       if (found !== null && this.isReadable(found.value)) {
         isStored = true;
         next.overMonoMs = clock.now().monoMs + 1;
         return { json: decodeStored(found.value).json, ttlMs: 0, isStored, found };
       }
-      next.met = again.seen;
+      next.seenVersion = again.seen;
       // A local caller that saw a newer version has started its own load. Share that load if the second read saw the same
       // version.
-      const { flight } = interest;
-      if (flight !== null && flight !== next && isShareable(flight, next.met)) return await flight.end;
+      const { flight } = loadState;
+      if (flight !== null && flight !== next && isShareable(flight, next.seenVersion))
+        return await flight.end;
       const end = await this.flights.fly(
         request,
-        { ...looked, met: again.seen, forgotten: again.forgotten },
+        { ...read, seenVersion: again.seen, forgotten: again.forgotten },
         next,
       );
       ({ isStored } = end);
@@ -307,19 +317,19 @@ class SharedLoads {
     }
   }
 
-  private forgetUnlessNeeded(key: string, interest: Interest): void {
-    if (interest.callers > 0 || interest.flight?.lastCaller === null) return;
-    if (this.interests.get(key) === interest) this.interests.delete(key);
+  private forgetUnlessNeeded(key: string, loadState: KeyLoadState): void {
+    if (loadState.callers > 0 || loadState.flight?.lastCaller === null) return;
+    if (this.loadStates.get(key) === loadState) this.loadStates.delete(key);
   }
 }
 
 /** Whether a caller that saw the version `own` may use this load's result. */
-function isShareable({ isOutdated, met }: Flight, own: Met): boolean {
-  return !isOutdated() && isAsNew(met, own);
+function isShareable({ isOutdated, seenVersion }: Flight, own: SeenVersion): boolean {
+  return !isOutdated() && isAsNew(seenVersion, own);
 }
 
 /** Whether version `a` is at least as new as `b`. The outcome of a failed read (undefined) only matches another failed read. */
-function isAsNew(a: Met, b: Met): boolean {
+function isAsNew(a: SeenVersion, b: SeenVersion): boolean {
   if (a === undefined || b === undefined) return a === b;
   // The tombstone that replaces an evicted value does not count as a newer write.
   return compareMaybeVersions(a, b) >= 0 || (a !== null && isMissOf(b, a));

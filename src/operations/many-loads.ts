@@ -49,7 +49,7 @@ interface Batch<T> {
 }
 
 /** The load's time limit runs while other keys are still being read. After this share of it, the misses found so far are loaded. */
-const LOOKING = 1 / 10;
+const BATCHING_SHARE = 1 / 10;
 
 export async function getOrLoadMany<T>(
   parts: ManyLoadParts,
@@ -84,7 +84,8 @@ export async function getOrLoadMany<T>(
   async function valueOf(key: string): Promise<T | undefined> {
     const own = openBatch();
     if (haveAllLooked) own.close();
-    else if (own.keys.length === 0) patience = after(inBackground(parts.clock), loadMs * LOOKING, own.close);
+    else if (own.keys.length === 0)
+      patience = after(inBackground(parts.clock), loadMs * BATCHING_SHARE, own.close);
     own.keys.push(key);
     own.join();
     await own.isClosed;

@@ -25,11 +25,16 @@ export interface Namespace extends Clearable {
 
 const NAME_LENGTH_MAX = 128;
 /** Characters that a namespace name must not contain: control characters (one of which ends the prefix) and lone surrogates. */
-const NO_NAME = /[\p{Cc}\p{Surrogate}]/u;
+const FORBIDDEN_CHARACTERS = /[\p{Cc}\p{Surrogate}]/u;
 
 /** @throws InvalidArgumentError if the name is empty, too long, or contains forbidden characters */
 export function createNamespace(parts: KeyedParts, name: string): Namespace {
-  if (typeof name !== "string" || name === "" || name.length > NAME_LENGTH_MAX || NO_NAME.test(name)) {
+  if (
+    typeof name !== "string" ||
+    name === "" ||
+    name.length > NAME_LENGTH_MAX ||
+    FORBIDDEN_CHARACTERS.test(name)
+  ) {
     const expected = `a text of 1 to ${NAME_LENGTH_MAX} characters, without control characters`;
     throw new InvalidArgumentError("invalid-namespace", `the name of a namespace must be ${expected}`);
   }

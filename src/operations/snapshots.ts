@@ -7,7 +7,7 @@ import { describe } from "../base/names.ts";
 import { CONCURRENT_IMPORTS, importEntry, requireImports } from "./backup/import-entry.ts";
 import type { ClientOperations } from "./client-operations.ts";
 import type { Generations } from "./generations.ts";
-import { createLookup, heldValues } from "./held-values.ts";
+import { createGenerationLookup, heldValues } from "./held-values.ts";
 import { eachOf, requireCacheError } from "./many.ts";
 import type { OperationHost, OperationSettings } from "./host.ts";
 
@@ -58,7 +58,11 @@ export function createSnapshots(
           place,
           file,
           suffix,
-          heldValues(node, () => state.deref().records.values(), createLookup(generations, deadlineMs)),
+          heldValues(
+            node,
+            () => state.deref().records.values(),
+            createGenerationLookup(generations, deadlineMs),
+          ),
         ),
       );
       exporting = ended.catch(() => {});
@@ -77,7 +81,7 @@ export function createSnapshots(
         client,
         limits,
         deadlineMs,
-        generationOf: createLookup(generations, deadlineMs),
+        generationOf: createGenerationLookup(generations, deadlineMs),
       };
       const counts = { stored: 0, skipped: 0, failed: 0 };
       let error: CacheError | null = null;

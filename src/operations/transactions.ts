@@ -54,7 +54,7 @@ export interface Transactions extends Pick<PolicyTransactions, "areAtomic"> {
   run(transactions: readonly Transaction[]): void;
 }
 
-interface Parts extends KeyedParts {
+interface TransactionParts extends KeyedParts {
   readonly node: OperationHost;
   readonly latencies: Latencies;
   readonly jittered: (ttlMs: number) => number;
@@ -64,7 +64,7 @@ const KINDS = { read: "get", write: "update", overwrite: "set" } as const;
 /** The maximum number of keys in a transaction. It is computed synchronously, and blocks other commands meanwhile. */
 const KEYS_MAX = 16_384;
 /** A transaction entry of up to this many characters always fits into a frame, so its exact size is not computed. */
-const CHARACTERS_FREE = 65_536;
+const ALWAYS_FITTING_CHARACTERS = 65_536;
 
 /** Returns null if the policy does not support transactions, or if near copies are on. */
 export function createTransactions(
@@ -76,7 +76,7 @@ export function createTransactions(
   const { transactions: offered } = policy;
   // Reads from near copies are not ordered with other commands, so they rule out transactions.
   if (offered === undefined || node.near !== null) return null;
-  const parts: Parts = {
+  const parts: TransactionParts = {
     ...keyed,
     node,
     latencies,
@@ -129,7 +129,7 @@ function isReadOnly({ uses }: Transaction): boolean {
 }
 
 /** Whether the keys alone exceed the limits. This is checked first, because a read-only transaction is sent before it is computed. */
-function hasTooManyKeys(parts: Parts, { prefix, uses }: Transaction): boolean {
+function hasTooManyKeys(parts: TransactionParts, { prefix, uses }: Transaction): boolean {
   if (!isLarge(uses.length)) return false;
   return (
     uses.length > KEYS_MAX ||
@@ -144,7 +144,7 @@ function hasTooManyKeys(parts: Parts, { prefix, uses }: Transaction): boolean {
  * Whether the rows (one per key) fit into a frame. They count twice, because a transaction is sent and stored twice within the
  * time allowed for the largest value.
  */
-function fitsFrame({ resolved }: Parts, rows: readonly unknown[]): boolean {
+function fitsFrame({ resolved }: TransactionParts, rows: readonly unknown[]): boolean {
   return (
     2 * Buffer.byteLength(JSON.stringify(rows)) + KEY_BYTES * rows.length <= resolved.limits.valueBytesMax
   );
@@ -154,7 +154,7 @@ function hasTags({ held, isLive }: Access): boolean {
   return isLive && !isPlain(held?.value ?? "");
 }
 
-function requireKeys({ resolved }: Parts, { prefix, uses }: Transaction): void {
+function requireKeys({ resolved }: TransactionParts, { prefix, uses }: Transaction): void {
   const lasting = prefix === "" ? "" : prefixOf(namedKeyOf(prefix)?.namespace ?? "", "");
   for (const { key } of uses) requireKey(lasting + key, resolved.limits);
 }
@@ -163,14 +163,14 @@ class TransactionRun implements PolicyTransaction {
   readonly accesses: readonly Access[];
   readonly isSerial: boolean;
   mayHaveHappened = false;
-  private readonly parts: Parts;
+  private readonly parts: TransactionParts;
   private readonly operation: PendingOperation;
   private readonly transaction: Transaction;
   /** The time to live of each write, for the audit log. */
   private readonly ttlsMs: number[] | null;
   private isOver = false;
 
-  constructor(parts: Parts, operation: PendingOperation, transaction: Transaction) {
+  constructor(parts: TransactionParts, operation: PendingOperation, transaction: Transaction) {
     const { node, loading } = parts;
     const { prefix, uses } = transaction;
     this.parts = parts;
@@ -281,7 +281,7 @@ class TransactionRun implements PolicyTransaction {
       if (transaction.isDivisible && next !== null && isLong(next.value)) return false;
       characters += KEY_BYTES / 4 + key.length + (next?.value?.length ?? 0);
     }
-    if (characters <= CHARACTERS_FREE) return true;
+    if (characters <= ALWAYS_FITTING_CHARACTERS) return true;
     return fitsFrame(
       parts,
       accesses.map(({ key, next }) => [key, next?.value]),

@@ -23,29 +23,29 @@ import type { OperationOptions } from "./operation-options.ts";
 import { isDeleted } from "./tags.ts";
 import { keyText } from "../base/key-names.ts";
 
-type End =
+type UpdateOutcome =
   | { readonly kind: "done"; readonly result: unknown; readonly isChanged: boolean }
   | { readonly kind: "threw"; readonly error: unknown }
   /** The value has tags, whose generations must be read before the update can proceed. */
   | { readonly kind: "asks"; readonly text: string; readonly tags: Tags };
 
 /** When the operation started and when the current value expires, both by the TTL clock. */
-interface Times {
+interface UpdateTimes {
   readonly startedMs: number;
   readonly endMs: number;
 }
 
 const NOTHING: StoredValue = { json: null, staleMs: 0 };
 
-const hasChanged = (end: End): boolean => end.kind === "done" && end.isChanged;
+const hasChanged = (end: UpdateOutcome): boolean => end.kind === "done" && end.isChanged;
 
 /** Computes an update from the stored value. An error that it throws is passed to the caller. */
 type ComputeUpdate = (
   held: StoredValue,
   remainingMs: number,
   version: Version | null,
-  times: Times,
-) => PolicyUpdate<End>;
+  times: UpdateTimes,
+) => PolicyUpdate<UpdateOutcome>;
 
 type RunUpdate = (
   key: string,
@@ -59,7 +59,7 @@ type ReplaceValue = (
   json: string | null,
   ttlMs: number | undefined,
   result: unknown,
-) => PolicyUpdate<End>;
+) => PolicyUpdate<UpdateOutcome>;
 
 export function createUpdates(
   parts: KeyedParts,
@@ -76,8 +76,8 @@ export function createUpdates(
     json: string | null,
     ttlMs: number | undefined,
     result: unknown,
-  ): PolicyUpdate<End> {
-    const end: End = { kind: "done", result, isChanged: true };
+  ): PolicyUpdate<UpdateOutcome> {
+    const end: UpdateOutcome = { kind: "done", result, isChanged: true };
     const lifetimeMs = jittered(ttlMs ?? defaultTtlMs);
     if (json === null) return { value: null, ttlMs: lifetimeMs, keepsEnd: false, result: end };
     const isKept = ttlMs === undefined;
@@ -93,7 +93,7 @@ export function createUpdates(
     options?: OperationOptions,
     requireMore: () => void = () => {},
   ): Promise<T | undefined> {
-    function changed(held: StoredValue): PolicyUpdate<End> {
+    function changed(held: StoredValue): PolicyUpdate<UpdateOutcome> {
       const value = change(held.json === null ? undefined : values.decode<T>(held.json));
       const json = value === undefined ? null : values.encode(value);
       if (json === held.json && ttlMs === undefined) {
@@ -135,8 +135,8 @@ function createUpdateEntry(
       held: StoredValue,
       leftMs: number,
       version: Version | null,
-      times: Times,
-    ): PolicyUpdate<End> {
+      times: UpdateTimes,
+    ): PolicyUpdate<UpdateOutcome> {
       const { json } = held;
       const entry =
         json === null
@@ -147,7 +147,7 @@ function createUpdateEntry(
               version: version && formatVersion(version),
               ...(endIn(options) !== undefined && { [END]: client.wallMsOf(times.endMs) }),
             };
-      const { next, result } = requireAtOnce(change(entry));
+      const { next, result } = requireSynchronous(change(entry));
       if (next === undefined) return leave({ kind: "done", result, isChanged: false });
       const { value, ttlMs } = next;
       if (ttlMs !== undefined) requireTtl(ttlMs, limits);
@@ -195,7 +195,7 @@ function createRunUpdate(parts: KeyedParts, { check, write, failWrite }: KeyCall
       remainingMs: number,
       version: Version | null,
       expireAtMs = startedMs + remainingMs,
-    ): PolicyUpdate<End> {
+    ): PolicyUpdate<UpdateOutcome> {
       let held = text === null ? NOTHING : decodeStored(text);
       if (text !== null && held.tags !== undefined) {
         if (asked?.text !== text) return leave({ kind: "asks", text, tags: held.tags });
@@ -216,7 +216,7 @@ function createRunUpdate(parts: KeyedParts, { check, write, failWrite }: KeyCall
       ({ startedMs } = operation);
       const trail = { operation: operation.id, key: full };
       const end = await resultOf(
-        write<End>({
+        write<UpdateOutcome>({
           operation,
           started: () => ({ type: "cache.update.started", ...trail }),
           completed: (done) => ({ type: "cache.update.completed", ...trail, isChanged: hasChanged(done) }),
@@ -237,7 +237,7 @@ function createRunUpdate(parts: KeyedParts, { check, write, failWrite }: KeyCall
 }
 
 /** Rejects an async callback. Its promise has no `next`, so it would silently change nothing. */
-function requireAtOnce<Result>(change: EntryChange<Result>): EntryChange<Result> {
+function requireSynchronous<Result>(change: EntryChange<Result>): EntryChange<Result> {
   if (!(change instanceof Promise)) return change;
   change.catch(() => {});
   const problem = "the function of updateEntry returned a promise: it must not be async";

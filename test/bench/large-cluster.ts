@@ -118,7 +118,7 @@ class Members {
       for (const [index, { life }] of logs.entries()) {
         assert.ok(life !== null);
         if (from < (counts[index] ?? 0))
-          await disks[index]?.append(Buffer.concat([...entries, format.life({ ...life, votes })]));
+          await disks[index]?.append(Buffer.concat([...entries, format.nodeState({ ...life, votes })]));
       }
     }
     await Promise.all(disks.map((disk) => disk.close()));

@@ -68,7 +68,9 @@ async function withoutIdentity(disk: FakeDisk): Promise<FakeDisk> {
   const format = createLogFormat();
   const { life, records } = await readLog(disk, format);
   const entries = [...records.values()].map((record) => format.record(record));
-  return new FakeDisk(Buffer.concat([format.life({ ...defined(life), cluster: undefined }), ...entries]));
+  return new FakeDisk(
+    Buffer.concat([format.nodeState({ ...defined(life), cluster: undefined }), ...entries]),
+  );
 }
 
 async function growAndShrink(): Promise<void> {

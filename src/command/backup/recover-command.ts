@@ -8,7 +8,7 @@ import type { Clock } from "@phyxius/clock";
 import type { RecordMap } from "../../base/records/record-map.ts";
 import { formatVersion } from "../../base/version.ts";
 import { readJournal } from "../../node/open-cache.ts";
-import { heldValues, type Lookup, NO_GROUP } from "../../operations/held-values.ts";
+import { heldValues, type GenerationLookup, NO_GROUP } from "../../operations/held-values.ts";
 import { createAbsoluteTtlClock } from "../../storage/ttl/ttl-clock.ts";
 import { readCopies } from "../../storage/wal/copies-file.ts";
 import { UnopenedError } from "../../storage/wal/disk.ts";
@@ -143,7 +143,7 @@ function risksOf({ node, isWhole, membership }: IncarnationState, replication: n
 
 /** Yields the log's live values. Without a quorum, only the node's own records can show which namespaces and tags were cleared. */
 function liveValues(records: RecordMap, clock: Clock): AsyncGenerator<SnapshotEntry> {
-  const generationOf: Lookup = async (group) => {
+  const generationOf: GenerationLookup = async (group) => {
     const record = records.get(group);
     if (record === undefined) return NO_GROUP;
     const version = formatVersion(record.version);

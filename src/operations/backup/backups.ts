@@ -4,7 +4,7 @@ import { after } from "../../base/timers.ts";
 import type { SnapshotEntry } from "../../storage/wal/snapshot-format.ts";
 import type { ClientOperations } from "../client-operations.ts";
 import type { Generations } from "../generations.ts";
-import { createLookup } from "../held-values.ts";
+import { createGenerationLookup } from "../held-values.ts";
 import type { OperationHost, OperationSettings } from "../host.ts";
 import { eachOf, requireCacheError } from "../many.ts";
 import { type PageSource, readValuePage, type ValuePage } from "./cluster-values.ts";
@@ -38,7 +38,7 @@ export function createBackups(
     node,
     client,
     deadlineMs,
-    generationOf: createLookup(generations, deadlineMs),
+    generationOf: createGenerationLookup(generations, deadlineMs),
   });
   let recentBatches = 0;
   let releaseTombstones: (() => void) | undefined;

@@ -17,7 +17,7 @@ import { isCount, isObject } from "../../replication/policy-bodies.ts";
 import { FOREVER_MS } from "../../storage/ttl/forever.ts";
 import type { SnapshotEntry } from "../../storage/wal/snapshot-format.ts";
 import type { ClientOperations } from "../client-operations.ts";
-import { entryOf, type Lookup, valueEntryOf } from "../held-values.ts";
+import { entryOf, type GenerationLookup, valueEntryOf } from "../held-values.ts";
 import type { OperationHost } from "../host.ts";
 import { jsonBytesOf } from "../listing/held-keys.ts";
 import { Survey } from "../listing/survey.ts";
@@ -72,7 +72,7 @@ function versionPage({ state, membership }: OperationHost, from: number): Versio
 export interface PageSource {
   readonly node: OperationHost;
   readonly client: ClientOperations;
-  readonly generationOf: Lookup;
+  readonly generationOf: GenerationLookup;
   readonly deadlineMs: number;
 }
 

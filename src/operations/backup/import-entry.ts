@@ -33,7 +33,7 @@ interface ImportTarget extends PageSource {
   readonly limits: Limits;
 }
 
-interface Write {
+interface ImportedValue {
   readonly key: string;
   readonly text: string;
   readonly ttlMs: number;
@@ -79,7 +79,7 @@ export async function importEntry(
 
 async function storeIfUnknown(
   { node, client, deadlineMs }: ImportTarget,
-  { key, text, ttlMs }: Write,
+  { key, text, ttlMs }: ImportedValue,
 ): Promise<ImportOutcome> {
   const { operations, policy, store } = node;
   const reading = client.begin("get", key, deadlineMs);
@@ -99,7 +99,7 @@ async function storeIfUnknown(
 
 async function overwrite(
   { node, client, deadlineMs }: ImportTarget,
-  { key, text, ttlMs }: Write,
+  { key, text, ttlMs }: ImportedValue,
 ): Promise<ImportOutcome> {
   const operation = client.begin("set", key, deadlineMs);
   const trail = { operation: operation.id, key };

@@ -5,7 +5,7 @@ import type { Version } from "../../base/version.ts";
 import type { KeyGroup } from "../../replication/key-counts.ts";
 import { isCount, isObject } from "../../replication/policy-bodies.ts";
 import type { Generations } from "../generations.ts";
-import { createLookup } from "../held-values.ts";
+import { createGenerationLookup } from "../held-values.ts";
 import type { OperationHost } from "../host.ts";
 import { type HashedKey, HeldKeys, type KeyPage } from "./held-keys.ts";
 
@@ -52,7 +52,7 @@ export function answerListings(node: OperationHost, generations: Generations, de
       const isBehind = !state.deref().catchUp.isDone;
       const held = await HeldKeys.of(
         node,
-        createLookup(generations, deadlineMs),
+        createGenerationLookup(generations, deadlineMs),
         typeof namespace === "string" ? namespace : null,
       );
       const found = await find(held, question);

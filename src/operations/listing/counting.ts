@@ -13,7 +13,7 @@ import { listPage } from "./pages.ts";
 import type { Survey } from "./survey.ts";
 
 /** This many keys fit into one page of a listing. Writes in progress do not make replicas differ by more than that. */
-const FEW = 2048;
+const KEYS_PER_PAGE = 2048;
 const PAUSE_MS = ms(20);
 
 /** @param onProgress called whenever a large store makes the count take longer */
@@ -33,7 +33,7 @@ export async function countKeys(
     if (views === null) break;
     const count = views.reduce((sum, view) => sum + medianOf(view)[1], 0);
     if (views.every((view) => agreeingIn(view) === view.length)) return count;
-    if (count <= FEW) break;
+    if (count <= KEYS_PER_PAGE) break;
     const disputed = views.filter((view) => agreeingIn(view) < quorumOf(view, node.membership.replication));
     if (disputed.length === 0) return count;
     const reported = JSON.stringify(disputed);
@@ -47,7 +47,7 @@ export async function countKeys(
 async function countByListing(node: OperationHost, survey: Survey, onProgress: () => void): Promise<number> {
   let count = 0;
   for (let from: number | null = 0; from !== null;) {
-    const page = await listPage(node, survey, from, FEW);
+    const page = await listPage(node, survey, from, KEYS_PER_PAGE);
     count += page.keys.length;
     from = page.next;
     onProgress();
@@ -95,5 +95,5 @@ function agreeingIn(view: readonly KeyGroup[]): number {
 
 function isFarApart(view: readonly KeyGroup[]): boolean {
   const [, count] = medianOf(view);
-  return view.filter((group) => Math.abs(group[1] - count) <= FEW).length < majorityOf(view.length);
+  return view.filter((group) => Math.abs(group[1] - count) <= KEYS_PER_PAGE).length < majorityOf(view.length);
 }

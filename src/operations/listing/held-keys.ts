@@ -7,7 +7,7 @@ import { type RecordMap, VALUES } from "../../base/records/record-map.ts";
 import { recordsOf } from "../../base/state.ts";
 import { KeyTally, prefixIn } from "../../replication/key-counts.ts";
 import { isPlain, isValue } from "../../storage/store/stored-value.ts";
-import { entryOf, type Lookup } from "../held-values.ts";
+import { entryOf, type GenerationLookup } from "../held-values.ts";
 import type { OperationHost } from "../host.ts";
 
 export interface KeyPage {
@@ -20,7 +20,7 @@ export interface KeyPage {
 export type HashedKey = readonly [hash: number, key: string];
 
 /** How many records are checked concurrently. Each may need a lookup of its tags' generations. */
-const TOGETHER = 64;
+const BATCH_SIZE = 64;
 /** The time limit for subtracting expired keys from a count, so that the requester gets a response within its deadline. */
 const SUBTRACT_MS_MAX = 200;
 
@@ -28,15 +28,19 @@ export class HeldKeys {
   /** The key prefix of the namespace's current generation. */
   readonly prefix: string;
   private readonly node: OperationHost;
-  private readonly generationOf: Lookup;
+  private readonly generationOf: GenerationLookup;
 
-  private constructor(node: OperationHost, generationOf: Lookup, prefix: string) {
+  private constructor(node: OperationHost, generationOf: GenerationLookup, prefix: string) {
     this.node = node;
     this.generationOf = generationOf;
     this.prefix = prefix;
   }
 
-  static async of(node: OperationHost, generationOf: Lookup, namespace: string | null): Promise<HeldKeys> {
+  static async of(
+    node: OperationHost,
+    generationOf: GenerationLookup,
+    namespace: string | null,
+  ): Promise<HeldKeys> {
     const prefix =
       namespace === null ? "" : prefixOf(namespace, (await generationOf(generationKeyOf(namespace))).version);
     return new HeldKeys(node, generationOf, prefix);
@@ -139,7 +143,7 @@ export class HeldKeys {
     lookedAtMax: number,
   ): Promise<{ found: HashedKey[]; next: number | null }> {
     const { state, clock } = this.node;
-    const together = Math.min(TOGETHER, count);
+    const together = Math.min(BATCH_SIZE, count);
     const found: HashedKey[] = [];
     let next: number | null = from;
     for (

@@ -10,7 +10,7 @@ import { after } from "../../base/timers.ts";
 import { requireDeadline } from "../../base/arguments.ts";
 
 /** The share of the deadline to wait for a node whose response is not essential. The rest is kept for follow-up requests. */
-const PATIENCE = 0.75;
+const WAIT_SHARE = 0.75;
 
 export class Survey {
   private readonly node: OperationHost;
@@ -101,7 +101,7 @@ export class Survey {
         }
       });
       Promise.all(asked).then(resolve, reject);
-      if (nodes.length > 1) timer = after(clock, PATIENCE * deadlineMs, () => isEnough() && resolve(null));
+      if (nodes.length > 1) timer = after(clock, WAIT_SHARE * deadlineMs, () => isEnough() && resolve(null));
     }).finally(() => timer?.cancel());
     if (problem !== null && !isEnough()) throw problem;
     for (const name of nodes) if (!answers.has(name)) this.silent.add(name);

@@ -33,7 +33,7 @@ export interface HeldLockOptions {
 }
 
 /** The holder gives up the lock this share of its lease early, so that work under the lock has time to stop. */
-const SPARE = 1 / 10;
+const SAFETY_MARGIN = 1 / 10;
 /** The shares of the lease after which the lock is renewed, and after which a failed renewal is retried. */
 const RENEW_AFTER = 1 / 3;
 const RETRY_AFTER = 1 / 20;
@@ -89,7 +89,7 @@ export class HeldLock implements Lock {
   /** @param askedMs the monotonic time just before the request that acquired or renewed the lock */
   private keepFrom(askedMs: number): void {
     const { clock, heldMs } = this.options;
-    this.untilMs = askedMs + heldMs * (1 - SPARE);
+    this.untilMs = askedMs + heldMs * (1 - SAFETY_MARGIN);
     this.keep(Math.min(heldMs * RENEW_AFTER, askedMs + heldMs * RENEW_BY - clock.now().monoMs));
   }
 

@@ -101,7 +101,7 @@ class Locks {
       if (lock !== null) return lock;
       const leftMs = untilMs - clock.now().monoMs;
       if (leftMs <= 0) return undefined;
-      await this.leaveAlone(Math.min(leftMs, longestMs * (0.5 + random() / 2)));
+      await this.backOff(Math.min(leftMs, longestMs * (0.5 + random() / 2)));
     }
   }
 
@@ -181,7 +181,7 @@ class Locks {
     );
   }
 
-  private async leaveAlone(pauseMs: number): Promise<void> {
+  private async backOff(pauseMs: number): Promise<void> {
     const { clock, operations } = this.node;
     try {
       await operations.task((context) => pause(clock, context, pauseMs), null);

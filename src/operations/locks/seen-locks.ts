@@ -21,7 +21,7 @@ export function createSeenLocks(clock: Clock, locksMax: number = SIZES.locksSeen
   const seen = new Map<string, Seen>();
 
   /** Stops tracking the first lock that no caller has requested for a whole TTL. Returns false if there is none. */
-  function makeWay(monoMs: number): boolean {
+  function dropIdleLock(monoMs: number): boolean {
     for (const [key, { askedMs, ttlMs }] of seen) if (monoMs >= askedMs + ttlMs) return seen.delete(key);
     return false;
   }
@@ -35,7 +35,7 @@ export function createSeenLocks(clock: Clock, locksMax: number = SIZES.locksSeen
         return monoMs >= known.sinceMs + known.ttlMs;
       }
       seen.delete(key);
-      if (seen.size >= locksMax && !makeWay(monoMs)) return false;
+      if (seen.size >= locksMax && !dropIdleLock(monoMs)) return false;
       seen.set(key, { text, ttlMs: readLock(text).ttlMs, sinceMs: monoMs, askedMs: monoMs });
       return false;
     },

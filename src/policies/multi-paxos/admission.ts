@@ -2,7 +2,7 @@
 import type { CacheRecord } from "../../base/record.ts";
 import { bytesOf, type Content, isLarger } from "../../base/records/record-bytes.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
-import type { EntryRoom } from "../../storage/store/room.ts";
+import type { EntryCapacity } from "../../storage/store/capacity.ts";
 import type { Command, CurrentRecords, Job } from "./commands.ts";
 import type { Log } from "./log.ts";
 
@@ -44,7 +44,7 @@ export function admitTransaction(
   parts: readonly Command[],
   current: CurrentRecords,
   characters: number,
-): EntryRoom {
+): EntryCapacity {
   let newKeys = 0;
   let extraSessions = 0;
   for (let index = 0; index < parts.length; index++) {

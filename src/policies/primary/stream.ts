@@ -16,7 +16,7 @@ import { type Following, readFollowing } from "./messages.ts";
 import { createTicker } from "./ticker.ts";
 import { isFlushable } from "../../base/key-names.ts";
 import { heapBytesOf } from "../../base/records/record-bytes.ts";
-import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
+import { COPIES_HEAP_BYTES } from "../../storage/store/heap-budget.ts";
 
 export interface WriteStream {
   /** @param operation the id of the operation that wrote the record, for the audit log */

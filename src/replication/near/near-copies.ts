@@ -30,7 +30,7 @@ import type { InvalidateMessage } from "../../base/messages.ts";
 import type { ReplicaChannel } from "./channel.ts";
 import { hitOf, type NearCopy, Watch } from "./watch.ts";
 import { heapBytesOf } from "../../base/records/record-bytes.ts";
-import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
+import { COPIES_HEAP_BYTES } from "../../storage/store/heap-budget.ts";
 
 export interface NearCopies {
   /** Returns the copy's value if it may be served now. O(replicas). */

@@ -14,7 +14,7 @@ import type { Store } from "../../storage/store/store.ts";
 import type { TtlClock } from "../../storage/ttl/ttl-clock.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
 import type { RenewReply, RenewRequest, WatchReply, WatchRequest } from "../../base/messages.ts";
-import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
+import { COPIES_HEAP_BYTES } from "../../storage/store/heap-budget.ts";
 
 export interface Watches {
   answerWatch(from: string, request: WatchRequest): WatchReply | null;

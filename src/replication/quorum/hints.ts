@@ -2,7 +2,7 @@ import { oldestOf } from "../../base/in-flight.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import { compareVersions } from "../../base/version.ts";
 import { heapBytesOf } from "../../base/records/record-bytes.ts";
-import { COPIES_HEAP_BYTES } from "../../storage/store/heap-room.ts";
+import { COPIES_HEAP_BYTES } from "../../storage/store/heap-budget.ts";
 
 /**
  * Hinted handoff: records kept for a replica that did not acknowledge them, until it returns (G. DeCandia et al., "Dynamo:

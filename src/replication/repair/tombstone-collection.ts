@@ -26,7 +26,7 @@ import { type Settled, SettledRecords } from "./settled-records.ts";
 import { createShortSteps, PAUSE_MS, type ShortSteps } from "./short-steps.ts";
 import { compareMaybeVersions, compareVersions } from "../../base/version.ts";
 import { recordsOf } from "../../base/state.ts";
-import { HEAP_BYTES } from "../../storage/store/heap-room.ts";
+import { HEAP_BYTES } from "../../storage/store/heap-budget.ts";
 
 /** A record that is still not handled after this many rounds is reported as overdue. */
 const LATE_ROUNDS = 3;

@@ -14,9 +14,9 @@ import { type CacheState, copyOf, recordsOf, withParts } from "../../base/state.
 import type { TtlClock } from "../ttl/ttl-clock.ts";
 import { LruEvictor } from "./eviction.ts";
 import type { Change, NoteChanges } from "./record-index.ts";
-import type { Room, RoomOptions } from "./room.ts";
+import type { Capacity, CapacityOptions } from "./capacity.ts";
 
-export interface StoreOptions extends RoomOptions {
+export interface StoreOptions extends CapacityOptions {
   readonly hooks?: Pick<Hooks, "holds" | "onKey"> | undefined;
   /** How long expired and deleted records are kept. With null, they stay until `Store.drop` removes them. */
   readonly graceMs: number | null;
@@ -42,7 +42,7 @@ export class StoreWriter {
   pending: (Draft & { readonly written: CacheRecord[] }) | null = null;
   private readonly state: Atom<CacheState>;
   private readonly ttl: Pick<TtlClock, "nowMs">;
-  private readonly capacity: Room;
+  private readonly capacity: Capacity;
   private readonly options: StoreOptions;
   private readonly graceMs: number | null;
   private readonly freeAfterMs: number;
@@ -51,7 +51,12 @@ export class StoreWriter {
   /** The position of the transaction entry that multi-paxos has stored under `LOG_KEY`, or null. */
   private entryPosition: number | null;
 
-  constructor(state: Atom<CacheState>, ttl: Pick<TtlClock, "nowMs">, capacity: Room, options: StoreOptions) {
+  constructor(
+    state: Atom<CacheState>,
+    ttl: Pick<TtlClock, "nowMs">,
+    capacity: Capacity,
+    options: StoreOptions,
+  ) {
     this.state = state;
     this.ttl = ttl;
     this.capacity = capacity;

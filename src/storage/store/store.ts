@@ -8,7 +8,7 @@ import { type RecordMap, VALUES } from "../../base/records/record-map.ts";
 import { type CacheState, copyOf, recordsOf, withParts } from "../../base/state.ts";
 import { compareMaybeVersions } from "../../base/version.ts";
 import type { TtlClock } from "../ttl/ttl-clock.ts";
-import { type EntryRoom, type Growth, Room } from "./room.ts";
+import { type EntryCapacity, type Growth, Capacity } from "./capacity.ts";
 import { FREED_PER_WRITE, type StoreOptions, StoreWriter } from "./store-writer.ts";
 
 /** The records of one replica. For each key, the store keeps the newest version that it has received. */
@@ -40,7 +40,7 @@ export interface Store {
    */
   hasRoomFor(record: Content): boolean;
   /** Whether the store has capacity for a transaction entry of size `entry`, whose writes add `growth`. */
-  roomForEntry(growth: Growth, entry: Growth): EntryRoom;
+  roomForEntry(growth: Growth, entry: Growth): EntryCapacity;
   /**
    * False if the value exceeds the limits even with all others evicted. Always true without eviction: the last value may
    * overshoot.
@@ -130,7 +130,7 @@ const ANY_ENTRY: CacheRecord = {
 interface StoreParts {
   readonly state: Atom<CacheState>;
   readonly ttl: Pick<TtlClock, "nowMs" | "asSetNow">;
-  readonly room: Room;
+  readonly capacity: Capacity;
   readonly writer: StoreWriter;
 }
 
@@ -140,9 +140,9 @@ export function createStore(
   options: StoreOptions,
 ): Store {
   const { graceMs, hooks } = options;
-  const room = new Room(options);
+  const capacity = new Capacity(options);
   const recoveredUpTo = recordsOf(state).counterMax;
-  const writer = new StoreWriter(state, ttl, room, options);
+  const writer = new StoreWriter(state, ttl, capacity, options);
   hooks?.holds?.("bytes of records that are gone", () => {
     const records = recordsOf(state).observed();
     const values = records.page(VALUES).records;
@@ -154,7 +154,7 @@ export function createStore(
     () => writer.evictor?.differencesFrom(recordsOf(state).observed()) ?? 0,
   );
 
-  const parts: StoreParts = { state, ttl, room, writer };
+  const parts: StoreParts = { state, ttl, capacity, writer };
   // Policies may copy or destructure the store, so its methods are own properties that do not use `this`.
   return {
     evicts: writer.evictor !== null,
@@ -213,11 +213,11 @@ function readMethods({ state, ttl, writer }: StoreParts) {
   } satisfies Partial<Store>;
 }
 
-function capacityMethods({ state, ttl, room, writer }: StoreParts) {
+function capacityMethods({ state, ttl, capacity, writer }: StoreParts) {
   /** Returns the records, after freeing some expired values if a lack of heap would otherwise reject a write. */
-  function withRoom(): RecordMap {
+  function afterFreeingExpired(): RecordMap {
     const records = writer.latest();
-    if (!room.isHeapShort(records) || !room.isFull(records)) return records;
+    if (!capacity.isHeapShort(records) || !capacity.isFull(records)) return records;
     const draft = writer.begin();
     writer.freeExpired(draft, ttl.nowMs(), FREED_PER_WRITE);
     writer.commit(draft);
@@ -225,36 +225,36 @@ function capacityMethods({ state, ttl, room, writer }: StoreParts) {
   }
 
   return {
-    isFull: (held) => room.isFull(withRoom(), held),
+    isFull: (held) => capacity.isFull(afterFreeingExpired(), held),
     fits(record) {
-      const fits = room.fits(record);
+      const fits = capacity.fits(record);
       if (!fits) writer.reportNearLimit(writer.latest(), true);
       return fits;
     },
     roomForEntry(growth, entry) {
-      const records = withRoom();
-      const found = room.forEntry(records, growth, entry);
+      const records = afterFreeingExpired();
+      const found = capacity.forEntry(records, growth, entry);
       // An exhausted reserve is temporary, so report `full` instead of splitting the transaction.
-      return found === "enough" && !room.takes(records, ANY_ENTRY, undefined) ? "full" : found;
+      return found === "enough" && !capacity.takes(records, ANY_ENTRY, undefined) ? "full" : found;
     },
     hasRoomFor(record) {
-      if (!room.fits(record)) return false;
-      const records = withRoom();
+      if (!capacity.fits(record)) return false;
+      const records = afterFreeingExpired();
       const held = records.get(record.key);
       return (
         record.value === null ||
-        !room.isFull(records, held) ||
+        !capacity.isFull(records, held) ||
         (held !== undefined && !isLarger(record, held))
       );
     },
-    freeShare: () => room.freeShare(recordsOf(state)),
-    freeStubShare: () => room.freeStubShare(recordsOf(state)),
-    stubShare: () => room.stubShare(recordsOf(state)),
-    isHeapShort: () => room.isHeapShort(recordsOf(state)),
+    freeShare: () => capacity.freeShare(recordsOf(state)),
+    freeStubShare: () => capacity.freeStubShare(recordsOf(state)),
+    stubShare: () => capacity.stubShare(recordsOf(state)),
+    isHeapShort: () => capacity.isHeapShort(recordsOf(state)),
   } satisfies Partial<Store>;
 }
 
-function writeMethods({ state, ttl, room, writer }: StoreParts) {
+function writeMethods({ state, ttl, capacity, writer }: StoreParts) {
   return {
     apply: (record) => writer.apply(record),
     together: (work) => writer.together(work),
@@ -266,7 +266,7 @@ function writeMethods({ state, ttl, room, writer }: StoreParts) {
       for (const { key, version, value } of records) {
         const held = draft.records.get(key);
         if (value === null || held?.value !== null || held.expireAtMs <= nowMs) continue;
-        if (compareMaybeVersions(held.version, version) === 0 && room.fits({ key, value }))
+        if (compareMaybeVersions(held.version, version) === 0 && capacity.fits({ key, value }))
           writer.put(draft, held, { ...held, value });
       }
       writer.commitWrites(draft, [], nowMs);

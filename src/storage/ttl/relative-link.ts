@@ -61,7 +61,7 @@ export function createRelativeLink(options: RelativeLinkOptions): RelativeLink {
   };
 }
 
-interface Times {
+interface LinkClocks {
   readonly peers: PeerClocks;
   readonly nowMs: () => number;
   readonly incarnation: () => number;
@@ -74,9 +74,9 @@ class RelativeCodec implements Codec {
   /** The sender of the frame that is decoded next. */
   sender = "";
   private readonly codec: Codec;
-  private readonly times: Times;
+  private readonly times: LinkClocks;
 
-  constructor(codec: Codec, times: Times) {
+  constructor(codec: Codec, times: LinkClocks) {
     this.codec = codec;
     this.times = times;
   }
@@ -102,7 +102,7 @@ class RelativeCodec implements Codec {
   }
 }
 
-function restatingOf({ sentMs, receiver }: Stamp, sender: string, times: Times): Restating {
+function restatingOf({ sentMs, receiver }: Stamp, sender: string, times: LinkClocks): Restating {
   const { nowMs, incarnation, slowest } = times;
   return {
     span: (spanMs) => slowest * spanMs,

@@ -1,7 +1,7 @@
 import type { Clock, Instant } from "@phyxius/clock";
 
 /** How often to re-read the clocks to confirm a step. A process pause between the two readings can fake one, but rarely repeatedly. */
-const LOOKS_AGAIN = 4;
+const REREADS_MAX = 4;
 
 /**
  * Detects that the wall clock has jumped relative to the monotonic clock. That happens when it is set, after the machine has
@@ -28,14 +28,14 @@ export class WallWatch {
   step(now: Instant): number {
     const aheadMs = aheadOf(now);
     const movedMs = aheadMs - this.aheadMs;
-    if (movedMs > this.toleranceMs || movedMs < -this.toleranceMs) return this.lookAgain(movedMs);
+    if (movedMs > this.toleranceMs || movedMs < -this.toleranceMs) return this.confirmStep(movedMs);
     this.aheadMs = aheadMs;
     return 0;
   }
 
-  private lookAgain(firstMs: number): number {
+  private confirmStep(firstMs: number): number {
     let movedMs = firstMs;
-    for (let looks = 0; looks < LOOKS_AGAIN && Math.abs(movedMs) > this.toleranceMs; looks++) {
+    for (let looks = 0; looks < REREADS_MAX && Math.abs(movedMs) > this.toleranceMs; looks++) {
       const againMs = aheadOf(this.clock.now()) - this.aheadMs;
       if (Math.abs(againMs) < Math.abs(movedMs)) movedMs = againMs;
     }

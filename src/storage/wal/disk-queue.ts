@@ -32,7 +32,7 @@ export class DiskQueue {
   constructor(computer: Computer, folder: string, bytesPerPart: number) {
     this.log = new LogFile(computer, folder, bytesPerPart, {
       close: () => this.close(),
-      onSyncFailure: (problem) => this.refuseWaiting(problem),
+      onSyncFailure: (problem) => this.rejectQueued(problem),
     });
   }
 
@@ -74,16 +74,16 @@ export class DiskQueue {
     this.isBusy = true;
     while (this.jobs.length > 0) {
       const otherAt = this.jobs.findIndex(({ kind }) => kind === "other");
-      const together = otherAt < 0 ? this.jobs : this.jobs.slice(0, Math.max(1, otherAt));
-      this.jobs = this.jobs.slice(together.length);
-      await (otherAt === 0 ? this.settle(together, (together[0] as Job).run) : this.carryOut(together));
+      const batch = otherAt < 0 ? this.jobs : this.jobs.slice(0, Math.max(1, otherAt));
+      this.jobs = this.jobs.slice(batch.length);
+      await (otherAt === 0 ? this.settle(batch, (batch[0] as Job).run) : this.runBatch(batch));
     }
     this.isBusy = false;
   }
 
-  private async carryOut(together: readonly Job[]): Promise<void> {
-    const appends = together.filter(({ kind }) => kind === "append");
-    const syncs = together.filter(({ kind }) => kind === "sync");
+  private async runBatch(batch: readonly Job[]): Promise<void> {
+    const appends = batch.filter(({ kind }) => kind === "append");
+    const syncs = batch.filter(({ kind }) => kind === "sync");
     if (appends.length > 0) await this.appendAll(appends);
     if (syncs.length > 0) await this.settle(syncs, () => this.log.sync());
   }
@@ -129,7 +129,7 @@ export class DiskQueue {
    * Rejects the queued appends and syncs after a failed sync. Its data may be lost, and bytes after that hole would look like
    * damage.
    */
-  private refuseWaiting(problem: DiskError): void {
+  private rejectQueued(problem: DiskError): void {
     const otherAt = this.jobs.findIndex(({ kind }) => kind === "other");
     for (const { reject } of this.jobs.splice(0, otherAt < 0 ? this.jobs.length : otherAt)) reject(problem);
   }

@@ -21,7 +21,7 @@ export class FolderInUseError extends Error {}
 const OWNER = /^owner-(\d+)$/;
 const SOCKET = /^socket-[\da-f]+$/;
 /** The connection errors which show that no process is listening on a socket. */
-const DESERTED: ReadonlySet<string> = new Set(["ECONNREFUSED", "ENOENT"]);
+const NO_LISTENER_CODES: ReadonlySet<string> = new Set(["ECONNREFUSED", "ENOENT"]);
 
 /**
  * Locks the folder, and makes the data files in it private to their owner.
@@ -44,7 +44,7 @@ export async function lockFolder(
   };
   try {
     await before?.();
-    const release = await keepOthersOut(computer, folder);
+    const release = await lockAgainstProcesses(computer, folder);
     if (computer.makePrivate !== undefined) await makeDataPrivate(computer, folder);
     return {
       release() {
@@ -59,7 +59,7 @@ export async function lockFolder(
 }
 
 /** Takes the lock against other processes. If the file system supports no sockets or links, the folder stays unlocked. */
-async function keepOthersOut(computer: Computer, folder: string): Promise<() => Promise<void>> {
+async function lockAgainstProcesses(computer: Computer, folder: string): Promise<() => Promise<void>> {
   const handle = await computer.open(folder, "r");
   // A socket's path is limited to about 100 bytes, so on Linux use a short path through the folder's descriptor.
   const at = (name: string): string =>
@@ -104,7 +104,7 @@ async function claim(
     // Check that this link is still the highest. Its number may only have been free because a later owner had removed it.
     if ((await ownersOf(computer, folder))[0] === number) {
       // Ignore cleanup errors, because leftover links are harmless.
-      for (const owner of before) await clearAway(computer, folder, at, owner).catch(() => {});
+      for (const owner of before) await removeOwner(computer, folder, at, owner).catch(() => {});
       return;
     }
     // The later owner may already have removed this link.
@@ -113,7 +113,7 @@ async function claim(
 }
 
 /** Removes an earlier owner's link, and its socket if that is dead. A process that only lost the race still needs its socket. */
-async function clearAway(
+async function removeOwner(
   computer: Computer,
   folder: string,
   at: (name: string) => string,
@@ -121,7 +121,7 @@ async function clearAway(
 ): Promise<void> {
   const link = join(folder, `owner-${owner}`);
   const socket = await computer.readlink(link).catch(() => null);
-  if (socket !== null && SOCKET.test(socket) && !(await answers(computer, at(socket))))
+  if (socket !== null && SOCKET.test(socket) && !(await isListening(computer, at(socket))))
     await computer.rm(join(folder, socket), { force: true });
   await computer.rm(link, { force: true });
 }
@@ -138,18 +138,18 @@ async function refuseIfOwned(
   at: (name: string) => string,
   [last]: readonly number[],
 ): Promise<void> {
-  if (last === undefined || !(await answers(computer, at(`owner-${last}`)))) return;
+  if (last === undefined || !(await isListening(computer, at(`owner-${last}`)))) return;
   throw new FolderInUseError(
     `${folder} is in use by another process; give each node a folder of its own, or end that process first`,
   );
 }
 
-async function answers(computer: Computer, path: string): Promise<boolean> {
+async function isListening(computer: Computer, path: string): Promise<boolean> {
   try {
     await computer.call(path);
     return true;
   } catch (error) {
     // Any other error, such as a denied permission or a full backlog, means that the socket is still in use.
-    return !DESERTED.has(errorCode(error));
+    return !NO_LISTENER_CODES.has(errorCode(error));
   }
 }

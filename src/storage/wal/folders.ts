@@ -3,7 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import type { Computer } from "./file-system.ts";
 import { errorCode } from "./error-code.ts";
 
-const NO_ROOM = new Set(["ENOSPC", "EDQUOT", "EFBIG"]);
+const OUT_OF_SPACE_CODES = new Set(["ENOSPC", "EDQUOT", "EFBIG"]);
 
 /** Matches the files that a node keeps in its folder. The node leaves any other files alone. */
 const DATA_FILE =
@@ -21,8 +21,8 @@ export async function makeDataPrivate(computer: Computer, folder: string): Promi
 }
 
 /** Whether a system call failed for lack of disk space. */
-export function isNoRoom(error: unknown): boolean {
-  return NO_ROOM.has(errorCode(error));
+export function isOutOfSpace(error: unknown): boolean {
+  return OUT_OF_SPACE_CODES.has(errorCode(error));
 }
 
 /** Creates a folder and its missing parents, durably. */

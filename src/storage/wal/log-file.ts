@@ -4,11 +4,18 @@ import type { Computer, OpenFile } from "./file-system.ts";
 import { DiskError, UnopenedError } from "./disk.ts";
 import { errorCode } from "./error-code.ts";
 import { FolderInUseError, type FolderLock, lockFolder } from "./folder-lock.ts";
-import { isNoRoom, makeFolder, syncFolder } from "./folders.ts";
+import { isOutOfSpace, makeFolder, syncFolder } from "./folders.ts";
 import { BASE_BYTES, ReservedSpace } from "./reserved-space.ts";
 
 /** The error codes with which opening a file can fail although its contents are intact. */
-const NOT_NOW: ReadonlySet<string> = new Set(["EACCES", "EPERM", "EROFS", "EBUSY", "EMFILE", "ENFILE"]);
+const ACCESS_ERROR_CODES: ReadonlySet<string> = new Set([
+  "EACCES",
+  "EPERM",
+  "EROFS",
+  "EBUSY",
+  "EMFILE",
+  "ENFILE",
+]);
 
 export const NO_BYTES = new Uint8Array(0);
 
@@ -37,9 +44,9 @@ export class LogFile {
   /** The length of the file's valid contents, which is where the next append goes. */
   private length = 0;
   /** Whether this process created the file. A file from an earlier process is never empty unless it was truncated. */
-  private isMade = false;
+  private wasCreated = false;
   /** Whether this process has synced the folder since the file was created or renamed. */
-  private isNameSafe = false;
+  private isNameSynced = false;
   private lock: FolderLock | null = null;
 
   constructor(computer: Computer, folder: string, bytesPerPart: number, owner: LogFileOwner) {
@@ -68,7 +75,7 @@ export class LogFile {
       }
     } catch (error) {
       // Remove a partial entry, because it would make all later entries unreadable.
-      if (written > 0) await mustWork(() => handle.truncate(this.length));
+      if (written > 0) await failingAsBroken(() => handle.truncate(this.length));
       throw error;
     }
     this.length += written;
@@ -83,13 +90,13 @@ export class LogFile {
       throw error;
     }
     // An earlier process may have died between a rename and the folder sync. A power cut would then restore the old file.
-    if (!this.isNameSafe) await this.syncName();
+    if (!this.isNameSynced) await this.syncName();
   }
 
   async readAt(offset: number, bytesMax: number): Promise<Uint8Array> {
     const handle = await this.openExisting();
     if (handle === null) return NO_BYTES;
-    if (this.length === 0 && !this.isMade) {
+    if (this.length === 0 && !this.wasCreated) {
       throw new DiskError(
         "disk-failed",
         `${this.path} had data but is now empty: something else truncated it`,
@@ -113,7 +120,7 @@ export class LogFile {
 
   explain(error: unknown): DiskError {
     if (error instanceof DiskError) return error;
-    const code = isNoRoom(error) ? "disk-full" : "disk-failed";
+    const code = isOutOfSpace(error) ? "disk-full" : "disk-failed";
     const reason = error instanceof Error ? error.message : String(error);
     return new DiskError(code, `${this.path}: ${reason}`, { cause: error });
   }
@@ -126,10 +133,10 @@ export class LogFile {
     const existing = await this.openExisting();
     if (existing !== null) return existing;
     await makeFolder(this.computer, this.folder);
-    await this.own();
+    await this.ensureLocked();
     this.file = await this.computer.open(this.path, "w+");
     this.length = 0;
-    this.isMade = true;
+    this.wasCreated = true;
     await this.syncName();
     return this.file;
   }
@@ -138,11 +145,11 @@ export class LogFile {
     if (this.file !== null) return this.file;
     let found: OpenFile;
     try {
-      await this.own();
+      await this.ensureLocked();
       found = await this.computer.open(this.path, "r+");
     } catch (error) {
       if (errorCode(error) === "ENOENT") return null;
-      const mayBeWhole = error instanceof FolderInUseError || NOT_NOW.has(errorCode(error));
+      const mayBeWhole = error instanceof FolderInUseError || ACCESS_ERROR_CODES.has(errorCode(error));
       throw mayBeWhole
         ? new UnopenedError("disk-failed", this.explain(error).message, { cause: error })
         : error;
@@ -157,13 +164,13 @@ export class LogFile {
     return this.file;
   }
 
-  private async own(): Promise<void> {
+  private async ensureLocked(): Promise<void> {
     this.lock ??= await lockFolder(this.computer, this.folder, this.owner.close);
   }
 
   async syncName(): Promise<void> {
     await syncFolder(this.computer, this.folder);
-    this.isNameSafe = true;
+    this.isNameSynced = true;
   }
 
   /** @param compacting a background compaction that must end first */
@@ -193,7 +200,7 @@ export class LogFile {
 
   async replace(parts: Iterable<Uint8Array>): Promise<void> {
     await makeFolder(this.computer, this.folder);
-    await this.own();
+    await this.ensureLocked();
     await this.install(await this.computer.open(this.freshPath, "w+"), 0, parts);
   }
 
@@ -253,10 +260,10 @@ export class LogFile {
     }
     const old = this.file;
     this.file = fresh;
-    this.isNameSafe = false;
+    this.isNameSynced = false;
     this.length = freshLength;
     // The rename is durable only once the folder has been synced.
-    await mustWork(async () => {
+    await failingAsBroken(async () => {
       await old?.close();
       await this.syncName();
     });
@@ -295,7 +302,7 @@ function* joined(parts: Iterable<Uint8Array>, bytesPerPart: number): Generator<U
 }
 
 /** Reports any error of `run` as `disk-failed`, never as `disk-full`, because the file's state is unknown afterwards. */
-async function mustWork(run: () => Promise<void>): Promise<void> {
+async function failingAsBroken(run: () => Promise<void>): Promise<void> {
   try {
     await run();
   } catch (error) {

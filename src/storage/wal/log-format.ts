@@ -84,7 +84,7 @@ export interface IncarnationState {
 }
 
 export type LogEntry =
-  | { readonly type: "life"; readonly life: IncarnationState }
+  | { readonly type: "state"; readonly state: IncarnationState }
   | { readonly type: "record"; readonly record: CacheRecord }
   | { readonly type: "entries"; readonly change: EntriesChange }
   /** A record whose value is stored as a patch against the value of the version `base`: see `patch-writer.ts`. */
@@ -94,7 +94,7 @@ export type LogEntry =
 export type EntrySize = number | "incomplete" | "damaged";
 
 export interface LogFormat {
-  life(incarnationState: IncarnationState): Uint8Array;
+  nodeState(incarnationState: IncarnationState): Uint8Array;
   record(record: CacheRecord): Uint8Array;
   patch(record: CacheRecord, base: Version, patch: Patch): Uint8Array;
   entries(change: EntriesChange): Uint8Array;
@@ -122,7 +122,7 @@ export function createLogFormat(): LogFormat {
   const decode = createDecoder();
 
   return {
-    life: (state) => encodeNodeState(writer, state),
+    nodeState: (state) => encodeNodeState(writer, state),
 
     record(record) {
       writer.begin();
@@ -150,8 +150,8 @@ export function createLogFormat(): LogFormat {
     },
     sizeAt(bytes, start) {
       if (bytes.length - start < PREFIX_BYTES) return "incomplete";
-      const length = word(bytes, start);
-      if (word(bytes, start + 4) !== mix32(length ^ LENGTH_SALT)) return "damaged";
+      const length = readWord(bytes, start);
+      if (readWord(bytes, start + 4) !== mix32(length ^ LENGTH_SALT)) return "damaged";
       const size = PREFIX_BYTES + length;
       return start + size > bytes.length ? "incomplete" : size;
     },
@@ -181,7 +181,7 @@ function encodeNodeState(writer: FrameWriter, state: IncarnationState): Uint8Arr
   writer.varint(incarnation);
   writer.byte(isWhole ? 1 : 0);
   const incarnations =
-    promised === 0 || membership === null ? known : [...known, ...apart(node, forgotten, votes)];
+    promised === 0 || membership === null ? known : [...known, ...countersAsEntries(node, forgotten, votes)];
   writer.varint(incarnations.length + (cluster === undefined ? 0 : 1));
   if (cluster !== undefined) {
     writer.text(STAMP_PREFIX + JSON.stringify([cluster.id, ...cluster.peers]));
@@ -245,7 +245,7 @@ function createDecoder(): (frame: Uint8Array) => LogEntry {
       ...(version > LOG_VERSION_PROMISED && { policyState: reader.text() }),
     };
     reader.close();
-    return { type: "life", life: withStamp(withPromised(incarnationState)) };
+    return { type: "state", state: withStamp(withPromised(incarnationState)) };
   };
 }
 
@@ -279,7 +279,11 @@ function requireNoUnnamedRevision(reader: FrameReader, version: number): void {
  * previous release has one counter for both `forgotten` and `promised`, and ignores list entries with the node's own name, so it
  * can still read the log. A real list has at most one such entry, so two or more are unambiguous.
  */
-function apart(node: string, forgotten: number, votes: readonly number[]): readonly KnownIncarnation[] {
+function countersAsEntries(
+  node: string,
+  forgotten: number,
+  votes: readonly number[],
+): readonly KnownIncarnation[] {
   return [...votes, votes.length, forgotten].map((incarnation) => ({ node, incarnation }));
 }
 
@@ -335,21 +339,21 @@ function prefixed(writer: FrameWriter): Uint8Array {
   // Allocate from Node's buffer pool, because a separate allocation costs more than encoding the record.
   const { buffer, byteOffset, length } = Buffer.allocUnsafe(PREFIX_BYTES + frame.length);
   const entry = new Uint8Array(buffer, byteOffset, length);
-  setWord(entry, 0, frame.length);
-  setWord(entry, 4, mix32(frame.length ^ LENGTH_SALT));
+  writeWord(entry, 0, frame.length);
+  writeWord(entry, 4, mix32(frame.length ^ LENGTH_SALT));
   entry.set(frame, PREFIX_BYTES);
   return entry;
 }
 
 /** Writes a little-endian 32-bit word byte by byte, because creating a `DataView` costs more than encoding the whole entry. */
-function setWord(bytes: Uint8Array, at: number, value: number): void {
+function writeWord(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value;
   bytes[at + 1] = value >>> 8;
   bytes[at + 2] = value >>> 16;
   bytes[at + 3] = value >>> 24;
 }
 
-function word(bytes: Uint8Array, at: number): number {
+function readWord(bytes: Uint8Array, at: number): number {
   return (
     ((bytes[at] as number) |
       ((bytes[at + 1] as number) << 8) |

@@ -6,7 +6,7 @@ import { RecentValues } from "../../base/recent-values.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import { isWorthPatching, patchBetween } from "../../base/text-patch.ts";
 import { compareMaybeVersions } from "../../base/version.ts";
-import { LONG_VALUES_CHARACTERS } from "../store/heap-room.ts";
+import { LONG_VALUES_CHARACTERS } from "../store/heap-budget.ts";
 import type { LogFormat } from "./log-format.ts";
 
 /** Tracks whether an append with long values, and the appends that its patches depend on, became durable. */

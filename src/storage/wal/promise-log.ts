@@ -16,7 +16,7 @@ export interface PromiseLog {
 }
 
 /** How far the persisted counter runs ahead: one second, at 1024 counts per millisecond (see `hybrid-clock.ts`). */
-const AHEAD = 1_024_000;
+const COUNTER_HEADROOM = 1_024_000;
 
 /** @param promised the counter that was replayed from the log */
 export function createPromiseLog(log: Pick<RecordLog, "keepLife"> | null, promised = 0): PromiseLog {
@@ -28,7 +28,7 @@ export function createPromiseLog(log: Pick<RecordLog, "keepLife"> | null, promis
         done();
         return;
       }
-      if (counter > upTo) upTo = counter + AHEAD;
+      if (counter > upTo) upTo = counter + COUNTER_HEADROOM;
       const asked = upTo;
       log.keepLife((end) => {
         if (end !== "kept") return;

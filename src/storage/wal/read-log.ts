@@ -68,7 +68,7 @@ const VOTES: PropertyDescriptor = {
  * Reads and replays a write-ahead log.
  *
  * @param keptKeys decides again which keys the node kept at each membership change, because the log does not record that
- * @param makeRoom frees values to stay within the heap, because the log does not record every eviction or expiry
+ * @param fitIntoHeap frees values to stay within the heap, because the log does not record every eviction or expiry
  * @param giveWay yields to the event loop during long work
  * @throws InvalidArgumentError if a newer release wrote the log, or UnopenedError if the file cannot be opened
  */
@@ -77,10 +77,10 @@ export function readLog(
   format: LogFormat,
   bytesPerRead: number = SIZES.journalBytesPerRead,
   keptKeys: KeptKeys = () => null,
-  makeRoom: (records: RecordMap) => RecordMap = (records) => records,
+  fitIntoHeap: (records: RecordMap) => RecordMap = (records) => records,
   giveWay?: Clock["giveWay"],
 ): Promise<FoundLog> {
-  return new LogReplay({ disk, format, bytesPerRead, keptKeys, makeRoom, giveWay }).run();
+  return new LogReplay({ disk, format, bytesPerRead, keptKeys, fitIntoHeap, giveWay }).run();
 }
 
 interface ReplayOptions {
@@ -88,7 +88,7 @@ interface ReplayOptions {
   readonly format: LogFormat;
   readonly bytesPerRead: number;
   readonly keptKeys: KeptKeys;
-  readonly makeRoom: (records: RecordMap) => RecordMap;
+  readonly fitIntoHeap: (records: RecordMap) => RecordMap;
   readonly giveWay: Clock["giveWay"];
 }
 
@@ -96,12 +96,12 @@ class LogReplay {
   private readonly options: ReplayOptions;
   private readonly replayed = new ReplayedRecords();
   private readonly patches: PatchReader;
-  private life: IncarnationState | null = null;
+  private nodeState: IncarnationState | null = null;
   private policyEntries: PolicyEntries | undefined;
   /** How many bytes have been read from the disk. */
   private offset = 0;
   /** Why the first patch chain that failed could not be applied, or null. */
-  private unpatched: string | null = null;
+  private patchProblem: string | null = null;
 
   constructor(options: ReplayOptions) {
     this.options = options;
@@ -109,7 +109,7 @@ class LogReplay {
   }
 
   async run(): Promise<FoundLog> {
-    const { disk, format, bytesPerRead, makeRoom, giveWay } = this.options;
+    const { disk, format, bytesPerRead, fitIntoHeap, giveWay } = this.options;
     // The bytes that were read but not yet decoded, because they end within an entry.
     let rest: Uint8Array = NO_BYTES;
     for (let isLast = false; !isLast;) {
@@ -130,18 +130,18 @@ class LogReplay {
         if (size === "incomplete") break;
         const entry = size === "damaged" ? null : format.entryAt(bytes, position, size);
         // A log starts with the node state. If another entry comes first, the beginning of the log is lost.
-        if (entry === null || size === "damaged" || (this.life === null && entry.type !== "life")) {
+        if (entry === null || size === "damaged" || (this.nodeState === null && entry.type !== "state")) {
           const left = bytes.subarray(position);
           const isBlank =
             entry === null &&
-            this.life !== null &&
+            this.nodeState !== null &&
             (await isBlankToTheEnd(disk, left, this.offset, bytesPerRead));
           if (isBlank) return this.result("whole", left.length, null);
           const place = this.offset - bytes.length + position;
           const lastByte = place + (size === "damaged" ? PREFIX_BYTES : size) - 1;
           const lastSector = left.subarray(Math.max(0, lastByte - (lastByte % SECTOR_BYTES) - place));
           const isTorn =
-            this.life !== null && (await isBlankToTheEnd(disk, lastSector, this.offset, bytesPerRead));
+            this.nodeState !== null && (await isBlankToTheEnd(disk, lastSector, this.offset, bytesPerRead));
           return this.result(
             "damaged",
             left.length,
@@ -152,42 +152,43 @@ class LogReplay {
         if (entry.type === "record") {
           const ended = this.patches.noteWhole(entry.record, this.offset - bytes.length + position, size);
           if (ended !== null) await this.applyPatches(ended);
-          this.replayed.add(entry.record, this.life?.promised !== undefined);
+          this.replayed.add(entry.record, this.nodeState?.promised !== undefined);
         } else if (entry.type === "patch") {
           const record = this.patches.notePatch(entry);
-          if (record !== null) this.replayed.add(record, this.life?.promised !== undefined);
+          if (record !== null) this.replayed.add(record, this.nodeState?.promised !== undefined);
         } else if (entry.type === "entries") {
           if (!(this.policyEntries ??= new PolicyEntries()).apply(entry.change))
             return this.result("damaged", bytes.length - position, "the policy's log has a gap");
         } else {
-          const { votes: signed = [], ...nodeState } = entry.life;
-          await this.moveOn(nodeState);
+          const { votes: signed = [], ...nodeState } = entry.state;
+          await this.applyNodeState(nodeState);
           for (const sign of signed) this.replayed.vote(sign);
         }
         position += size;
       }
       rest = bytes.subarray(position);
-      this.replayed.records = makeRoom(
+      this.replayed.records = fitIntoHeap(
         this.replayed.isFull ? await this.replayed.all(giveWay) : this.replayed.records,
       );
     }
     if (this.offset === 0) return this.result("none", 0, null);
     // A new log is written atomically with its first entry, so a crash cannot have truncated that entry.
-    if (this.life === null) return this.result("damaged", rest.length, "the log ends within its first entry");
+    if (this.nodeState === null)
+      return this.result("damaged", rest.length, "the log ends within its first entry");
     return this.result("whole", rest.length, null);
   }
 
   private async applyPatches(chain: PatchChain): Promise<void> {
-    const { makeRoom, giveWay } = this.options;
+    const { fitIntoHeap, giveWay } = this.options;
     const records = await this.replayed.all(giveWay);
     try {
       this.replayed.records = await this.patches.apply(chain, records);
     } catch (error) {
       if (error instanceof UnopenedError) throw error;
-      this.unpatched ??= error instanceof Error ? error.message : String(error);
+      this.patchProblem ??= error instanceof Error ? error.message : String(error);
       this.replayed.records = records.remove(chain.last.key);
     }
-    this.replayed.records = makeRoom(this.replayed.records);
+    this.replayed.records = fitIntoHeap(this.replayed.records);
   }
 
   private async result(
@@ -196,26 +197,26 @@ class LogReplay {
     problem: string | null,
     isTorn = false,
   ): Promise<FoundLog> {
-    const { makeRoom, giveWay } = this.options;
+    const { fitIntoHeap, giveWay } = this.options;
     for (const chain of this.patches.open()) await this.applyPatches(chain);
     const found = {
-      status: this.unpatched === null ? status : "damaged",
-      life: this.life,
-      records: makeRoom(await this.replayed.all(giveWay)),
+      status: this.patchProblem === null ? status : "damaged",
+      life: this.nodeState,
+      records: fitIntoHeap(await this.replayed.all(giveWay)),
       droppedBytes,
       ...(droppedBytes > 0 && { droppedAt: this.offset - droppedBytes }),
       ...(this.policyEntries && { policyEntries: this.policyEntries }),
       ...(this.patches.hasPatches && { hasPatches: true }),
-      ...(isTorn && this.unpatched === null && { isTorn }),
-      problem: problem ?? this.unpatched,
+      ...(isTorn && this.patchProblem === null && { isTorn }),
+      problem: problem ?? this.patchProblem,
     };
     return Object.defineProperty(found, "votes", VOTES) as FoundLog;
   }
 
-  private async moveOn(next: IncarnationState): Promise<void> {
+  private async applyNodeState(next: IncarnationState): Promise<void> {
     const { keptKeys, giveWay } = this.options;
-    const [from, to] = [this.life?.membership?.configuration, next.membership?.configuration];
-    this.life = next;
+    const [from, to] = [this.nodeState?.membership?.configuration, next.membership?.configuration];
+    this.nodeState = next;
     const isKept =
       from === undefined || to === undefined || to.epoch <= from.epoch ? null : keptKeys(next.node, from, to);
     if (isKept !== null)

@@ -218,7 +218,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     // Replay needs the configuration that the records belong to, and a full disk may have rejected that entry.
     const epoch = this.owner.epoch?.();
     if (epoch !== undefined && epoch !== this.durableState?.membership?.configuration.epoch)
-      entries.unshift(format.life(this.owner.life()));
+      entries.unshift(format.nodeState(this.owner.life()));
     const bytes = entries.length === 1 ? (entries[0] as Uint8Array) : Buffer.concat(entries);
     this.submit(bytes, null, done, records, patched);
   }
@@ -299,12 +299,12 @@ class DiskLog implements RecordLog, EntriesWriter {
     if (isSameState(nodeState, this.durableState)) done("kept");
     else if (this.stateWrite !== null && isSameState(nodeState, this.stateWrite.nodeState))
       this.stateWrite.callbacks.push(done);
-    else this.stateWrite = this.submit(this.options.format.life(nodeState), nodeState, done);
+    else this.stateWrite = this.submit(this.options.format.nodeState(nodeState), nodeState, done);
   }
 
   writeVotes(votes: readonly number[]): void {
     const nodeState = this.owner.life();
-    this.submit(this.options.format.life({ ...nodeState, votes }), nodeState, () => {});
+    this.submit(this.options.format.nodeState({ ...nodeState, votes }), nodeState, () => {});
   }
 
   writeEntries(change: EntriesChange, done: (end: WriteEnd) => void): void {
@@ -317,7 +317,7 @@ class DiskLog implements RecordLog, EntriesWriter {
   async continueFile(): Promise<void> {
     const { disk, format } = this.options;
     const nodeState = this.owner.life();
-    const bytes = format.life(nodeState);
+    const bytes = format.nodeState(nodeState);
     await (disk.appendFirst?.(bytes) ?? disk.append(bytes));
     await disk.sync();
     this.durableState = nodeState;
@@ -549,7 +549,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     this.isProbing = true;
     if (disk.reserve === undefined) {
       const nodeState = this.owner.life();
-      this.probeWrite = this.submit(format.life(nodeState), nodeState, () => (this.isProbing = false));
+      this.probeWrite = this.submit(format.nodeState(nodeState), nodeState, () => (this.isProbing = false));
       return;
     }
     const hasSpace = await disk.reserve.hasSpaceFor(
@@ -662,7 +662,7 @@ function* encodeLog(
   pendingRecords: readonly CacheRecord[],
   changes: readonly EntriesChange[],
 ): Generator<Uint8Array> {
-  yield format.life(nodeState);
+  yield format.nodeState(nodeState);
   for (const change of changes) yield format.entries(change);
   let votes: number[] = [];
   let written = 0;
@@ -670,9 +670,9 @@ function* encodeLog(
     yield format.record(record);
     if (isVote(record)) votes.push(signOf(record));
     if (++written % VOTES_MAX !== 0 || votes.length === 0) continue;
-    yield format.life({ ...nodeState, votes });
+    yield format.nodeState({ ...nodeState, votes });
     votes = [];
   }
-  if (votes.length > 0) yield format.life({ ...nodeState, votes });
+  if (votes.length > 0) yield format.nodeState({ ...nodeState, votes });
   for (const record of pendingRecords) yield format.record(record);
 }

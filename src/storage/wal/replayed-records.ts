@@ -10,26 +10,26 @@ import { type CacheRecord, isNewer } from "../../base/record.ts";
 import { type Entry, lengthOf } from "../../base/records/packing.ts";
 import { RecordMap } from "../../base/records/record-map.ts";
 import { compareMaybeVersions, type Version } from "../../base/version.ts";
-import { HEAP_BYTES } from "../store/heap-room.ts";
+import { HEAP_BYTES } from "../store/heap-budget.ts";
 import { signOf, VOTES_MAX } from "./vote-log.ts";
 
 /** The buffered records of one range of hashes. They are inserted in one step, which empties the buffer. */
-interface Range {
+interface HashRange {
   readonly entries: Entry[];
   readonly order: number[];
   readonly areVoted: boolean[];
 }
 
 /** A replayed record that a later vote entry may refer to. */
-interface Candidate {
+interface VoteCandidate {
   readonly sign: number;
   readonly key: string;
   readonly version: Version;
   /** The buffer that the record was added to, or null if it was inserted directly. */
-  readonly range: Range | null;
+  readonly range: HashRange | null;
   readonly place: number;
   /** The previous candidate with the same shortened signature (a hash collision chain). */
-  readonly next: Candidate | undefined;
+  readonly next: VoteCandidate | undefined;
 }
 
 /** How far back a vote's record is searched for. A vote that is further away counts as lost, which costs a later read one write. */
@@ -48,10 +48,10 @@ export class ReplayedRecords {
   /** The records inserted so far, without the buffered ones. */
   records = RecordMap.of();
   private lastHash = 0;
-  private readonly ranges: (Range | undefined)[] = [];
+  private readonly ranges: (HashRange | undefined)[] = [];
   private waiting = 0;
   private characters = 0;
-  private candidates = new Map<number, Candidate>();
+  private candidates = new Map<number, VoteCandidate>();
   private earlierCandidates = this.candidates;
   private candidateCount = 0;
 
@@ -105,7 +105,7 @@ export class ReplayedRecords {
     return this.records;
   }
 
-  private insert({ entries, order, areVoted }: Range): void {
+  private insert({ entries, order, areVoted }: HashRange): void {
     const { packer } = this.records;
     for (const sorted of new Float64Array(order).sort()) {
       const place = sorted & (PLACES - 1);
@@ -125,7 +125,7 @@ export class ReplayedRecords {
   }
 }
 
-function find(candidates: ReadonlyMap<number, Candidate>, sign: number): Candidate | undefined {
+function find(candidates: ReadonlyMap<number, VoteCandidate>, sign: number): VoteCandidate | undefined {
   let candidate = candidates.get(sign & SHORT_SIGN);
   while (candidate !== undefined && candidate.sign !== sign) candidate = candidate.next;
   return candidate;

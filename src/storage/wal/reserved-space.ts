@@ -9,7 +9,7 @@ import { mix32 } from "../../base/hash.ts";
 import { damagedBytesIn } from "./damaged-file.ts";
 import type { AppendPurpose } from "./disk.ts";
 import type { Computer, OpenFile } from "./file-system.ts";
-import { isNoRoom } from "./folders.ts";
+import { isOutOfSpace } from "./folders.ts";
 
 /** The size of the reserve of an empty log. */
 export const BASE_BYTES = 65_536;
@@ -57,7 +57,8 @@ export class ReservedSpace {
       try {
         return await write(attempt > 0);
       } catch (error) {
-        if (!isNoRoom(error) || attempt === ATTEMPTS_MAX || !(await this.free(purpose, bytes))) throw error;
+        if (!isOutOfSpace(error) || attempt === ATTEMPTS_MAX || !(await this.free(purpose, bytes)))
+          throw error;
       }
     }
   }
@@ -155,7 +156,7 @@ export class ReservedSpace {
           this.bytes += (await file.write(piece, 0, piece.length, this.bytes)).bytesWritten;
         }
       } catch (error) {
-        if (!isNoRoom(error)) throw error;
+        if (!isOutOfSpace(error)) throw error;
       }
     }
     // Sync only the base size, which a start after a power cut needs. That start reserves the rest again.

@@ -4,7 +4,7 @@ import { CacheError, InvalidArgumentError, messageOf } from "../../base/errors.t
 import { COMPUTER, type Computer, type OpenFile } from "./file-system.ts";
 import { DiskError } from "./disk.ts";
 import { errorCode } from "./error-code.ts";
-import { isNoRoom, syncFolder } from "./folders.ts";
+import { isOutOfSpace, syncFolder } from "./folders.ts";
 
 /** The storage for snapshot files: the real file system, or the simulator's. */
 export interface SnapshotFiles {
@@ -61,7 +61,7 @@ async function write(
     await file?.close().catch(() => {});
     if (made !== null) await computer.rm(made, { force: true }).catch(() => {});
     if (errorCode(error) === "" || error instanceof CacheError) throw error;
-    const code = isNoRoom(error) ? "disk-full" : "disk-failed";
+    const code = isOutOfSpace(error) ? "disk-full" : "disk-failed";
     throw new DiskError(code, `${path}: ${outcome}: ${messageOf(error)}`, { cause: error });
   }
 }

@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { type Sim, simulate } from "../../../sim/cli/entries/index.ts";
 import { UnavailableError } from "../../../src/index.ts";
-import { Room } from "../../../src/storage/store/room.ts";
+import { Capacity } from "../../../src/storage/store/capacity.ts";
 import { cachePlan, replayCache } from "../../support/cache-plan.ts";
 import { brokenPaxos } from "../../support/result-bugs.ts";
 
@@ -47,7 +47,7 @@ test("a node must not evict below its limit in bytes, in a script or in a plan",
   await runScript();
   expect((await replayCache(plan)).outcome.violations).toEqual([]);
 
-  vi.spyOn(Room.prototype, "mustEvict").mockImplementation(({ bytes }) => 2 * bytes > limits.bytesMax);
+  vi.spyOn(Capacity.prototype, "mustEvict").mockImplementation(({ bytes }) => 2 * bytes > limits.bytesMax);
   await expect(runScript()).rejects.toThrow('A node evicted "a"');
   expect((await replayCache(plan)).outcome.violations).toMatchObject([{ invariant: "bounds" }]);
 });

@@ -282,7 +282,7 @@ test("a log cut off at any byte of the file gives back every entry before", asyn
     forgotten: 0,
   };
   const entries = [
-    format.life(incarnationState),
+    format.nodeState(incarnationState),
     ...Array.from({ length: amount(2, 12) }, (_, index) =>
       format.record({
         key: `k${index}`,

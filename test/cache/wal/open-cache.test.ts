@@ -189,7 +189,7 @@ describe("a journal that cannot be vouched for", () => {
     await cluster.openAll();
     for (const key of ["a", "b", "c"]) await cluster.await(cluster.node("n1").set(key, key));
     cluster.crash("n2");
-    const { length } = createLogFormat().life({
+    const { length } = createLogFormat().nodeState({
       node: "n2",
       incarnation: 1,
       isWhole: true,

@@ -33,7 +33,7 @@ function record(key: string, counter: number, value: string | null = `"${key}${c
 
 const first = [record("a", 1), record("b", 2), record("a", 3, null)];
 const entries = [
-  format.life(incarnationState()),
+  format.nodeState(incarnationState()),
   ...first.map((each) => format.record(each)),
   format.record(record("ü", 4)),
 ];
@@ -85,7 +85,7 @@ describe("a log", () => {
 
   test("has the newer version of a key also where an older one stands behind it", async () => {
     const newer = record("a", 2);
-    const bytes = [format.life(incarnationState()), format.record(newer), format.record(record("a", 1))];
+    const bytes = [format.nodeState(incarnationState()), format.record(newer), format.record(record("a", 1))];
     expect((await read(new Uint8Array(Buffer.concat(bytes)))).records).toEqual(new Map([["a", newer]]));
   });
 
@@ -125,7 +125,7 @@ describe("a log", () => {
 
   test("with a later incarnation and later knowledge goes by the last", async () => {
     const later = incarnationState({ isWhole: false, known: [] });
-    const found = await read(Buffer.concat([whole, format.life(later)]));
+    const found = await read(Buffer.concat([whole, format.nodeState(later)]));
     expect(found.life).toEqual(later);
     expect(found.records).toEqual(recordsOf(5));
   });
@@ -142,7 +142,7 @@ describe("a log", () => {
   });
 
   test("is read in pieces, wherever they end", async () => {
-    const big = [format.life(incarnationState())];
+    const big = [format.nodeState(incarnationState())];
     const records = new Map<string, CacheRecord>();
     for (let index = 0; index < 40; index++) {
       const each = record(`k${index}`, index, JSON.stringify("x".repeat(index * 5000)));
@@ -155,7 +155,7 @@ describe("a log", () => {
   });
 
   test("of a later version is left alone", async () => {
-    const entry = format.life(incarnationState()).slice();
+    const entry = format.nodeState(incarnationState()).slice();
     // The version is the second byte of the frame.
     entry[9] = 8;
     new DataView(entry.buffer).setUint32(entry.length - 4, checksumOf(entry, 8, entry.length - 4), true);
@@ -224,13 +224,13 @@ describe("a log", () => {
     [0, "FAAAAJqHjykBAwRuMQIBAAEBBG4xAAAANlqYlQ=="],
     [300, "FgAAAEv5TGABBARuMQIBAAEBBG4xAAAArAIU+5jO"],
   ] as const)("begins as the release before wrote it, which can go on with it: %i", ([forgotten, head]) => {
-    const bytes = format.life(incarnationState({ incarnation: 2, known: [], membership, forgotten }));
+    const bytes = format.nodeState(incarnationState({ incarnation: 2, known: [], membership, forgotten }));
     expect(Buffer.from(bytes).toString("base64")).toBe(head);
   });
 
   test("says which was the highest counter that was forgotten", async () => {
     expect(
-      (await read(format.life(incarnationState({ membership, forgotten: 70_000 })))).life?.forgotten,
+      (await read(format.nodeState(incarnationState({ membership, forgotten: 70_000 })))).life?.forgotten,
     ).toBe(70_000);
   });
 
@@ -238,13 +238,15 @@ describe("a log", () => {
     const own = { node: "n1", incarnation: 3 };
     for (const known of [[], [own], [own, { node: "n2", incarnation: 2 }]]) {
       const written = incarnationState({ membership, known, forgotten: 3, promised: 7 });
-      expect((await read(format.life(written))).life).toEqual(written);
+      expect((await read(format.nodeState(written))).life).toEqual(written);
     }
   });
 
   test("tells for which of the records before it its node has voted", async () => {
     const votesFor = (...records: CacheRecord[]) =>
-      format.life(incarnationState({ membership, forgotten: 3, promised: 7, votes: records.map(signOf) }));
+      format.nodeState(
+        incarnationState({ membership, forgotten: 3, promised: 7, votes: records.map(signOf) }),
+      );
     const [a, b, c, copy] = [record("a", 1), record("b", 2), record("c", 3), record("copy", 4)];
     const log = [
       votesFor(),

@@ -21,7 +21,7 @@ const LEFT_BYTES_MAX = 40;
 export async function checkEntries(pick: RandomInt): Promise<string | null> {
   const life = drawIncarnation(pick);
   const format = createLogFormat();
-  const entries = [format.life(life)];
+  const entries = [format.nodeState(life)];
   const records = new Map<string, CacheRecord>();
   const votes = new Set<string>();
   const mayVote = life.promised !== undefined;
@@ -35,7 +35,7 @@ export async function checkEntries(pick: RandomInt): Promise<string | null> {
     }
   }
   const voted = [...records.values()].filter(() => mayVote && pick(2) === 0);
-  if (voted.length > 0) entries.push(format.life({ ...life, votes: voted.map(signOf) }));
+  if (voted.length > 0) entries.push(format.nodeState({ ...life, votes: voted.map(signOf) }));
   for (const record of voted) {
     // What comes again after a vote is a copy, and was dropped meanwhile.
     if (pick(3) === 0) entries.push(format.record(record));

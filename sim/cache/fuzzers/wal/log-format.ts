@@ -30,22 +30,22 @@ export function checkJournalBytes(): string | null {
     { ...PLAIN, known: KNOWN, isWhole: true, forgotten: 300, promised: 400 },
     { ...PLAIN, forgotten: 2, promised: 400, votes: [signOf(RECORD), 7] },
   ];
-  const entries: Extract<LogEntry, { type: "life" | "record" }>[] = incarnationStates.map((life) => ({
-    type: "life",
-    life,
+  const entries: Extract<LogEntry, { type: "state" | "record" }>[] = incarnationStates.map((state) => ({
+    type: "state",
+    state,
   }));
   entries.push({ type: "record", record: RECORD });
   const format = createLogFormat();
   for (const [place, entry] of entries.entries()) {
     const bytes = Buffer.from(BYTES[place] as string, "base64");
-    const written = entry.type === "life" ? format.life(entry.life) : format.record(entry.record);
+    const written = entry.type === "state" ? format.nodeState(entry.state) : format.record(entry.record);
     if (!bytes.equals(written)) return `other releases would not understand ${JSON.stringify(entry)}`;
     const read = format.entryAt(bytes, 0, bytes.length);
     if (!isDeepStrictEqual(read, entry))
       return `${JSON.stringify(entry)} was read as ${JSON.stringify(read)}`;
   }
   // The previous release has a single counter for `forgotten` and `promised`, and must see the higher of the two.
-  const bytes = format.life({ ...PLAIN, forgotten: 500, promised: 400 });
+  const bytes = format.nodeState({ ...PLAIN, forgotten: 500, promised: 400 });
   return Buffer.from(bytes).toString("base64") === BYTES.at(-1)
     ? null
     : "a node had forgotten more than it had promised, and other releases would not know";

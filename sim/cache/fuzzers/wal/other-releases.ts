@@ -64,7 +64,9 @@ async function readVersions(pick: RandomInt, trail: string[]): Promise<void> {
     const incarnationState =
       version === 1 ? { ...plain, membership: null } : version < 7 ? plain : { ...plain, policyState: "1" };
     const head =
-      version === 1 ? format.life(incarnationState) : inVersion(format.life(incarnationState), version);
+      version === 1
+        ? format.nodeState(incarnationState)
+        : inVersion(format.nodeState(incarnationState), version);
     const { value, error } = await endOf(
       readLog(new FakeDisk(Buffer.concat([head, format.record(record)])), format),
     );
@@ -111,7 +113,7 @@ async function importHeads(pick: RandomInt, computer: Computer, trail: string[])
 
 async function failToOpen(computer: Computer, trail: string[]): Promise<void> {
   const first = createDiskOn(computer, FOLDER, 100);
-  await first.append(createLogFormat().life(firstIncarnationState()));
+  await first.append(createLogFormat().nodeState(firstIncarnationState()));
   for (const code of [...REFUSALS, "EIO"]) {
     trail.push(`a journal that meets ${code}`);
     const open: Computer["open"] = (path, flags) =>

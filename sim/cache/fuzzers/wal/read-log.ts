@@ -65,7 +65,7 @@ function drawJournal(pick: RandomInt, trail: string[]): Journal {
   const format = createLogFormat();
   const incarnationState = firstIncarnationState();
   const journal: Journal = {
-    entries: [format.life(incarnationState)],
+    entries: [format.nodeState(incarnationState)],
     incarnationState,
     records: new Map(),
     votes: new Set(),
@@ -93,7 +93,7 @@ function drawJournal(pick: RandomInt, trail: string[]): Journal {
       forgotten: pick(3),
       promised: 3 + pick(3),
     };
-    entries.push(format.life({ ...journal.incarnationState, votes: voted.map(signOf) }));
+    entries.push(format.nodeState({ ...journal.incarnationState, votes: voted.map(signOf) }));
     for (const key of KEYS.filter((each) => !wasReplicaHere(each, from, to))) {
       records.delete(key);
       votes.delete(key);

@@ -49,7 +49,7 @@ async function begin(pick: RandomInt, trail: string[]): Promise<Story> {
   const slackBytes = oneOf(pick, [1, 1, 1, 100, 3000]);
   const options = { disk, clock, format: createLogFormat(), slackBytes, ...RETRY };
   const isCramped = pick(4) === 0;
-  if (isCramped) disk.safe = disk.bytes = options.format.life(node.life());
+  if (isCramped) disk.safe = disk.bytes = options.format.nodeState(node.life());
   const starting = startRecordLog(options, node.life(), node.held, isCramped);
   trail.push(isCramped ? "a start without room for a second file" : "a start");
   await disk.step(isCramped ? "disk-full" : "done");

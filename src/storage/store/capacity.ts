@@ -5,7 +5,7 @@ import { bytesOf, type Content, heapBytesOf, isLarger } from "../../base/records
 import type { RecordMap } from "../../base/records/record-map.ts";
 import type { Eviction } from "./eviction.ts";
 
-export interface RoomOptions {
+export interface CapacityOptions {
   readonly recordsMax: number;
   /** The limit for the total size of the stored values, in bytes. Default: `Infinity`. */
   readonly bytesMax?: number | undefined;
@@ -25,14 +25,14 @@ export interface Growth {
 }
 
 /** Whether a transaction entry fits. `full`: not now, so the transaction is rejected. `small`: never, so the transaction is split. */
-export type EntryRoom = "enough" | "full" | "small";
+export type EntryCapacity = "enough" | "full" | "small";
 
 /** A full node may exceed its limits by this share, for deletions and for writes that other replicas have already accepted. */
 const RESERVE = 0.5;
 const HEAP_RESERVE = 0.25;
 
 /** The capacity calculations of a store. `Store` documents the methods that have the same names. */
-export class Room {
+export class Capacity {
   private readonly evicts: boolean;
   private readonly recordsMax: number;
   private readonly keysMax: number;
@@ -48,7 +48,7 @@ export class Room {
     heapBytesPerKey = 0,
     eviction,
     stubsMax = 0,
-  }: RoomOptions) {
+  }: CapacityOptions) {
     this.evicts = eviction === "lru";
     this.recordsMax = recordsMax;
     this.keysMax = this.evicts ? recordsMax + stubsMax : recordsMax;
@@ -73,7 +73,7 @@ export class Room {
     return bytes <= this.bytesMax && heapBytesOf(record, bytes) <= this.heapBytesMax / 2;
   }
 
-  forEntry(records: RecordMap, { keys, bytes }: Growth, entry: Growth): EntryRoom {
+  forEntry(records: RecordMap, { keys, bytes }: Growth, entry: Growth): EntryCapacity {
     if (keys > 0 && records.size + keys > this.keysMax) return "full";
     if (!this.evicts) return bytes > 0 && records.bytes + bytes > this.bytesMax ? "full" : "enough";
     // The transaction entry is briefly stored alongside its records, and must not evict them.

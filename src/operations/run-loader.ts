@@ -8,7 +8,7 @@ import type { LoadRequest } from "./load-request.ts";
 import { keyText } from "../base/key-names.ts";
 import type { OperationHost } from "./host.ts";
 
-export interface Given {
+export interface LoaderResult {
   /** The encoded value, or null if the loader found none. */
   readonly json: string | null;
   /** How long the value is fresh, measured from the start of the load. */
@@ -16,13 +16,13 @@ export interface Given {
 }
 
 /** Runs a request's loader under its time limit. `load` numbers the load. Rejects with a `LoadError` or a `StoppedError`. */
-export type AskLoader = (request: LoadRequest, load: number) => Promise<Given>;
+export type RunLoader = (request: LoadRequest, load: number) => Promise<LoaderResult>;
 
-export function createAskLoader(
+export function createRunLoader(
   { operations, values }: Pick<OperationHost, "operations" | "values">,
   waits: LoadWaits,
   limits: Limits,
-): AskLoader {
+): RunLoader {
   function ttlOf({ ttlMs }: LoadRequest, value: unknown): number {
     if (typeof ttlMs === "number") return ttlMs;
     const decidedMs: unknown = ttlMs(value);
