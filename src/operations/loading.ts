@@ -50,7 +50,7 @@ export interface Loading {
 }
 
 /** A placeholder for a load's result until the load has started. */
-const NOT_STARTED = new Promise<never>(() => {});
+const NO_RESULT = new Promise<never>(() => {});
 
 /** One call that waits for a key to be loaded. */
 interface Caller {
@@ -188,7 +188,7 @@ class SharedLoads {
     const next: Flight = {
       number: ++this.lastFlight,
       seenVersion,
-      end: NOT_STARTED,
+      end: NO_RESULT,
       isOutdated: () => loadState.writes !== writes || node.membership.isFlushed(request.key, epoch),
       startMonoMs: Number.POSITIVE_INFINITY,
       overMonoMs: Number.POSITIVE_INFINITY,

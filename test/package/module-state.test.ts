@@ -38,6 +38,8 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/engine/contract/invariant-file.ts objects":
     "weak, and by the invariant; it says where that was defined",
   "sim/cache/adapter/message-names.ts utf8": "a text decoder that never streams, so it keeps nothing",
+  "src/storage/wal/file-system.ts PENDING_WRITES":
+    "only calls on real files enter it, and a run has a simulated computer",
   "src/storage/wal/reserved-space.ts filler": "constant bytes, computed on first use",
   "sim/engine/kernel/quiescence.ts hasTicked": "at worst, the next run waits for one more tick",
   "sim/engine/run/script/random-state.ts firstRuns": "weak, and only for a warning",

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import type { Computer } from "./file-system.ts";
 import { errorCode } from "./error-code.ts";
 
-const OUT_OF_SPACE_CODES = new Set(["ENOSPC", "EDQUOT", "EFBIG"]);
+const OUT_OF_SPACE_CODES: ReadonlySet<string> = new Set(["ENOSPC", "EDQUOT", "EFBIG"]);
 
 /** Matches the files that a node keeps in its folder. The node leaves any other files alone. */
 const DATA_FILE =
