@@ -4,7 +4,7 @@ import type { PromiseLog } from "../storage/wal/promise-log.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
 import type { VoteLog } from "../storage/wal/vote-log.ts";
 import { countDisk, withDiskProblem } from "../base/observe/counting.ts";
-import type { CacheEvent } from "../base/observe/events.ts";
+import type { PolicyKit } from "../replication/policy-kit.ts";
 import type { Rpc } from "../wire/transport/rpc.ts";
 import { purposeOf } from "./append-purpose.ts";
 import type { Knowledge } from "./knowledge.ts";
@@ -21,7 +21,7 @@ export function attachLog(
   promises: PromiseLog,
   votes: VoteLog,
   durable: LoggedState,
-  emit: (event: CacheEvent) => void,
+  { emit, failStop }: Pick<PolicyKit, "emit" | "failStop">,
   clusterStamp?: () => ClusterStamp | undefined,
 ): () => void {
   let promisedUpTo = 0;
@@ -53,6 +53,7 @@ export function attachLog(
     liveSize: () => recordsOf(state),
     purposeOf: (records) => purposeOf(records, recordsOf(state)),
     isVote: votes.has,
+    failStop,
     epoch: () => membership.epoch,
     mayHold: (key, sinceEpoch) => membership.mayHold(key) && !membership.isFlushed(key, sinceEpoch),
     onFailure(error) {

@@ -308,10 +308,10 @@ function connectLog(
   knowledge: Knowledge,
   operations: Operations,
   { promises, votes, durable }: PolicyStorage,
-  { rpc, emit }: NodeKit,
+  kit: NodeKit,
 ): void {
   if (votes === null) return;
-  operations.onEnd(attachLog(log, knowledge, rpc, promises, votes, durable, emit, clusterStamp));
+  operations.onEnd(attachLog(log, knowledge, kit.rpc, promises, votes, durable, kit, clusterStamp));
 }
 
 interface RunningParts extends Pick<CacheNode, "operations" | "background" | "stop"> {

@@ -13,6 +13,7 @@
 import { type Clock, inBackground, type TimerHandle, ms } from "@phyxius/clock";
 import { type AppendPurpose, type Disk, DiskError, isDiskFull } from "./disk.ts";
 import { Backoff } from "../../base/backoff.ts";
+import type { FailStop } from "../../base/fail-stop.ts";
 import type { Hooks } from "../../base/hooks.ts";
 import { tapped } from "../../base/iterables.ts";
 import { bytesOf } from "../../base/records/record-bytes.ts";
@@ -44,6 +45,8 @@ export interface LogOwner {
   readonly epoch?: () => number;
   /** Whether this node may still store the key: false if it has moved to other replicas, or was flushed after `sinceEpoch`. Default: true. */
   readonly mayHold?: (key: string, sinceEpoch: number) => boolean;
+  /** Stops the node if one of the log's assertions fails. Without it, they are not enforced. */
+  readonly failStop?: FailStop;
   readonly onFailure: (error: unknown) => void;
   /** Called when an append was rejected for lack of space. */
   readonly onFull?: (error: unknown) => void;
@@ -125,6 +128,9 @@ interface Append {
   /** Whether the write adds entries to the policy's log, and so must not use the disk's reserve. */
   readonly addsEntries: boolean;
   readonly callbacks: ((end: WriteEnd) => void)[];
+  /** Whether both its append and the following sync have succeeded. */
+  isSynced: boolean;
+  isSettled: boolean;
 }
 
 /**
@@ -183,6 +189,10 @@ class DiskLog implements RecordLog, EntriesWriter {
   private rewrittenPatchedWrites = 0;
   private durableState: IncarnationState | null = null;
   private stateWrite: Append | null = null;
+  /** The node state that the owner returned last, whether or not it was written. */
+  private latestState: IncarnationState | null = null;
+  /** The end of the policy's log as of its last durable change. */
+  private durableNextIndex: number;
   private readonly space: LogSpace;
   /** Unsettled writes that the full disk has rejected, with its errors. They wait for a rewrite that includes them. */
   private readonly parked = new Map<Append, unknown>();
@@ -206,6 +216,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     this.owner = owner;
     this.patches = new PatchWriter(options.format);
     this.space = new LogSpace(options);
+    this.durableNextIndex = options.policyEntries?.nextIndex ?? 1;
     this.patchedWrites = options.hasPatches === true ? 1 : 0;
   }
 
@@ -218,7 +229,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     // Replay needs the configuration that the records belong to, and a full disk may have rejected that entry.
     const epoch = this.owner.epoch?.();
     if (epoch !== undefined && epoch !== this.durableState?.membership?.configuration.epoch)
-      entries.unshift(format.nodeState(this.owner.life()));
+      entries.unshift(format.nodeState(this.currentState()));
     const bytes = entries.length === 1 ? (entries[0] as Uint8Array) : Buffer.concat(entries);
     this.submit(bytes, null, done, records, patched);
   }
@@ -245,6 +256,8 @@ class DiskLog implements RecordLog, EntriesWriter {
       patched,
       addsEntries,
       callbacks: [done],
+      isSynced: false,
+      isSettled: false,
     };
     this.unsettled.add(write);
     this.options.onWork?.(0, bytes.length);
@@ -269,6 +282,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     }
     if (syncFailure !== null) this.fail(syncFailure.reason);
     else if (appendFailure === null) {
+      write.isSynced = true;
       if (this.isFull && disk.reserve === undefined) this.noteWritable();
       // A patch cannot be replayed if the write of its base value has failed.
       this.settle(write, write.patched?.hasBases() === false ? "failed" : "kept");
@@ -282,6 +296,8 @@ class DiskLog implements RecordLog, EntriesWriter {
   }
 
   private settle(write: Append, end: WriteEnd): void {
+    if (!this.maySettle(write, end)) return;
+    write.isSettled = true;
     this.unsettled.delete(write);
     if (end === "kept" && write.records.length > 0) this.recordWrites++;
     // A parked write becomes durable through a rewrite, which has already stored a newer node state.
@@ -295,7 +311,7 @@ class DiskLog implements RecordLog, EntriesWriter {
   }
 
   keepLife(done: (end: WriteEnd) => void): void {
-    const nodeState = this.owner.life();
+    const nodeState = this.currentState();
     if (isSameState(nodeState, this.durableState)) done("kept");
     else if (this.stateWrite !== null && isSameState(nodeState, this.stateWrite.nodeState))
       this.stateWrite.callbacks.push(done);
@@ -303,12 +319,65 @@ class DiskLog implements RecordLog, EntriesWriter {
   }
 
   writeVotes(votes: readonly number[]): void {
-    const nodeState = this.owner.life();
+    const nodeState = this.currentState();
     this.submit(this.options.format.nodeState({ ...nodeState, votes }), nodeState, () => {});
   }
 
   writeEntries(change: EntriesChange, done: (end: WriteEnd) => void): void {
-    this.submit(this.options.format.entries(change), null, done, [], null, change.texts.length > 0);
+    const { firstIndex, fromIndex, texts } = change;
+    // Replay treats a gap as damage, and would discard the whole log.
+    if (fromIndex > Math.max(firstIndex, this.durableNextIndex))
+      this.violated(
+        `the policy's log continues at index ${fromIndex}, but is durable only before ${this.durableNextIndex}`,
+      );
+    const finish = (end: WriteEnd): void => {
+      if (end === "kept") this.durableNextIndex = fromIndex + texts.length;
+      done(end);
+    };
+    this.submit(this.options.format.entries(change), null, finish, [], null, texts.length > 0);
+  }
+
+  // Assertions. They compare only this node's own bookkeeping, so no peer, client or disk can make them fail.
+
+  /** A write gets one result, and is acknowledged only if a sync or a rewrite has made it durable in an intact file. */
+  private maySettle(write: Append, end: WriteEnd): boolean {
+    if (write.isSettled) return this.violated(`a write got a second result, "${end}"`);
+    if (end !== "kept") return true;
+    if (!write.isSynced && !this.copiedWrites.has(write))
+      return this.violated("a write was acknowledged before it was synced");
+    return (
+      !this.isBroken ||
+      this.violated("a write was acknowledged after a disk error, before the file was rewritten")
+    );
+  }
+
+  /** Returns the node's state. Replay trusts the last one in the log, so none of its counters may ever fall. */
+  private currentState(): IncarnationState {
+    const last = this.latestState;
+    const next = this.owner.life();
+    this.latestState = next;
+    if (last !== null) {
+      this.assertNotLower("incarnation", last.incarnation, next.incarnation);
+      this.assertNotLower(
+        "epoch",
+        last.membership?.configuration.epoch,
+        next.membership?.configuration.epoch,
+      );
+      this.assertNotLower("promised counter", last.promised, next.promised);
+      this.assertNotLower("forgotten counter", last.forgotten, next.forgotten);
+    }
+    return next;
+  }
+
+  private assertNotLower(name: string, last = 0, next = 0): void {
+    if (next < last) this.violated(`the node's ${name} fell from ${last} to ${next}`);
+  }
+
+  /** Stops the node, and closes the log so that nothing wrong is written. Returns whether to continue nevertheless. */
+  private violated(problem: string): boolean {
+    const mayContinue = this.owner.failStop?.holds(false, () => `write-ahead log: ${problem}`) ?? true;
+    if (!mayContinue) this.close();
+    return mayContinue;
   }
 
   // Startup and shutdown.
@@ -316,7 +385,7 @@ class DiskLog implements RecordLog, EntriesWriter {
   /** Begins the new incarnation at the end of the existing file. */
   async continueFile(): Promise<void> {
     const { disk, format } = this.options;
-    const nodeState = this.owner.life();
+    const nodeState = this.currentState();
     const bytes = format.nodeState(nodeState);
     await (disk.appendFirst?.(bytes) ?? disk.append(bytes));
     await disk.sync();
@@ -402,7 +471,8 @@ class DiskLog implements RecordLog, EntriesWriter {
    */
   async rewrite(isBackground = false): Promise<void> {
     const { format } = this.options;
-    const nodeState = this.owner.life();
+    const nodeState = this.currentState();
+    if (this.isClosed) return;
     const records = this.owner.live();
     const { isVote = () => false, mayHold = () => true } = this.owner;
     // Only records are copied from unsettled writes. Their node state is no newer than `nodeState`.
@@ -548,7 +618,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     const { disk, format } = this.options;
     this.isProbing = true;
     if (disk.reserve === undefined) {
-      const nodeState = this.owner.life();
+      const nodeState = this.currentState();
       this.probeWrite = this.submit(format.nodeState(nodeState), nodeState, () => (this.isProbing = false));
       return;
     }

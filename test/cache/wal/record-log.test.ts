@@ -1,5 +1,8 @@
 import { createControlledClock } from "@phyxius/clock";
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
+import { firstConfiguration } from "../../../src/base/configuration.ts";
+import { NO_VOTES } from "../../../src/base/votes.ts";
+import { createFailStop } from "../../../src/base/fail-stop.ts";
 import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import { readLog } from "../../../src/storage/wal/read-log.ts";
 import { startRecordLog, type WriteEnd } from "../../../src/storage/wal/record-log.ts";
@@ -73,4 +76,56 @@ test("a full log is not rewritten again and again while a write waits for its sy
   await new Promise((resolve) => setImmediate(resolve));
   log.close();
   expect(rewriteCount).toBe(1);
+});
+
+describe("assertions", () => {
+  const membershipIn = (epoch: number): IncarnationState["membership"] => ({
+    configuration: { ...firstConfiguration([{ id: "n1", zone: null }]), epoch },
+    votes: NO_VOTES,
+  });
+  const START = {
+    ...INCARNATION_STATE,
+    incarnation: 5,
+    membership: membershipIn(3),
+    promised: 70,
+    forgotten: 40,
+  };
+
+  async function startWatched() {
+    const [clock, disk, format] = [createControlledClock(), new FakeDisk(), createLogFormat()];
+    const options = { disk, clock, format, retryMs: 10, retryMsMax: 10, random: () => 0.5, slackBytes: 1000 };
+    const log = await startRecordLog(options, START, new Map(), false);
+    const node: { state: IncarnationState } = { state: START };
+    const failStop = createFailStop(() => {});
+    log.follow({ life: () => node.state, live: () => [], failStop, onFailure() {}, onRewritten() {} });
+    return { log, disk, node, failStop };
+  }
+
+  test.each([
+    ["incarnation fell from 5 to 4", { incarnation: 4 }],
+    ["epoch fell from 3 to 2", { membership: membershipIn(2) }],
+    ["promised counter fell from 70 to 0", { promised: undefined }],
+    ["forgotten counter fell from 40 to 39", { forgotten: 39 }],
+  ])("stop the node and leave the file unchanged if its %s", async (problem, change) => {
+    const { log, disk, node, failStop } = await startWatched();
+    const before = Buffer.from(disk.bytes);
+    node.state = { ...START, ...change };
+    expect(await log.startOver?.()).toBe(false);
+    expect(failStop.problem).toBe(`write-ahead log: the node's ${problem}`);
+    expect(Buffer.from(disk.bytes)).toEqual(before);
+  });
+
+  test("stop the node if the policy's log skips an entry whose write failed", async () => {
+    const { log, disk, failStop } = await startWatched();
+    const writeEntry = (fromIndex: number): Promise<WriteEnd> =>
+      new Promise((resolve) => log.writeEntries({ firstIndex: 1, fromIndex, texts: ["1"] }, resolve));
+    expect(await writeEntry(1)).toBe("kept");
+    disk.failuresLeft = 1;
+    expect(await writeEntry(2)).toBe("failed");
+    expect(failStop.problem).toBeNull();
+    void writeEntry(3);
+    expect(failStop.problem).toBe(
+      "write-ahead log: the policy's log continues at index 3, but is durable only before 2",
+    );
+  });
 });
