@@ -92,7 +92,12 @@ function drawPair(pick: RandomInt, isCut: boolean) {
       takeOver,
       hooks: { ...NO_HOOKS, sizes },
       trees: { with: treeOf },
-      store: { peek: (key: string) => records.get(key), forgotten: () => 0, noteForgotten() {} },
+      store: {
+        peek: (key: string) => records.get(key),
+        forgotten: () => 0,
+        noteForgotten() {},
+        notePromised() {},
+      },
       shared: {
         isLarge: () => false,
         inOrder: (_: string, after?: string | null) =>
