@@ -6,10 +6,7 @@ import { onEnd } from "./watching.ts";
 
 /** The log must be compacted when it exceeds this multiple of its size after the last compaction, plus the slack. */
 const GROWTH_MAX = 2;
-/**
- * The number of syncs allowed on an oversized log. The sync that exceeds the bound starts a compaction, and one more may be in
- * flight.
- */
+/** The syncs allowed on an oversized log. The sync that exceeds the bound starts a compaction, and one more may be in flight. */
 const LATE_SYNCS_MAX = 2;
 
 export interface JournalWatch {

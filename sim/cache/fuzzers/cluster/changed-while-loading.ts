@@ -26,10 +26,7 @@ async function mustHave(caches: readonly Cache[], key: string, value: unknown, w
   }
 }
 
-/**
- * A loaded value must replace a stale one, even if that is touched during the load. `compareAndSet` treats a stale value as
- * absent.
- */
+/** A loaded value must replace a stale one, even one touched during the load. `compareAndSet` treats a stale value as absent. */
 export async function changeWhileStale(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, number, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;

@@ -1,7 +1,4 @@
-/**
- * A membership change gets only its proposer's vote. The other nodes decide on a different change while the proposer is
- * partitioned.
- */
+/** A membership change gets only its proposer's vote. The other nodes decide on another change while the proposer is partitioned. */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { Gate } from "../harness/held-frames.ts";

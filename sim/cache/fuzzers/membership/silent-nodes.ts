@@ -1,7 +1,4 @@
-/**
- * Nodes start with empty memory while others are unreachable. Checks when they proceed alone, and what happens when the others
- * return.
- */
+/** Nodes start empty while others are unreachable. Checks when they proceed alone, and what happens when the others return. */
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { type Cache, createCache, createInMemoryNetwork } from "../../../../src/index.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
@@ -12,10 +9,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const VALUE = "value";
-/**
- * Bounds for the documented waits: half a second, or 3 s after a restart. Nodes notice that a wait has ended only at their next
- * retry.
- */
+/** Bounds for the documented waits: 500 ms, or 3 s after a restart. Nodes notice that a wait has ended only at their next retry. */
 const FIRST = { fromMs: 450, untilMs: 900 };
 const RESTARTED = { fromMs: 3000, untilMs: 4000 };
 const RETURN_MS = 4000;
@@ -113,10 +107,7 @@ async function waitForSilent(scene: Scene): Promise<string | null> {
     : "a node that had waited for a silent one did not catch up";
 }
 
-/**
- * A node declares a silent peer dead, but its announcement is lost. The other two then declare that node dead, and they must
- * prevail.
- */
+/** A node declares a silent peer dead, but its announcement is lost. The other two declare that node dead, and they must prevail. */
 async function takeBack(scene: Scene): Promise<string | null> {
   const { pick, network, start, declarers, pass, until, within } = scene;
   const [a, b, c] = scene.nodes;

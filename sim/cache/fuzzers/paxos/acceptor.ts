@@ -72,10 +72,7 @@ function handOn({ replica: { node, kit }, words }: Turn): void {
   must(reported >= promised, `an owner had promised the counter ${promised}, and would hand on ${reported}`);
 }
 
-/**
- * An uncontested proposer retries above the counter that rejected it. It must then get every vote, and the acceptor must report
- * them.
- */
+/** An uncontested proposer retries above the counter that rejected it. It must get every vote, and the acceptor must report them. */
 function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
   const { store } = replica.kit;
   replica.mayVote = true;

@@ -45,10 +45,7 @@ export function checkInheritedPromises(pick: RandomInt): Promise<string | null> 
   });
 }
 
-/**
- * A slow read sees a change that only one replica accepted, and is then outbid. It may return that change only if the change is
- * chosen.
- */
+/** A slow read sees a change that only one replica accepted, and is then outbid. It may return that change only if it is chosen. */
 export function checkOutbidRead(pick: RandomInt): Promise<string | null> {
   const links = createLinks(1);
   const [lone = "", ...others] = shuffled(pick, REPLICAS);

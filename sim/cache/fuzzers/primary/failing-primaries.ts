@@ -1,7 +1,4 @@
-/**
- * With `async-primary`, a key's replicas fail one after another. The next replica must take over each time, even if it is the
- * last.
- */
+/** With `async-primary`, a key's replicas fail in turn. The next replica must take over each time, even if it is the last. */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { named, votes } from "../harness/node-states.ts";

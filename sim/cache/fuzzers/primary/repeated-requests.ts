@@ -1,7 +1,4 @@
-/**
- * A primary receives delayed, duplicated and reordered requests from several incarnations of a node. It may execute each at most
- * once.
- */
+/** A primary receives delayed, duplicated and reordered requests from a node's incarnations. It may execute each at most once. */
 import { createRequestLedger } from "../../../../src/policies/primary/request-ledger.ts";
 import type { RandomInt } from "../harness/random.ts";
 

@@ -1,7 +1,4 @@
-/**
- * Fake replicas that a node asks to confirm tombstones before it purges them. They record their confirmations, and check each
- * purge.
- */
+/** Fake replicas that a node asks to confirm tombstones before purging them. They record their confirmations, and check each purge. */
 import { isDeepStrictEqual } from "node:util";
 import { sizeOf } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";

@@ -42,10 +42,7 @@ export function checkLongSearches(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/**
- * Each record takes time to examine. A round must find all due records in short steps, and the rests between rounds must stay
- * short.
- */
+/** Each record takes time to examine. A round must find all due records in short steps, and rests between rounds must stay short. */
 export function checkShortSteps(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits("quorum");
   const keys = keysOf(130 + pick(40));

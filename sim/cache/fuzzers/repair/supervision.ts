@@ -56,10 +56,7 @@ export function checkSupervisedWork(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/**
- * Checks the interval between rounds. Returns the failures and restarts that the node reported, and the time of each task's last
- * round.
- */
+/** Checks the interval between rounds. Returns the failures and restarts that the node reported, and each task's last round time. */
 function watchRounds(
   { cache, judged, nowMs, onSend }: FakePeerStage,
   periods: Readonly<Record<BackgroundWork, number>>,

@@ -125,10 +125,7 @@ const waitLong: Step = ({ node, model }) => (node.widen?.(), model.spared());
 
 const STEPS = Object.entries({ answer, answerInVain, repeat, repeatToFormerLife, move, reset, waitLong });
 
-/**
- * Draws a step. Replies are favoured, and so are resets while a hedged read still skips a replica, since most steps end that
- * state.
- */
+/** Draws a step. Favours replies, and resets while a hedged read still skips a replica, since most steps end that state. */
 export function drawStep({ pick, model }: Calling): readonly [name: string, step: Step] {
   if (model.spared().length > 0 && pick(4) === 0) return ["reset", reset];
   return pick(3) === 0 ? ["answer", answer] : oneOf(pick, STEPS);

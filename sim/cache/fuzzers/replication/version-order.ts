@@ -57,10 +57,7 @@ export function tryRevisions(pick: RandomInt): void {
 
 const STAMPS_PER_MS = 1024;
 
-/**
- * A new timestamp must exceed all that its clock has issued or observed. The clock must reject exactly those too far in the
- * future.
- */
+/** A new timestamp must exceed all that its clock issued or observed. The clock must reject exactly those too far in the future. */
 export function tryStamps(pick: RandomInt): void {
   const aheadMsMax = oneOf(pick, [0, 1, 500]);
   let [nowMs, backMs, highest] = [START_MS, 0, 0];

@@ -1,7 +1,4 @@
-/**
- * A single node keeps its write-ahead log in a folder. Whichever system call fails, a restart must recover every acknowledged
- * write.
- */
+/** A node keeps its write-ahead log in a folder. Whichever system call fails, a restart must recover every acknowledged write. */
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { createDiskOn } from "../../../../src/storage/wal/file-disk.ts";
 import { createLogFormat } from "../../../../src/storage/wal/log-format.ts";

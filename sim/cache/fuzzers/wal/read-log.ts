@@ -127,10 +127,7 @@ function requireContent(found: FoundLog, { incarnationState, records, votes }: J
   must(isDeepStrictEqual(found.votes, votes), `its votes were read as [${[...found.votes].join()}]`);
 }
 
-/**
- * An unreadable block must count as damage, since it may hold acknowledged writes. A file that cannot be opened must throw
- * instead.
- */
+/** An unreadable block must count as damage, as it may hold acknowledged writes. A file that cannot be opened must throw instead. */
 async function failToRead(
   pick: RandomInt,
   bytes: Uint8Array,

@@ -106,10 +106,7 @@ export function failKnown(error: unknown): void {
   if (!isFailure(error)) throw error;
 }
 
-/**
- * Whether an error is an expected cache failure. The operations pass valid arguments, except that a node may have left in the
- * meantime.
- */
+/** Whether an error is an expected cache failure. The operations pass valid arguments, except that a node may have left since. */
 export function isFailure(error: unknown): error is CacheError {
   if (error instanceof InvalidArgumentError) return error.code === "invalid-members";
   return error instanceof CacheError;

@@ -182,10 +182,7 @@ function writeEntries(
   return writeSnapshot({ files, bytesPerPart: PART_BYTES }, file, "", each());
 }
 
-/**
- * Exports all values of the node. Every key of the namespace that the node held both before and after the export must be in the
- * file.
- */
+/** Exports the node's values. Every key of the namespace that the node held both before and after the export must be in the file. */
 async function save(
   apiCall: ApiCall,
   files: SnapshotFiles,

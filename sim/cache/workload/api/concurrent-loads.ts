@@ -20,10 +20,7 @@ const DEPTH_MAX = 20;
 const LONG_MS = 600;
 const HELD_UP_MS = 500;
 
-/**
- * A key whose loaded value is not stored, so that the next caller loads it again. `ELSEWHERE` has such special cases for remote
- * loads.
- */
+/** A key whose loaded value is not stored, so the next caller reloads it. `ELSEWHERE` has such special cases for remote loads. */
 const NOT_KEPT = "not kept";
 const ELSEWHERE: Readonly<Record<string, Partial<Wanted>>> = {
   two: { value: null },

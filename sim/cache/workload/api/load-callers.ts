@@ -28,10 +28,7 @@ function createSource(clock: Clock, value: string): Source {
 }
 
 export const CALLERS: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
-  /**
-   * Aborts a signal after some of its calls have finished. Its remaining calls must end at once, and other callers must be
-   * unaffected.
-   */
+  /** Aborts a signal after some of its calls have finished. Its remaining calls must end at once, without affecting other callers. */
   async function underOneSignal({ cache, clock, id, left }) {
     const part = cache.namespace(API_NAMESPACE);
     const request = new AbortController();

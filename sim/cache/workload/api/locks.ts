@@ -45,10 +45,7 @@ const ENDLESS_MS = 1000;
 /** The fraction of its TTL that a lock is sure to last without a renewal, given that clocks may run fast. */
 const CERTAIN = 0.75;
 
-/**
- * A client's report of holding a lock, which the `exclusive-locks` invariant checks. Times come from the clock of the client's
- * machine.
- */
+/** A client's report of holding a lock, which the `exclusive-locks` invariant checks. Times come from the client's clock. */
 export interface LockReport {
   readonly token: number;
   readonly heldMs: number;

@@ -1,7 +1,4 @@
-/**
- * Checks that nodes really keep near copies if the policy allows them. Results alone would not show it, as they are correct
- * either way.
- */
+/** Checks that nodes really keep near copies if the policy allows them. Reads would return correct results either way. */
 import { ms } from "@phyxius/clock";
 import { NEAR_STALE_MS } from "../../adapter/cache-settings.ts";
 import { type ApiCall, FOREVER_MS } from "./api-call.ts";

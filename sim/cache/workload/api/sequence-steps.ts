@@ -1,7 +1,4 @@
-/**
- * The steps that a client performs on a private key. Each step checks its own result and returns the key's expected state
- * afterwards.
- */
+/** The steps that a client performs on a private key. Each step checks its result and returns the key's expected state afterwards. */
 import { type Entry, InvalidArgumentError, type Namespace } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "./api-call.ts";
 import {
