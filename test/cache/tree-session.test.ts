@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import { createCodec } from "../../src/wire/codec.ts";
+import { type Hooks, NO_HOOKS } from "../../src/base/hooks.ts";
 import type { Message } from "../../src/base/messages.ts";
 import { createCache, createInMemoryNetwork, type Policy, policyNamed } from "../../src/index.ts";
 import { createControlledClock } from "@phyxius/clock";
@@ -7,34 +8,48 @@ import { createControlledClock } from "@phyxius/clock";
 /** It does nothing by itself but to repair. */
 const policy: Policy = { ...(policyNamed("quorum") as Policy), background: ["repair"] };
 
-/**
- * Two nodes that own everything. The first stores alone what it is told, since the other is cut off; then repair goes
- * on, and what is sent is kept.
- */
 const stops: (() => Promise<void>)[] = [];
 afterEach(() => Promise.all(stops.splice(0).map((stop) => stop())));
 
-function createPair() {
+interface PairOptions {
+  readonly hooks?: Hooks;
+  /** Selects the messages that wait until the test calls `release`. */
+  readonly isDelayed?: (message: Message) => boolean;
+}
+
+/** Creates two nodes that both replicate every key, and records their messages. `setAlone` writes to the first node only. */
+function createPair({ hooks = NO_HOOKS, isDelayed = () => false }: PairOptions = {}) {
   const clock = createControlledClock({ initialTime: 1_000_000 });
   const network = createInMemoryNetwork({ nodes: ["n1", "n2"] });
   const codec = createCodec({ frameBytesMax: 10_000_000 });
   const sent: Message[] = [];
+  const delayed: (() => void)[] = [];
   const caches = ["n1", "n2"].map((name) => {
     const transport = network.join(name);
     const send = (to: string, frame: Uint8Array) => {
-      sent.push(codec.decode(frame));
-      transport.send(to, frame);
+      const message = codec.decode(frame);
+      sent.push(message);
+      if (isDelayed(message)) delayed.push(() => transport.send(to, frame));
+      else transport.send(to, frame);
     };
     const timing = { repairMs: 1000, retryMs: 1_000_000 };
     const policyOptions = { read: 1, write: 1 };
-    return createCache({ transport: { ...transport, send }, clock, policy, policyOptions, timing });
+    return createCache({ transport: { ...transport, send }, clock, policy, policyOptions, timing, hooks });
   });
   stops.push(...caches.map((cache) => () => cache.stop()));
-  const pass = async (rounds: number, turns = 40) => {
+  const settle = async (turns = 40) => {
+    for (let turn = 0; turn < turns; turn++) await clock.flush();
+  };
+  const pass = async (rounds: number, turns?: number) => {
     for (let round = 0; round < rounds; round++) {
       clock.advanceBy(1000);
-      for (let turn = 0; turn < turns; turn++) await clock.flush();
+      await settle(turns);
     }
+  };
+  /** Delivers the delayed messages. No time passes, so no new round of repair starts. */
+  const release = async () => {
+    for (const send of delayed.splice(0)) send();
+    await settle();
   };
   const keys = () =>
     caches.map((cache) =>
@@ -45,7 +60,7 @@ function createPair() {
     await caches[0]?.set(key, value);
     network.heal();
   };
-  return { caches, sent, pass, keys, setAlone };
+  return { caches, sent, pass, release, keys, setAlone };
 }
 
 test("one difference among many is found in messages by the logarithm of their number", async () => {
@@ -99,4 +114,29 @@ test("long keys, of which an answer names few, are all fetched in one round", as
   await pass(1, 400);
   const [first, second] = keys();
   expect(first).toEqual(second);
+});
+
+test("a round continues after a full page whose keys have all arrived by another route meanwhile", async () => {
+  const firstPage: string[] = [];
+  const { caches, pass, release, keys, setAlone } = createPair({
+    // The keys of a single range fill a page, so the response omits all other ranges.
+    hooks: { ...NO_HOOKS, sizes: { keysPerRange: 4, charactersPerPage: 1 } },
+    isDelayed(message) {
+      if (message.type !== "tree-reply" || firstPage.length > 0) return false;
+      firstPage.push(...message.branches.flatMap(({ held }) => held.map(({ key }) => key)));
+      return firstPage.length > 0;
+    },
+  });
+  await pass(1);
+  const allKeys = ["a", "b", "c", "d", "e", "f"];
+  for (const key of allKeys) await setAlone(key, 1);
+  await pass(1);
+  expect(keys()[1]).toEqual([]);
+  expect(firstPage.length).toBeGreaterThan(0);
+  expect(firstPage.length).toBeLessThan(allKeys.length);
+
+  // These writes reach both nodes, so the page lists nothing that the second node still needs.
+  for (const key of firstPage) await caches[0]?.set(key, 2);
+  await release();
+  expect(keys()[1]).toEqual(allKeys.map((key) => `${key}=${firstPage.includes(key) ? 2 : 1}`));
 });
