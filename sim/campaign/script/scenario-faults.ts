@@ -3,7 +3,7 @@
  * records where each one began. A `Placement` decides which faults begin at which calls.
  */
 import { backgroundCause } from "../../engine/kernel/cause.ts";
-import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
+import { type Scheduled, WORLD_LANE } from "../../engine/kernel/kernel.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { carryOut } from "../../engine/run/aim/inject.ts";
 import { currentLeader, NEXT, scheduleFaults } from "../../engine/run/schedule-faults.ts";
@@ -52,6 +52,8 @@ export class ScenarioFaults {
   /** The faults that keep their planned times, and have not begun yet. */
   private readonly upcoming: Set<Fault>;
   private readonly active = new Set<Fault>();
+  /** The events that end the faults at steps of the protocol. */
+  private readonly stops: Scheduled[] = [];
   private readonly callCounts = new Map<string, number>();
   private readonly lateTimers = new LateTimers();
   private readonly cause = backgroundCause("script/fault");
@@ -63,7 +65,7 @@ export class ScenarioFaults {
     const { simulation, loop, faults, timeline } = (this.run = run);
     this.placement = createPlacement(this);
     const fixed = simulation.plan.faults.filter((fault) => !this.placement.moved.includes(fault));
-    // The engine starts the faults that wait for a step of the protocol. Starting the others here lets `calm` end them early.
+    // The engine starts the faults that wait for a step of the protocol. The others start here, like those of the script.
     const waiting = fixed.filter(waitsForStep);
     faults.all.push(...waiting);
     const { gate } = simulation;
@@ -75,6 +77,7 @@ export class ScenarioFaults {
       if (to === "stop") this.active.delete(fault);
       else if (!faults.own.has(fault)) this.active.add(fault);
     };
+    simulation.observed.onStopScheduled = (stop) => this.stops.push(stop);
     loop.latenessUs = (timer) => this.timerWaitUs(timer);
   }
 
@@ -94,13 +97,19 @@ export class ScenarioFaults {
 
   /** Ends all faults, including the script's own, and starts no more. */
   calm(): void {
+    const { simulation, faults } = this.run;
+    const { kernel } = simulation;
     this.isCalm = true;
-    this.run.faults.stopAll();
-    for (const fault of this.run.faults.all)
-      if (waitsForStep(fault) && !this.active.has(fault)) fault.endMs = Math.min(fault.endMs, this.nowMs);
+    faults.stopAll();
+    for (const fault of faults.all) if (waitsForStep(fault)) fault.endMs = Math.min(fault.endMs, this.nowMs);
+    for (const stop of this.stops.splice(0)) {
+      if (stop.due <= kernel.nowUs) continue;
+      kernel.cancel(stop);
+      kernel.schedule(kernel.nowUs, stop.tie, stop.lane, stop.cause, stop.fire);
+    }
   }
 
-  /** Whether no fault is active and no timer is late. `calm` cannot cut short a late timer, or a fault that hit a step of the protocol. */
+  /** Whether no fault is active and no timer is late. `calm` cannot cut short a late timer, a held message or a termination. */
   get isQuiet(): boolean {
     return this.active.size === 0 && this.run.simulation.kernel.nowUs >= this.lateUntilUs;
   }
@@ -162,7 +171,10 @@ export class ScenarioFaults {
       // The fault begins after the present event. A machine that crashes or pauses before it responds must not get its response out.
       if (placed.moment === "response" && "machine" in fault && fault.machine === this.senderOf(placed)) {
         if (kindOfFault(fault).isOneCrash === true) message?.lose();
-        if (fault.kind === "pause") message?.holdUntil(untilUs);
+        if (fault.kind === "pause" && message !== undefined) {
+          message.holdUntil(untilUs);
+          this.lateUntilUs = Math.max(this.lateUntilUs, untilUs);
+        }
       }
       faults.startInBackground(fault);
     }

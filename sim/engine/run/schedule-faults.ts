@@ -75,13 +75,9 @@ function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): v
       observed.triggered.add(fault);
       const { nowUs } = kernel;
       kernel.schedule(nowUs, NEXT, WORLD_LANE, begin, start);
-      kernel.schedule(
-        Math.min(endUs, nowUs + Math.round(when.lastsMs * 1000)),
-        endTie,
-        WORLD_LANE,
-        end,
-        stop,
-      );
+      const untilUs = Math.min(endUs, nowUs + Math.round(when.lastsMs * 1000));
+      const stopping = kernel.schedule(untilUs, endTie, WORLD_LANE, end, stop);
+      observed.onStopScheduled?.(stopping);
       return true;
     });
     kernel.schedule(endUs, endTie, WORLD_LANE, end, () => world.moments.giveUp(fault));

@@ -1,7 +1,7 @@
 /** Builds what a plan runs on: the kernel, the world with the system's nodes, and the clients. */
 import { originSamplingOf } from "../contract/sampling.ts";
 import { createOverridingChooser, type OverridingChooser } from "../kernel/choices.ts";
-import { createKernel, type Kernel, type KernelOptions } from "../kernel/kernel.ts";
+import { createKernel, type Kernel, type KernelOptions, type Scheduled } from "../kernel/kernel.ts";
 import { createTripwire, type Tripwire } from "../kernel/tripwire.ts";
 import { chargedPort, createCpuMeters } from "../world/machines/cpu-meter.ts";
 import { MachineStopped } from "../world/machines/hooks.ts";
@@ -68,6 +68,8 @@ export interface Observations {
   outages?: Outage[];
   /** Lets a driver follow the faults in a run without a trace. */
   onFault?: ((fault: Fault, to: "start" | "stop") => void) | undefined;
+  /** Receives the events that end `when` and `aimed` faults, if they may safely run before they are due. Only a script sets it. */
+  onStopScheduled?: ((stop: Scheduled) => void) | undefined;
   /** Null if the machines run no programs. */
   readonly reports: ReportCollector | null;
 }

@@ -9,6 +9,9 @@ import type { Injection, Outgoing } from "../../world/moments.ts";
 import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 
+/** A message that is held already has its time of arrival, and a process that was asked to terminate must get its whole grace period. */
+const CANNOT_END_EARLY: ReadonlySet<FaultEffect> = new Set(["delay", "overlap", "stall", "terminate"]);
+
 export function carryOut(
   simulation: Simulation,
   fault: AimedFault,
@@ -28,7 +31,7 @@ export function carryOut(
   }
   if (injection.isAtOnce === true) begin();
   else kernel.schedule(kernel.nowUs, NEXT, WORLD_LANE, cause, begin);
-  kernel.schedule(
+  const stopping = kernel.schedule(
     ["lose", "fail", "deadlock"].includes(fault.effect) ? kernel.nowUs : injection.untilUs,
     cause.hash,
     WORLD_LANE,
@@ -40,6 +43,7 @@ export function carryOut(
       for (const { stop } of actions) stop?.();
     },
   );
+  if (!CANNOT_END_EARLY.has(fault.effect)) observed.onStopScheduled?.(stopping);
 }
 
 /**
