@@ -29,6 +29,13 @@ export const NO_SWEEP: SimulationCoverage = Object.freeze({
   untried: Object.freeze([]),
 });
 
+/** The reasons for an outcome that no fault of the scenario can cause. */
+export const NO_SUCH_FAULT: Readonly<Record<UntriedFault["outcome"], string>> = {
+  fails: "the scenario has no fault that can make the call fail",
+  "loses its response": "the scenario has no fault that can lose the call's response",
+  "is late": "the scenario has no fault that can delay the call",
+};
+
 const PLACES_SHOWN = 5;
 
 export function coverageOf(total: number, untried: readonly UntriedFault[]): SimulationCoverage {
@@ -39,6 +46,12 @@ export function coverageOf(total: number, untried: readonly UntriedFault[]): Sim
     total,
     untried: untried.map((each) => ({ ...each, call: outputText(each.call) })),
   };
+}
+
+/** Leaves out the outcomes that the scenario has no fault for. The user chose that scenario, so they must not fail a strict test. */
+export function withinScenario(coverage: SimulationCoverage): SimulationCoverage {
+  const untried = coverage.untried.filter(({ outcome, reason }) => reason !== NO_SUCH_FAULT[outcome]);
+  return { ...coverage, untried };
 }
 
 /** One warning for each reason. Each completes the sentence "simulate() did not check". */

@@ -2,7 +2,7 @@
 import { missingEvidence, withRequested } from "../../engine/contract/run-evidence.ts";
 import { outputText } from "../../engine/files/output.ts";
 import { missingEvidenceText } from "../testing/verdict.ts";
-import { coverageWarnings, NO_SWEEP, type SimulationCoverage } from "./coverage.ts";
+import { coverageWarnings, NO_SWEEP, type SimulationCoverage, withinScenario } from "./coverage.ts";
 import { checkFaultList, type PlacedFault } from "./placed-fault.ts";
 import type { Script } from "./script-driver.ts";
 import { errorOfBrokenRun, errorOfFailedRun } from "./script-failure.ts";
@@ -29,9 +29,10 @@ export async function runScript<Api>(
   if (options.faults === undefined) {
     coverage = await sweep(runner);
     for (let seed = seeds.first; seed <= seeds.last; seed++) await passingRun(runner, { seed });
+    const reported = options.onUnchecked === undefined ? coverage : withinScenario(coverage);
     if (scenario.faults.length > 0 && !runner.hasMetFault)
       unchecked.add("the faults of the scenario, because none of them happened while the script ran");
-    else for (const warning of coverageWarnings(coverage)) unchecked.add(warning);
+    else for (const warning of coverageWarnings(reported)) unchecked.add(warning);
   } else await runListedFaults(runner, options.faults);
 
   const missing = missingEvidence(withRequested(runner.evidence, { invariants: required, isShipped }));

@@ -6,7 +6,7 @@ import { memoized } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { namelessText } from "../../engine/shrink/signature.ts";
 import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
-import { coverageOf, type SimulationCoverage } from "./coverage.ts";
+import { coverageOf, NO_SUCH_FAULT, type SimulationCoverage } from "./coverage.ts";
 import type { PlacedFault } from "./placed-fault.ts";
 import { type FinishedRun, withExactTime } from "./script-runner.ts";
 import { type CallOutcome, type Candidate, clamped, type SingleFaults } from "./single-faults.ts";
@@ -54,9 +54,7 @@ const REASONS = {
   runs: "the sweep reached its limit of runs (raise sweepRunsMax)",
   budget: "the scenario's budget allows no further fault at that moment",
   gone: "the call did not happen when the script ran again (create its state inside the script)",
-  fails: "the scenario has no fault that can make the call fail",
-  "loses its response": "the scenario has no fault that can lose the call's response",
-  "is late": "the scenario has no fault that can delay the call",
+  ...NO_SUCH_FAULT,
 };
 
 export class Sweep {
@@ -101,15 +99,11 @@ export class Sweep {
       if (attempt === undefined) break;
       await this.attempt(attempt);
     }
+    // Only the run without faults finds the lines of programs, so a retry gets the line of the first call with its name.
+    const sourceOf = (call: TrackedCall): string =>
+      call.programLine ?? userLines(call.at)[0] ?? findCall(calls, { call: call.call })?.programLine ?? "";
     const untried = this.cases.flatMap(({ call, outcome, reason }) =>
-      reason === null
-        ? []
-        : {
-            call: anchorText(call),
-            source: call.programLine ?? userLines(call.at)[0] ?? "",
-            outcome,
-            reason,
-          },
+      reason === null ? [] : { call: anchorText(call), source: sourceOf(call), outcome, reason },
     );
     return coverageOf(this.cases.length, untried);
   }

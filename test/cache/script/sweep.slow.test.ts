@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { runInNewContext } from "node:vm";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   type Sim,
   simulate,
@@ -99,8 +99,25 @@ describe("the sweep", () => {
       expect.stringMatching(
         /^2 of 3 .*still succeeded.*\n.*sweep.slow.test.ts:\d+ set\("k"\) on n1: fails, loses its response$/,
       ),
-      expect.stringMatching(/^1 of 3 .*no fault that can delay the call:\n.*: is late$/),
     ]);
+  });
+
+  test("warns about an outcome that the scenario has no fault for, but does not pass it to onUnchecked", async () => {
+    const options = { ...QUICK, scenario: "crash-restart" };
+    const script = (sim: Sim) =>
+      sim
+        .node("n1")
+        .set("k", 1)
+        .catch(() => {});
+    const coverage = await simulate({ ...options, onUnchecked: assert.fail }, script);
+    expect(coverage).toMatchObject({ covered: 2, total: 3, untried: [{ outcome: "is late" }] });
+
+    const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    await simulate({ ...options, onUnchecked: undefined }, script);
+    expect(warn).toHaveBeenCalledWith(
+      expect.stringMatching(/1 of 3 .*no fault that can delay the call:\n.*: is late/),
+    );
   });
 
   async function fallsBack(sim: Sim): Promise<void> {
@@ -251,6 +268,29 @@ test("sim.calm() ends the faults of the script and the scenario, and no call or 
         await delay(300);
         assert.ok(sim.now() - startMs < 600);
       }
+  });
+});
+
+test.each([
+  ["when", { kind: "pause", among: ["n1"], when: { sends: "policy", within: "10s" } }],
+  ["aimed", { kind: "aimed", effect: "pause", target: "n1 sends prepare", each: "20s" }],
+])("sim.calm() ends an active %s fault instead of waiting for it", async (_, fault) => {
+  const scenario = {
+    ...(scenarioWith({ ...fault, at: "100ms", lasts: "20s" }) as object),
+    phases: { safety: "40s" },
+  } as ReturnType<typeof scenarioWith>;
+  await simulate({ ...QUICK, scenario }, async (sim) => {
+    await sim.sleep(200);
+    let isDone = false;
+    const write = sim
+      .node("n1")
+      .set("k", 1)
+      .then(() => (isDone = true));
+    await sim.sleep(300);
+    assert.equal(isDone, false);
+    await sim.calm();
+    await write;
+    assert.ok(sim.now() < 2000);
   });
 });
 

@@ -55,3 +55,11 @@ test("a provider without trouble gets no faults, and the coverage names the prog
     "shop.mjs:2 is late",
   ]);
 });
+
+test("the coverage names the program's line for a retry that happens only after a fault", async () => {
+  const { untried } = await simulate({ ...QUICK, system: systemWith("retried", "{ lost: 0.001 }") }, (sim) =>
+    sim.fetch("http://shop/buy", { method: "POST" }).catch(() => {}),
+  );
+  const retry = untried.find(({ call }) => call === "POST /charges from shop to pay (number 2)");
+  expect(retry?.source).toMatch(/shop.mjs:2$/);
+});
