@@ -1,4 +1,4 @@
-/** The other nodes of a cluster, and what each says of itself. */
+/** Tracks the peers of a node and their latest notices, and announces this node's own notice to them. */
 import type { Configuration } from "../base/configuration.ts";
 import { haveOtherIdentities } from "./identity.ts";
 import { isLoopback, nameOfEndpoint, readEndpoint } from "./endpoints.ts";
@@ -9,13 +9,13 @@ import type { Endpoint } from "./sockets.ts";
 
 export interface Neighbour {
   readonly life: number;
-  /** The last one of this incarnation; null until it has said anything. */
+  /** The latest notice from this incarnation, or null until it has sent one. */
   readonly notice: Notice | null;
 }
 
 type Trust = "trusted" | "undecided" | "foreign";
 
-/** Judges a running peer that does not prove this cluster's identity. It is asked again until it trusts the peer. */
+/** Decides whether to trust a running peer that has not proved this cluster's identity. Repeated until the peer is trusted. */
 export type PeerScreen = (
   peer: { readonly name: string; readonly configuration: Configuration; readonly wasForeign: boolean },
   linked: ReadonlyMap<string, Neighbour>,
@@ -32,22 +32,22 @@ export interface Neighbours {
   isLinked(node: string): boolean;
   /** Changes part of this node's last notice. */
   amend(part: Pick<Notice, "logPosition">): void;
-  /** Those that are linked. */
+  /** The peers that are linked and not ignored, by name. */
   linked(): ReadonlyMap<string, Neighbour>;
-  /** What this node says of itself, to everybody, now and whenever somebody new comes. */
+  /** Sets this node's notice. It is sent to all peers if it has changed, and to each peer that links later. */
   say(notice: Omit<Notice, "order" | "addresses">): void;
-  /** The last that was heard of a node in the incarnation in which it was met last, linked or not. */
+  /** The latest notice from the node's most recent known incarnation, even if it is no longer linked. */
   lastOf(node: string): Notice | null;
-  /** Calls again where linked nodes have met others: an address that is only heard of is given up after a while. */
+  /** Redials the addresses that linked peers report, because an address learned from peers is given up after a while. */
   callHeardOf(): void;
   /** Whether it is certain that the incarnation has ended. */
   readonly isOver: (incarnation: NodeIncarnation) => boolean;
-  /** The node has no part in the cluster any more. */
+  /** Drops all state about a node that no longer belongs to the cluster. */
   forget(node: string): void;
 }
 
 export interface NeighboursListener extends Pick<MeshListener, "onMessage" | "onGone" | "onProblem"> {
-  /** There is something to think about. */
+  /** Called when a link, a notice or the outcome of a call has changed. */
   readonly onChange: () => void;
 }
 
@@ -59,7 +59,7 @@ export function createNeighbours(
   let own: Omit<Notice, "order" | "addresses"> | null = null;
   let said = "";
   let order = 0;
-  /** Each handshake reads the current values. */
+  /** This object is mutable, and shared with the mesh so that each handshake sends the current values. */
   const self = { ...options.self, clusterId: options.self.clusterId ?? null, isRunning: false };
   let screen: PeerScreen | null = null;
   const trusted = new Set<string>();
@@ -105,7 +105,7 @@ export function createNeighbours(
     ignored.delete(node);
   }
 
-  /** The handshake is not enough, because a node may learn its cluster's identity after it has made its links. */
+  /** Rechecks each peer's cluster identity. The handshake is not enough, because a node may learn its identity after linking. */
   function review(): void {
     for (const [name, { notice }] of heard) {
       if (notice === null) continue;
@@ -132,12 +132,12 @@ export function createNeighbours(
     for (const address of addresses) {
       const endpoint = endpointOf(address);
       if (endpoint === null) continue;
-      // Another machine's own address for itself leads to this one.
+      // A loopback address reported by a remote peer would lead to this machine, not to the node that it means.
       if (!isLoopback(endpoint.host) || isLoopback(sender?.endpoint.host ?? "")) mesh.learn(endpoint);
     }
   }
 
-  /** Everybody has to hear of new addresses as well, so each notice has all of them. */
+  /** Sends this node's notice to the given peers, or to all peers if it has changed. It lists the linked peers' addresses. */
   function notify(nodes: readonly string[]): void {
     if (own === null) return;
     const addresses = mesh
@@ -204,7 +204,7 @@ export function createNeighbours(
   };
 }
 
-/** Null for an address that is of no use here: `[fe80::1%eth0]:7400` names an interface of whoever reports it. */
+/** Returns null for an address that is unusable here, such as `[fe80::1%eth0]:7400`, which names an interface of the sender. */
 function endpointOf(address: string): Endpoint | null {
   try {
     return readEndpoint("address", address, {});
