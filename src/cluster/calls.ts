@@ -31,129 +31,134 @@ export interface CallsOptions extends Omit<CallHost, "onVain"> {
   readonly given: readonly Endpoint[];
 }
 
-export interface Calls {
-  /** Returns the current status of every address. */
-  report(): readonly Called[];
-  /** Starts dialing an address at which a node may be reachable. */
-  learn(endpoint: Endpoint): void;
-  /** Records a node's current address. Its former addresses are no longer dialed unless they are configured, because pods move. */
-  noteMet(node: string, endpoint: Endpoint): void;
-  /** Redials the node immediately, after its link was lost. */
-  recall(node: string): void;
-  /** Stops dialing the node's addresses, except for configured ones. */
-  forget(node: string): void;
-  stop(): void;
+export function createCalls(options: CallsOptions): Calls {
+  return new Calls(options);
 }
 
-export function createCalls(options: CallsOptions): Calls {
-  const { sockets, given, onChange } = options;
-  const clock = inBackground(options.clock);
-  const calls = new Map<string, Call>();
-  const host: CallHost = {
-    ...options,
-    clock,
-    onVain: (endpoint) => void calls.delete(nameOfEndpoint(endpoint)),
-  };
+export class Calls {
+  private readonly host: CallHost;
+  private readonly given: readonly Endpoint[];
+  private readonly calls = new Map<string, Call>();
   /** The DNS names whose lookup failed, with the error messages. */
-  const unknown = new Map<string, string>();
+  private readonly unknown = new Map<string, string>();
   /** True until every configured name has been looked up once. */
-  let isOpen = given.length > 0;
-  let isStopped = false;
+  private isOpen: boolean;
+  private isStopped = false;
 
-  function call(endpoint: Endpoint, from: string | null): void {
+  constructor(options: CallsOptions) {
+    this.given = options.given;
+    this.host = {
+      ...options,
+      clock: inBackground(options.clock),
+      onVain: (endpoint) => void this.calls.delete(nameOfEndpoint(endpoint)),
+    };
+    this.isOpen = this.given.length > 0;
+    if (this.isOpen) void this.lookUpAll();
+  }
+
+  /** Returns the current status of every address. */
+  report(): readonly Called[] {
+    const called = [...this.calls].map(([address, { outcome, given: from, isWithdrawn }]) => ({
+      address,
+      outcome,
+      given: from,
+      isWithdrawn,
+    }));
+    const unfound = [...this.unknown].map(([address, why]): Called => ({
+      address,
+      outcome: { status: "silent", why },
+      given: address,
+      isWithdrawn: false,
+    }));
+    const open: Called[] = this.isOpen
+      ? [{ address: "", outcome: { status: "open" }, given: "", isWithdrawn: false }]
+      : [];
+    return [...called, ...unfound, ...open];
+  }
+
+  /** Starts dialing an address at which a node may be reachable. */
+  learn(endpoint: Endpoint): void {
+    this.call(endpoint, null);
+  }
+
+  /** Records a node's current address. Its former addresses are no longer dialed unless they are configured, because pods move. */
+  noteMet(node: string, endpoint: Endpoint): void {
+    const met = nameOfEndpoint(endpoint);
+    for (const [address, known] of this.calls)
+      if (known.owner === node && known.given === null && address !== met) this.drop(address, known);
+    const there = this.calls.get(met);
+    if (there !== undefined && there.owner !== null && there.owner !== node) {
+      // Another node now has this address. Reset the owner, or it would not be dialed while the old owner is linked elsewhere.
+      there.owner = null;
+      void there.begin();
+    }
+    this.call(endpoint, null);
+  }
+
+  /** Redials the node immediately, after its link was lost. */
+  recall(node: string): void {
+    for (const known of this.calls.values()) if (known.owner === node) void known.begin();
+  }
+
+  /** Stops dialing the node's addresses, except for configured ones. */
+  forget(node: string): void {
+    for (const [address, known] of this.calls) {
+      if (known.owner !== node) continue;
+      // A configured address is kept until its name no longer resolves to it.
+      known.owner = null;
+      if (known.given === null) this.drop(address, known);
+    }
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    for (const known of this.calls.values()) known.stop();
+  }
+
+  private call(endpoint: Endpoint, from: string | null): void {
     const address = nameOfEndpoint(endpoint);
-    const known = calls.get(address);
+    const known = this.calls.get(address);
     if (known !== undefined) {
       known.given ??= from;
       known.isWithdrawn &&= from === null;
       return;
     }
-    const made = new Call(host, endpoint, from);
-    calls.set(address, made);
+    const made = new Call(this.host, endpoint, from);
+    this.calls.set(address, made);
     void made.begin();
   }
 
-  async function lookUp({ host, port }: Endpoint): Promise<void> {
+  private async lookUp({ host, port }: Endpoint): Promise<void> {
     const from = nameOfEndpoint({ host, port });
     try {
-      const found = (await sockets.resolve(host)).map((address) => ({ host: address, port }));
-      if (isStopped) return;
-      unknown.delete(from);
+      const found = (await this.host.sockets.resolve(host)).map((address) => ({ host: address, port }));
+      if (this.isStopped) return;
+      this.unknown.delete(from);
       const addresses = new Set(found.map(nameOfEndpoint));
-      for (const [address, known] of calls) {
+      for (const [address, known] of this.calls) {
         if (known.given !== from || addresses.has(address)) continue;
         known.given = null;
         known.isWithdrawn = true;
         // The name no longer resolves to this address, and no node was ever found there.
-        if (known.owner === null) drop(address, known);
+        if (known.owner === null) this.drop(address, known);
       }
-      for (const endpoint of found) call(endpoint, from);
+      for (const endpoint of found) this.call(endpoint, from);
     } catch (error) {
-      unknown.set(from, messageOf(error));
+      this.unknown.set(from, messageOf(error));
     }
   }
 
-  function drop(address: string, known: Call): void {
+  private drop(address: string, known: Call): void {
     known.stop();
-    calls.delete(address);
+    this.calls.delete(address);
   }
 
-  async function lookUpAll(): Promise<void> {
-    await Promise.all(given.map(lookUp));
-    if (isStopped) return;
-    isOpen = false;
-    onChange();
-    const isMissing = unknown.size > 0 || [...calls.values()].some((known) => !known.isMet());
-    after(clock, isMissing ? LOOKUP_MS.missing : LOOKUP_MS.complete, () => void lookUpAll());
+  private async lookUpAll(): Promise<void> {
+    await Promise.all(this.given.map((endpoint) => this.lookUp(endpoint)));
+    if (this.isStopped) return;
+    this.isOpen = false;
+    this.host.onChange();
+    const isMissing = this.unknown.size > 0 || [...this.calls.values()].some((known) => !known.isMet());
+    after(this.host.clock, isMissing ? LOOKUP_MS.missing : LOOKUP_MS.complete, () => void this.lookUpAll());
   }
-  if (given.length > 0) void lookUpAll();
-
-  return {
-    report() {
-      const called = [...calls].map(([address, { outcome, given: from, isWithdrawn }]) => ({
-        address,
-        outcome,
-        given: from,
-        isWithdrawn,
-      }));
-      const unfound = [...unknown].map(([address, why]): Called => ({
-        address,
-        outcome: { status: "silent", why },
-        given: address,
-        isWithdrawn: false,
-      }));
-      const open: Called[] = isOpen
-        ? [{ address: "", outcome: { status: "open" }, given: "", isWithdrawn: false }]
-        : [];
-      return [...called, ...unfound, ...open];
-    },
-    learn: (endpoint) => call(endpoint, null),
-    noteMet(node, endpoint) {
-      const met = nameOfEndpoint(endpoint);
-      for (const [address, known] of calls)
-        if (known.owner === node && known.given === null && address !== met) drop(address, known);
-      const there = calls.get(met);
-      if (there !== undefined && there.owner !== null && there.owner !== node) {
-        // Another node now has this address. Reset the owner, or it would not be dialed while the old owner is linked elsewhere.
-        there.owner = null;
-        void there.begin();
-      }
-      call(endpoint, null);
-    },
-    recall(node) {
-      for (const known of calls.values()) if (known.owner === node) void known.begin();
-    },
-    forget(node) {
-      for (const [address, known] of calls) {
-        if (known.owner !== node) continue;
-        // A configured address is kept until its name no longer resolves to it.
-        known.owner = null;
-        if (known.given === null) drop(address, known);
-      }
-    },
-    stop() {
-      isStopped = true;
-      for (const known of calls.values()) known.stop();
-    },
-  };
 }

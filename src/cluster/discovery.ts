@@ -105,53 +105,56 @@ function recoveryObstacle({ neighbours, recovery: { own } }: SeekingOptions): st
   return conflictOf(recoveries) ?? obstacles.find((obstacle) => obstacle !== null) ?? null;
 }
 
+/** Collects the linked peers, and every reason why this node must not found a cluster yet. */
+function surroundingsOf(options: SeekingOptions): Surroundings {
+  const { terms, hasJournal, neighbours } = options;
+  const { mesh } = neighbours;
+  const linked = new Map(neighbours.linked());
+  const calls = mesh.calls();
+  const givenMet = new Set(
+    calls.flatMap(({ outcome, given }) =>
+      given !== null && (outcome.status === "node" || outcome.status === "self") ? [given] : [],
+    ),
+  );
+  const open = calls.flatMap((called) => {
+    const { address, outcome, given } = called;
+    // A node that is down may return with a write-ahead log that ties it to an existing cluster.
+    const mayReturn = hasJournal && outcome.status === "refused" && given !== null && !givenMet.has(given);
+    return mayReturn ? `nobody listens at ${address} yet` : (whyNotAlone(called, mesh) ?? []);
+  });
+  for (const [name, { notice }] of linked) {
+    if (notice?.opening === undefined) continue;
+    // A node that had left its cluster holds none of its data, and must not keep a new cluster from forming.
+    if (!nodesOf(notice.opening).includes(name)) linked.delete(name);
+    else open.push(`"${name}" has the write-ahead log of an existing cluster, and waits for its members`);
+  }
+  /** A node counts as gone, with its offer, once its address has left the DNS or leads to another node. */
+  const givenUp = new Set<string>();
+  for (const { name, isLinked, isGone, endpoint } of mesh.peers()) {
+    if (isLinked || isGone) continue;
+    const call = calls.find(({ address }) => address === nameOfEndpoint(endpoint));
+    if (call?.isWithdrawn === true || hasSuccessor(name, call)) givenUp.add(name);
+    else open.push(`"${name}" was connected earlier but no longer responds`);
+  }
+  for (const [name, { notice }] of linked) {
+    const difference = notice === null ? null : differenceOf(terms, notice.terms, options.usualParameters);
+    if (difference !== null) open.push(`"${name}" ${difference}`);
+  }
+  return {
+    linked,
+    open,
+    isOver: (incarnation) => givenUp.has(incarnation.name) || neighbours.isOver(incarnation),
+  };
+}
+
 /** Creates the search for a node that has no write-ahead log to continue. Poll the returned function until it returns a cluster. */
 export function createSeeking(options: SeekingOptions): () => Discovery | null {
-  const { clock, self, zone, terms, expected, hasJournal, neighbours, onProblem } = options;
+  const { clock, self, zone, terms, expected, neighbours, onProblem } = options;
   const { mesh } = neighbours;
   const founding = createFounding(self, expected);
   const requireWelcome = createWelcome(clock, mesh);
   const startedMs = clock.now().monoMs;
   let reportedMs = startedMs + PATIENCE_MS.first - PATIENCE_MS.again;
-
-  function surroundings(): Surroundings {
-    const linked = new Map(neighbours.linked());
-    const calls = mesh.calls();
-    const givenMet = new Set(
-      calls.flatMap(({ outcome, given }) =>
-        given !== null && (outcome.status === "node" || outcome.status === "self") ? [given] : [],
-      ),
-    );
-    const open = calls.flatMap((called) => {
-      const { address, outcome, given } = called;
-      // A node that is down may return with a write-ahead log that ties it to an existing cluster.
-      const mayReturn = hasJournal && outcome.status === "refused" && given !== null && !givenMet.has(given);
-      return mayReturn ? `nobody listens at ${address} yet` : (whyNotAlone(called, mesh) ?? []);
-    });
-    for (const [name, { notice }] of linked) {
-      if (notice?.opening === undefined) continue;
-      // A node that had left its cluster holds none of its data, and must not keep a new cluster from forming.
-      if (!nodesOf(notice.opening).includes(name)) linked.delete(name);
-      else open.push(`"${name}" has the write-ahead log of an existing cluster, and waits for its members`);
-    }
-    /** A node counts as gone, with its offer, once its address has left the DNS or leads to another node. */
-    const givenUp = new Set<string>();
-    for (const { name, isLinked, isGone, endpoint } of mesh.peers()) {
-      if (isLinked || isGone) continue;
-      const call = calls.find(({ address }) => address === nameOfEndpoint(endpoint));
-      if (call?.isWithdrawn === true || hasSuccessor(name, call)) givenUp.add(name);
-      else open.push(`"${name}" was connected earlier but no longer responds`);
-    }
-    for (const [name, { notice }] of linked) {
-      const difference = notice === null ? null : differenceOf(terms, notice.terms, options.usualParameters);
-      if (difference !== null) open.push(`"${name}" ${difference}`);
-    }
-    return {
-      linked,
-      open,
-      isOver: (incarnation) => givenUp.has(incarnation.name) || neighbours.isOver(incarnation),
-    };
-  }
 
   function reportWaiting(nowMs: number, { linked, open }: Surroundings): void {
     if (nowMs - reportedMs < PATIENCE_MS.again) return;
@@ -176,7 +179,7 @@ export function createSeeking(options: SeekingOptions): () => Discovery | null {
 
   return () => {
     options.signal?.throwIfAborted();
-    const around = surroundings();
+    const around = surroundingsOf(options);
     const { monoMs } = clock.now();
     const obstacle = recoveryObstacle(options);
     if (obstacle !== null) {

@@ -18,8 +18,8 @@ import type { Transport } from "../wire/transport/transport.ts";
 import { WIRE_FORMATS } from "../wire/codec.ts";
 import { type ClusterTransport, createClusterTransport } from "./cluster-transport.ts";
 import { handoverTimeout, LEAVE_MS } from "./handing-over.ts";
-import { createNeighbours } from "./neighbours.ts";
-import type { Terms } from "./notice.ts";
+import { createNeighbours, type Neighbours } from "./neighbours.ts";
+import type { NodeIncarnation, Terms } from "./notice.ts";
 import { createProblemReport, type Problem } from "./problems.ts";
 import { NO_RECOVERY, RecoveryState } from "./recovery.ts";
 import { RecordMap } from "../base/records/record-map.ts";
@@ -30,8 +30,8 @@ import { createLogCheck } from "./check-log.ts";
 import { createIdentityKeeper } from "./cluster-identity.ts";
 import { createPeerScreen } from "./foreign-peers.ts";
 import { createSeeking, type Discovery, PATIENCE_MS, seekCluster } from "./discovery.ts";
-import type { Endpoint, Sockets } from "./sockets.ts";
-import { createSteps } from "./steps.ts";
+import type { Connection, Endpoint, Listener, Sockets } from "./sockets.ts";
+import { createSteps, type Steps } from "./steps.ts";
 import { createMaintenance, LOOK_MS, type Maintenance } from "./maintenance.ts";
 import { createWelcome } from "./compatibility.ts";
 
@@ -114,134 +114,118 @@ export async function startMember(
 
 /** Resolves to null, with the node stopped, if its cluster has ceased to exist before the node was ready. */
 async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promise<ClusterCache | null> {
-  const { sockets, random, zone, terms, members, signal, isBestEffort } = options;
   const clock = inBackground(options.clock);
   const { disk } = options.cache;
   let found =
-    disk === undefined ? null : await readJournal(disk, terms.replication, { ...options.cache, clock });
-  let running: Running | null = null;
-  let transport: ClusterTransport | null = null;
-  const steps = createSteps(clock);
+    disk === undefined
+      ? null
+      : await readJournal(disk, options.terms.replication, { ...options.cache, clock });
+  const listener = await options.sockets.listen(options.listen, (connection) => member.accept(connection));
+  const member: ClusterMember = new ClusterMember(options, { clock, recovery, listener, found });
+  const hasLog = (found?.life ?? null) !== null;
+  // Only the member may keep the loaded log, so that it can release it.
+  found = null;
+  try {
+    const startedMs = clock.now().monoMs;
+    const running = await member.openCache(await member.seekCluster());
+    member.startMaintenance(running);
+    // A node without a log starts this quiet period only now, so that the short wait after founding causes no warning.
+    const quietUntilMs = (hasLog ? startedMs : clock.now().monoMs) + PATIENCE_MS.first;
+    if (await member.untilReady(running, quietUntilMs)) return member.asClusterCache(running);
+    await member.end();
+    return null;
+  } catch (error) {
+    // Leave after an abort. Otherwise peers would wait for a member that never returns, and two such members would block them.
+    if (options.signal?.aborted === true && member.running !== null)
+      await member.leave(member.running, LEAVE_MS);
+    await member.end();
+    throw error;
+  }
+}
 
-  const notify = createProblemReport(clock, (problem) => {
-    const { code, address, message } = problem;
-    options.onProblem(problem);
-    running?.node.emit({
-      type: "cache.cluster.problem",
-      operation: null,
-      problem: code,
-      address,
-      error: message,
+interface MemberStart {
+  /** A background clock, whose timers do not keep the process alive. */
+  readonly clock: Clock;
+  readonly recovery: RecoveryState;
+  readonly listener: Listener;
+  readonly found: FoundLog | null;
+}
+
+/** One incarnation of a cluster node. `tryToJoin` takes it through the steps of starting. */
+class ClusterMember {
+  running: Running | null = null;
+  private readonly options: MemberOptions;
+  private readonly clock: Clock;
+  private readonly recovery: RecoveryState;
+  private readonly listener: Listener;
+  private readonly self: NodeIncarnation;
+  private readonly steps: Steps;
+  private readonly neighbours: Neighbours;
+  private readonly notify: (problem: Problem) => void;
+  /** The log that was read at startup, until the cache has opened it. Null for a node without a disk. */
+  private found: FoundLog | null;
+  private transport: ClusterTransport | null = null;
+
+  constructor(options: MemberOptions, { clock, recovery, listener, found }: MemberStart) {
+    this.options = options;
+    this.clock = clock;
+    this.recovery = recovery;
+    this.listener = listener;
+    this.found = found;
+    this.steps = createSteps(clock);
+    this.notify = createProblemReport(clock, (problem) => {
+      const { code, address, message: error } = problem;
+      options.onProblem(problem);
+      this.running?.node.emit({
+        type: "cache.cluster.problem",
+        operation: null,
+        problem: code,
+        address,
+        error,
+      });
     });
-  });
-
-  function report(problem: Problem): void {
-    // Other problems are not reported during startup. A rejection is named when the node gives up, or reports what it is waiting
-    // for.
-    if (running !== null || REPORTED_WHILE_STARTING.has(problem.code)) notify(problem);
+    const name = options.nameAt(listener.endpoint.port);
+    this.self = { name, life: createNextIncarnation(name, clock)(0) };
+    this.neighbours = this.connectToPeers();
   }
 
-  const { keyBytesMax = DEFAULT_LIMITS.keyBytesMax, valueBytesMax = DEFAULT_LIMITS.valueBytesMax } =
-    options.cache.limits ?? {};
-  const listener = await sockets.listen(options.listen, (connection) => neighbours.mesh.accept(connection));
-  const { port } = listener.endpoint;
-  const name = options.nameAt(port);
-  const self = { name, life: createNextIncarnation(name, clock)(0) };
-  const neighbours = createNeighbours(
-    {
-      sockets,
-      clock,
-      random,
-      secret: options.secret,
-      hooks: options.cache.hooks,
-      self: {
-        cluster: options.cluster,
-        clusterId: found?.life?.cluster?.id ?? null,
-        ...self,
-        // An advertised address without a port inherits the `listen` port, which may be 0. Use the actual port then.
-        address: { host: options.advertise?.host ?? null, port: options.advertise?.port || port },
-        wire: [WIRE_FORMATS[0]?.version ?? 0, WIRE_FORMATS.at(-1)?.version ?? 0],
-      },
-      given: members,
-      isInMemory: disk === undefined,
-      recovery,
-      frameBytesMax: frameBytesMax({ keyBytesMax, valueBytesMax }),
-      clockSkewMsMax: options.clockSkewMsMax,
-    },
-    {
-      onMessage: (from, message) => transport?.receive(from, message),
-      onGone: (node) => transport?.noteGone(node, true),
-      onProblem: report,
-      onChange: steps.soon,
-    },
-  );
-
-  async function end(): Promise<void> {
-    steps.stop();
-    running?.maintenance.stop();
-    await running?.cache.stop();
-    neighbours.mesh.stop();
-    await listener.close();
+  accept(connection: Connection): void {
+    this.neighbours.mesh.accept(connection);
   }
 
-  async function leave(
-    { maintenance, node }: Pick<Running, "maintenance" | "node">,
-    limitMs?: number,
-  ): Promise<void> {
-    const alone = "this node has stopped without having handed over what it held: no other member is there";
-    const late = (afterMs: number): string =>
-      `this node has stopped after ${afterMs} ms without having handed over all that it held`;
-    const message = await Promise.race([
-      maintenance.leave().then((isTaken) => (isTaken ? null : alone)),
-      limitMs === undefined
-        ? handoverTimeout(clock, node).then(late)
-        : clock.sleep(ms(limitMs)).then(() => late(limitMs)),
-    ]);
-    if (message !== null) report({ code: "members", address: null, message });
+  seekCluster(): Promise<Discovery> {
+    this.steps.begin(STEP_MS.seeking);
+    return seekCluster(this.createSearch(), this.steps);
   }
 
-  function createSearch(): () => Discovery | null {
-    const seeking = {
-      ...options,
-      clock,
-      self,
-      hasJournal: found !== null,
-      neighbours,
-      recovery,
-      onProblem: report,
-    };
-    const life = found?.life ?? null;
-    if (life === null || life.membership === null) return createSeeking(seeking);
-    requireOwnLog(life, name);
-    const { configuration } = life.membership;
-    return createLogCheck(seeking, {
-      life,
-      configuration,
-      isDamaged: found?.status === "damaged",
-      isBestEffort,
-    });
-  }
-
-  async function run({ configuration, founders, isFirst, clusterId, defect }: Discovery): Promise<Running> {
-    const marking = recovery.enter(clusterId, neighbours.linked(), clusterId === neighbours.clusterId());
+  async openCache(discovery: Discovery): Promise<Running> {
+    const { options, clock, self, neighbours } = this;
+    const { configuration, founders, isFirst, clusterId, defect } = discovery;
+    const marking = this.recovery.enter(clusterId, neighbours.linked(), clusterId === neighbours.clusterId());
     neighbours.identify(clusterId);
-    neighbours.screenWith(createPeerScreen(name, () => running?.cache.members() ?? configuration, notify));
+    neighbours.screenWith(
+      createPeerScreen(self.name, () => this.running?.cache.members() ?? configuration, this.notify),
+    );
     if (marking !== null) await marking;
-    const discard = defect && { ...defect, records: found?.records.size ?? 0 };
-    if (discard !== undefined && found?.status === "damaged") await disk?.keepDamaged?.();
-    if (discard !== undefined) found = emptyLog();
-    const identity = createIdentityKeeper({ clock, random, self, neighbours }, found?.life?.cluster);
-    const others = nodesOf(configuration).filter((node) => node !== name);
-    transport = createClusterTransport(name, others, neighbours.mesh);
+    const discard = defect && { ...defect, records: this.found?.records.size ?? 0 };
+    if (discard !== undefined && this.found?.status === "damaged") await options.cache.disk?.keepDamaged?.();
+    if (discard !== undefined) this.found = emptyLog();
+    const { found } = this;
+    const identity = createIdentityKeeper(
+      { clock, random: options.random, self, neighbours },
+      found?.life?.cluster,
+    );
+    const others = nodesOf(configuration).filter((node) => node !== self.name);
+    const transport = (this.transport = createClusterTransport(self.name, others, neighbours.mesh));
     const given: CacheOptions = {
       ...options.cache,
       transport: options.watch?.(transport) ?? transport,
       clock: options.clock,
       members: configuration,
-      replication: terms.replication,
+      replication: options.terms.replication,
     };
     // Only a founder starts as new. Any other node with an empty disk may have lost an earlier log, so it rejoins.
-    const start = founders.some((founder) => founder.name === name && founder.life === self.life)
+    const start = founders.some(({ name, life }) => name === self.name && life === self.life)
       ? "new"
       : "rejoin";
     const resolved = resolveOptions(given);
@@ -250,18 +234,15 @@ async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promi
         ? { resolved, node: createNode(given, resolved), log: null }
         : await openNode(PARTS, { ...given, ...(found.life === null && { start }) }, found, identity.stamp);
     // Release the loaded log, which would otherwise keep every replaced record in memory.
-    found = null;
+    this.found = null;
     if (discard !== undefined) reportDiscard(opened.node, discard);
     const members = configuration.members.map(({ id }) => id);
     opened.node.emit({ type: "cache.cluster.joined", operation: null, members, isFounder: isFirst });
     const cache = cacheOf(PARTS, opened.node, opened.resolved);
     const maintenance = createMaintenance({
+      ...options,
       clock,
-      random,
       self,
-      zone,
-      terms,
-      usualParameters: options.usualParameters,
       founders,
       cache,
       node: opened.node,
@@ -269,60 +250,129 @@ async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promi
       identity,
       neighbours,
       transport,
-      removeAfterMs: options.removeAfterMs,
       graceMs: opened.resolved.timing.graceMs,
-      isBestEffort,
-      onProblem: report,
+      onProblem: this.report,
     });
     return { cache, node: opened.node, maintenance };
   }
 
-  try {
-    const hasLog = (found?.life ?? null) !== null;
-    const startedMs = clock.now().monoMs;
-    steps.begin(STEP_MS.seeking);
-    const { cache, maintenance, node } = (running = await run(await seekCluster(createSearch(), steps)));
-    steps.take(() => maintenance.step(), STEP_MS.running);
+  startMaintenance(running: Running): void {
+    this.running = running;
+    this.steps.take(() => running.maintenance.step(), STEP_MS.running);
     // Close the links when the node fails, so that its peers do not consider it alive.
-    node.subscriptions.subscribe(() => void end(), { type: "cache.node.failed" });
-    const isBypassed = (peer: string): boolean =>
-      isBestEffort && (node.state.deref().nodes.get(peer)?.status ?? "healthy") !== "healthy";
-    // A node without a log starts this quiet period only now, so that the short wait after founding causes no warning.
-    const quietUntilMs = (hasLog ? startedMs : clock.now().monoMs) + PATIENCE_MS.first;
-    if (
-      !(await untilReady(
-        maintenance,
-        () => recovery.whyIncomplete(neighbours.linked(), isBypassed),
-        createWelcome(clock, neighbours.mesh),
-        clock,
-        (problem) => report(withStorageTrouble(problem, node.state.deref().stats)),
-        signal,
-        quietUntilMs,
-      ))
-    ) {
-      await end();
-      return null;
-    }
+    running.node.subscriptions.subscribe(() => void this.end(), { type: "cache.node.failed" });
+  }
 
+  /** Resolves to true when the node is ready, or to false if it can never become ready in this cluster. */
+  async untilReady({ maintenance, node }: Running, quietUntilMs: number): Promise<boolean> {
+    const { options, clock, neighbours } = this;
+    const requireWelcome = createWelcome(clock, neighbours.mesh);
+    const isBypassed = (peer: string): boolean =>
+      options.isBestEffort && (node.state.deref().nodes.get(peer)?.status ?? "healthy") !== "healthy";
+    let reported: string | null = null;
+    for (;;) {
+      const why = maintenance.whyNotReady() ?? this.recovery.whyIncomplete(neighbours.linked(), isBypassed);
+      options.signal?.throwIfAborted();
+      if (why === null) return true;
+      if (maintenance.mustStartOver()) return false;
+      requireWelcome();
+      if (why !== reported && clock.now().monoMs >= quietUntilMs) {
+        reported = why;
+        const message = `this node cannot be asked yet: ${why}`;
+        this.report(
+          withStorageTrouble({ code: "waiting", address: null, message }, node.state.deref().stats),
+        );
+      }
+      await clock.sleep(LOOK_MS);
+    }
+  }
+
+  asClusterCache(running: Running): ClusterCache {
     let ending: Promise<void> | null = null;
-    const stop = (): Promise<void> => (ending ??= end());
+    const stop = (): Promise<void> => (ending ??= this.end());
     return {
-      ...cache,
-      endpoint: listener.endpoint,
+      ...running.cache,
+      endpoint: this.listener.endpoint,
       stop,
-      async leave({ limitMs } = {}) {
+      leave: async ({ limitMs } = {}) => {
         if (limitMs !== undefined && !Number.isInteger(limitMs))
           throw invalid("limitMs", describe(limitMs), "whole milliseconds");
-        await leave({ maintenance, node }, limitMs);
+        await this.leave(running, limitMs);
         await stop();
       },
     };
-  } catch (error) {
-    // Leave properly after an abort. Otherwise the peers would wait for a member that never returns, and two such members would
-    // block them.
-    if (signal?.aborted === true && running !== null) await leave(running, LEAVE_MS);
-    await end();
-    throw error;
+  }
+
+  async leave({ maintenance, node }: Running, limitMs?: number): Promise<void> {
+    const alone = "this node has stopped without having handed over what it held: no other member is there";
+    const late = (afterMs: number): string =>
+      `this node has stopped after ${afterMs} ms without having handed over all that it held`;
+    const message = await Promise.race([
+      maintenance.leave().then((isTaken) => (isTaken ? null : alone)),
+      limitMs === undefined
+        ? handoverTimeout(this.clock, node).then(late)
+        : this.clock.sleep(ms(limitMs)).then(() => late(limitMs)),
+    ]);
+    if (message !== null) this.report({ code: "members", address: null, message });
+  }
+
+  async end(): Promise<void> {
+    this.steps.stop();
+    this.running?.maintenance.stop();
+    await this.running?.cache.stop();
+    this.neighbours.mesh.stop();
+    await this.listener.close();
+  }
+
+  private readonly report = (problem: Problem): void => {
+    // During startup, a rejection by a peer is mentioned only when the node gives up or reports what it is waiting for.
+    if (this.running !== null || REPORTED_WHILE_STARTING.has(problem.code)) this.notify(problem);
+  };
+
+  private connectToPeers(): Neighbours {
+    const { options } = this;
+    const { sockets, random, secret, advertise, cache } = options;
+    const { keyBytesMax = DEFAULT_LIMITS.keyBytesMax, valueBytesMax = DEFAULT_LIMITS.valueBytesMax } =
+      cache.limits ?? {};
+    return createNeighbours(
+      {
+        sockets,
+        clock: this.clock,
+        random,
+        secret,
+        hooks: cache.hooks,
+        self: {
+          cluster: options.cluster,
+          clusterId: this.found?.life?.cluster?.id ?? null,
+          ...this.self,
+          // An advertised address without a port inherits the `listen` port, which may be 0. Use the actual port then.
+          address: { host: advertise?.host ?? null, port: advertise?.port || this.listener.endpoint.port },
+          wire: [WIRE_FORMATS[0]?.version ?? 0, WIRE_FORMATS.at(-1)?.version ?? 0],
+        },
+        given: options.members,
+        isInMemory: cache.disk === undefined,
+        recovery: this.recovery,
+        frameBytesMax: frameBytesMax({ keyBytesMax, valueBytesMax }),
+        clockSkewMsMax: options.clockSkewMsMax,
+      },
+      {
+        onMessage: (from, message) => this.transport?.receive(from, message),
+        onGone: (node) => this.transport?.noteGone(node, true),
+        onProblem: this.report,
+        onChange: this.steps.soon,
+      },
+    );
+  }
+
+  private createSearch(): () => Discovery | null {
+    const { options, clock, self, neighbours, recovery, found, report: onProblem } = this;
+    const seeking = { ...options, clock, self, hasJournal: found !== null, neighbours, recovery, onProblem };
+    const life = found?.life ?? null;
+    if (life === null || life.membership === null) return createSeeking(seeking);
+    requireOwnLog(life, self.name);
+    const { configuration } = life.membership;
+    const isDamaged = found?.status === "damaged";
+    return createLogCheck(seeking, { life, configuration, isDamaged, isBestEffort: options.isBestEffort });
   }
 }
 
@@ -335,32 +385,4 @@ function emptyLog(): FoundLog {
     droppedBytes: 0,
     problem: null,
   };
-}
-
-/**
- * Resolves to true when the node is ready, or to false if it can never become ready in this cluster.
- * @param requireWelcome throws if the peers keep rejecting this node
- */
-async function untilReady(
-  maintenance: Maintenance,
-  whyRecovering: () => string | null,
-  requireWelcome: () => void,
-  clock: Clock,
-  report: (problem: Problem) => void,
-  signal: AbortSignal | undefined,
-  quietUntilMs: number,
-): Promise<boolean> {
-  let reported: string | null = null;
-  for (;;) {
-    const why = maintenance.whyNotReady() ?? whyRecovering();
-    signal?.throwIfAborted();
-    if (why === null) return true;
-    if (maintenance.mustStartOver()) return false;
-    requireWelcome();
-    if (why !== reported && clock.now().monoMs >= quietUntilMs) {
-      reported = why;
-      report({ code: "waiting", address: null, message: `this node cannot be asked yet: ${why}` });
-    }
-    await clock.sleep(LOOK_MS);
-  }
 }

@@ -2,17 +2,17 @@
  * Maintains one link between this node and each peer, whichever side calls first, and reconnects lost links. Delivery is best
  * effort: a message is dropped if its peer is not linked soon, or is not reading.
  */
-import { type Clock, inBackground } from "@phyxius/clock";
+import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import type { Hooks } from "../base/hooks.ts";
 import type { Secret } from "./authentication.ts";
-import { type Called, createCalls } from "./calls.ts";
+import { type Called, type Calls, createCalls } from "./calls.ts";
 import { EarlyMessages } from "./early-messages.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import type { FrameStream } from "./frame-stream.ts";
 import type { Identity } from "./identity.ts";
 import { KnownPeer, type Peer } from "./known-peer.ts";
 import { Link, TICK_MS } from "./link.ts";
-import { createMeetings } from "./meetings.ts";
+import { createMeetings, type Meetings } from "./meetings.ts";
 import type { NodeIncarnation } from "./notice.ts";
 import type { Problem } from "./problems.ts";
 import { readNotice, type Said, sayNotice } from "./control-messages.ts";
@@ -51,159 +51,175 @@ export interface MeshListener {
   readonly onCalls: () => void;
 }
 
-export interface Mesh {
-  /** Handles an incoming connection from a peer. */
-  accept(connection: Connection): void;
-  send(to: string, message: Uint8Array): void;
-  notify(to: string, notice: Said): void;
-  /** All peers that have been linked and not forgotten since, sorted by name. */
-  peers(): readonly Peer[];
-  isLinked(node: string): boolean;
-  calls(): readonly Called[];
-  /** Starts dialing an address at which a node may be reachable. */
-  learn(endpoint: Endpoint): void;
-  /** Records another node's report that this incarnation has certainly ended. */
-  readonly noteEnded: (incarnation: NodeIncarnation) => void;
-  /** Drops all state about a node that no longer belongs to the cluster, unless it is still linked. */
-  forget(node: string): void;
-  disconnect(node: string): void;
-  stop(): void;
+export function createMesh(options: MeshOptions, listener: MeshListener): Mesh {
+  return new Mesh(options, listener);
 }
 
-export function createMesh(options: MeshOptions, listener: MeshListener): Mesh {
-  const { sockets, random, secret, self, frameBytesMax, clockSkewMsMax } = options;
-  const clock = inBackground(options.clock);
-  const peers = new Map<string, KnownPeer>();
-  const early = new EarlyMessages();
+export class Mesh {
+  private readonly options: MeshOptions;
+  private readonly listener: MeshListener;
+  private readonly clock: Clock;
+  private readonly meetings: Meetings;
+  private readonly dialer: Calls;
+  private readonly ticks: TimerHandle;
+  private readonly knownPeers = new Map<string, KnownPeer>();
+  private readonly early = new EarlyMessages();
   /** A counter that orders the creation of connections and links. */
-  let order = 0;
-  let isStopped = false;
+  private order = 0;
+  private isStopped = false;
 
-  const meetings = createMeetings({
-    clock,
-    random,
-    secret,
-    self,
-    knownAs: (name) => peers.get(name),
-    nextPlace: () => ++order,
-    onMet: takeLink,
-    onProblem: listener.onProblem,
-    hooks: options.hooks,
-  });
-
-  const calls = createCalls({
-    sockets,
-    clock,
-    random,
-    given: options.given,
-    isLinked,
-    talk: meetings.talk,
-    onGone(node, endpoint) {
-      const last = peers.get(node)?.endpoint;
-      // A refused connection at one of the peer's former addresses does not show that it is gone.
-      if (last !== undefined && nameOfEndpoint(last) === nameOfEndpoint(endpoint)) noteGone(node);
-    },
-    onChange: () => listener.onCalls(),
-  });
-
-  function isLinked(node: string): boolean {
-    return (peers.get(node)?.link ?? null) !== null;
+  constructor(options: MeshOptions, listener: MeshListener) {
+    const { sockets, random, secret, self } = options;
+    const clock = inBackground(options.clock);
+    this.options = options;
+    this.listener = listener;
+    this.clock = clock;
+    this.meetings = createMeetings({
+      clock,
+      random,
+      secret,
+      self,
+      knownAs: (name) => this.knownPeers.get(name),
+      nextPlace: () => ++this.order,
+      onMet: (peer, aheadMs, stream, endpoint) => this.takeLink(peer, aheadMs, stream, endpoint),
+      onProblem: listener.onProblem,
+      hooks: options.hooks,
+    });
+    this.dialer = createCalls({
+      sockets,
+      clock,
+      random,
+      given: options.given,
+      isLinked: (node) => this.isLinked(node),
+      talk: this.meetings.talk,
+      onGone: (node, endpoint) => {
+        const last = this.knownPeers.get(node)?.endpoint;
+        // A refused connection at one of the peer's former addresses does not show that it is gone.
+        if (last !== undefined && nameOfEndpoint(last) === nameOfEndpoint(endpoint)) this.noteGone(node);
+      },
+      onChange: () => listener.onCalls(),
+    });
+    this.ticks = clock.interval(TICK_MS, () => {
+      this.early.tick();
+      for (const { link } of this.knownPeers.values()) link?.tick();
+    });
   }
 
-  function noteGone(node: string): void {
-    const peer = peers.get(node);
+  /** Handles an incoming connection from a peer. */
+  accept(connection: Connection): void {
+    this.meetings.accept(connection);
+  }
+
+  send(to: string, message: Uint8Array): void {
+    const link = this.knownPeers.get(to)?.link ?? null;
+    if (link === null) this.early.add(to, message);
+    else link.send(message);
+  }
+
+  notify(to: string, notice: Said): void {
+    const stream = this.knownPeers.get(to)?.link?.stream;
+    if (stream !== undefined) sayNotice(stream, notice);
+  }
+
+  /** All peers that have been linked and not forgotten since, sorted by name. */
+  peers(): readonly Peer[] {
+    return [...this.knownPeers.values()]
+      .map((peer) => peer.asSeenAt(this.clock.now().monoMs))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  isLinked(node: string): boolean {
+    return (this.knownPeers.get(node)?.link ?? null) !== null;
+  }
+
+  calls(): readonly Called[] {
+    return this.dialer.report();
+  }
+
+  /** Starts dialing an address at which a node may be reachable. */
+  learn(endpoint: Endpoint): void {
+    this.dialer.learn(endpoint);
+  }
+
+  /** Records another node's report that this incarnation has certainly ended. */
+  noteEnded({ name, life }: NodeIncarnation): void {
+    if (this.knownPeers.get(name)?.life === life) this.noteGone(name);
+  }
+
+  disconnect(node: string): void {
+    this.knownPeers.get(node)?.link?.close();
+  }
+
+  /** Drops all state about a node that no longer belongs to the cluster, unless it is still linked. */
+  forget(node: string): void {
+    if (this.isLinked(node)) return;
+    this.knownPeers.delete(node);
+    this.dialer.forget(node);
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.ticks.cancel();
+    this.dialer.stop();
+    this.meetings.stop();
+    for (const { link } of this.knownPeers.values()) link?.close();
+  }
+
+  private noteGone(node: string): void {
+    const peer = this.knownPeers.get(node);
     if (peer === undefined || peer.isGone || peer.link !== null) return;
     peer.isGone = true;
-    listener.onGone(node);
+    this.listener.onGone(node);
   }
 
-  function takeLink(peer: Identity, aheadMs: number, stream: FrameStream, endpoint: Endpoint): void {
-    if (isStopped) {
+  private takeLink(peer: Identity, aheadMs: number, stream: FrameStream, endpoint: Endpoint): void {
+    if (this.isStopped) {
       // The handshake began before the stop. An unattended link would make the peer think that this node's name is still in use.
       stream.close();
       return;
     }
-    let known = peers.get(peer.name);
-    if (known === undefined) peers.set(peer.name, (known = new KnownPeer(peer, endpoint)));
+    const { clock } = this;
+    const { frameBytesMax, clockSkewMsMax } = this.options;
+    let known = this.knownPeers.get(peer.name);
+    if (known === undefined) this.knownPeers.set(peer.name, (known = new KnownPeer(peer, endpoint)));
     const former = known.link;
     known.link = null;
     former?.close();
     // A new incarnation means that the old one has ended. This must be recorded now, while the peer has no link.
-    if (peer.life !== known.life) noteGone(peer.name);
+    if (peer.life !== known.life) this.noteGone(peer.name);
     known.life = peer.life;
     known.endpoint = endpoint;
     known.isGone = false;
     stream.allow(LENIENCE * frameBytesMax);
-    const link = new Link(clock, peer, stream, ++order, frameBytesMax);
+    const link = new Link(clock, peer, stream, ++this.order, frameBytesMax);
     known.link = link;
     link.open({
-      onMessage: (message) => listener.onMessage(peer.name, message),
-      onNotice(body) {
+      onMessage: (message) => this.listener.onMessage(peer.name, message),
+      onNotice: (body) => {
         const notice = readNotice(body);
         // Close the link on a corrupted notice. The peer resends its notice when it reconnects.
         if (notice === null) link.close();
-        else listener.onNotice(peer.name, notice);
+        else this.listener.onNotice(peer.name, notice);
       },
-      onClose() {
+      onClose: () => {
         if (known.link !== link) return;
         known.link = null;
         known.lostMs = clock.now().monoMs;
-        calls.recall(peer.name);
-        listener.onUnlinked(peer.name);
+        this.dialer.recall(peer.name);
+        this.listener.onUnlinked(peer.name);
       },
     });
     // Dial the peer's address too, so that a refused connection there can later show that it is gone.
-    calls.noteMet(peer.name, endpoint);
-    if (Math.abs(aheadMs) > clockSkewMsMax) reportClock(peer, aheadMs, endpoint);
-    listener.onLinked(peer.name);
-    for (const message of early.take(peer.name)) link.send(message);
+    this.dialer.noteMet(peer.name, endpoint);
+    if (Math.abs(aheadMs) > clockSkewMsMax) this.reportClock(peer, aheadMs, endpoint);
+    this.listener.onLinked(peer.name);
+    for (const message of this.early.take(peer.name)) link.send(message);
   }
 
-  function reportClock({ name }: Identity, aheadMs: number, endpoint: Endpoint): void {
+  private reportClock({ name }: Identity, aheadMs: number, endpoint: Endpoint): void {
     const apart = `${(Math.abs(aheadMs) / 1000).toFixed(1)} s ${aheadMs > 0 ? "ahead of" : "behind"}`;
     const address = nameOfEndpoint(endpoint);
     const message = `the clock of "${name}" at ${address} is ${apart} that of this machine: set both by a time service`;
-    listener.onProblem({ code: "clock-off", address, message });
+    this.listener.onProblem({ code: "clock-off", address, message });
   }
-
-  const ticks = clock.interval(TICK_MS, () => {
-    early.tick();
-    for (const { link } of peers.values()) link?.tick();
-  });
-
-  return {
-    accept: meetings.accept,
-    isLinked,
-    send(to, message) {
-      const link = peers.get(to)?.link ?? null;
-      if (link === null) early.add(to, message);
-      else link.send(message);
-    },
-    notify(to, notice) {
-      const stream = peers.get(to)?.link?.stream;
-      if (stream !== undefined) sayNotice(stream, notice);
-    },
-    peers: () =>
-      [...peers.values()]
-        .map((peer) => peer.asSeenAt(clock.now().monoMs))
-        .sort((a, b) => (a.name < b.name ? -1 : 1)),
-    calls: () => calls.report(),
-    learn: (endpoint) => calls.learn(endpoint),
-    noteEnded({ name, life }) {
-      if (peers.get(name)?.life === life) noteGone(name);
-    },
-    disconnect: (node) => peers.get(node)?.link?.close(),
-    forget(node) {
-      if (isLinked(node)) return;
-      peers.delete(node);
-      calls.forget(node);
-    },
-    stop() {
-      isStopped = true;
-      ticks.cancel();
-      calls.stop();
-      meetings.stop();
-      for (const { link } of peers.values()) link?.close();
-    },
-  };
 }

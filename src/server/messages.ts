@@ -39,32 +39,40 @@ interface Listeners {
   readonly matches: Matches;
 }
 
-export function createMessages(nodes: Nodes, clock: Clock): Messages {
-  const outboxes = new Map<string, Outbox>();
-  /** The local subscribers of each channel or pattern, indexed by `keyOf(name)` so that equal bytes give equal keys. */
-  const listening: Readonly<Record<Topic, Map<string, Listeners>>> = {
+/** The subscriptions of this node's own clients. */
+class LocalSubscribers {
+  /** The subscribers of each channel or pattern, indexed by `keyOf(name)` so that equal bytes give equal keys. */
+  readonly byTopic: Readonly<Record<Topic, Map<string, Listeners>>> = {
     channels: new Map(),
     patterns: new Map(),
     shards: new Map(),
   };
 
-  function unsubscribe(topic: Topic, client: Client, name: Text): void {
+  add(topic: Topic, client: Client, name: Text): void {
     const key = keyOf(name);
-    const listeners = listening[topic].get(key);
+    const listeners = this.byTopic[topic].get(key) ?? { clients: new Set(), matches: createGlob(name) };
+    this.byTopic[topic].set(key, listeners);
+    listeners.clients.add(client);
+    client[topic].add(key);
+  }
+
+  remove(topic: Topic, client: Client, name: Text): void {
+    const key = keyOf(name);
+    const listeners = this.byTopic[topic].get(key);
     listeners?.clients.delete(client);
-    if (listeners?.clients.size === 0) listening[topic].delete(key);
+    if (listeners?.clients.size === 0) this.byTopic[topic].delete(key);
     client[topic].delete(key);
   }
 
-  function deliver(to: "channels" | "shards", channel: Text, message: Text): number {
+  deliver(to: "channels" | "shards", channel: Text, message: Text): number {
     const word = to === "shards" ? "smessage" : "message";
     let reached = 0;
-    for (const client of listening[to].get(keyOf(channel))?.clients ?? []) {
+    for (const client of this.byTopic[to].get(keyOf(channel))?.clients ?? []) {
       client.push(new Push([word, channel, message]));
       reached++;
     }
     if (to === "shards") return reached;
-    for (const [pattern, { clients, matches }] of listening.patterns) {
+    for (const [pattern, { clients, matches }] of this.byTopic.patterns) {
       if (!matches(channel)) continue;
       for (const client of clients) {
         client.push(new Push(["pmessage", clientKeyOf(pattern), channel, message]));
@@ -74,32 +82,36 @@ export function createMessages(nodes: Nodes, clock: Clock): Messages {
     return reached;
   }
 
+  /** @param names the names to count subscribers for, or null for all */
+  counts(topic: Topic, names: readonly string[] | null): Record<string, number> {
+    const here = this.byTopic[topic];
+    const asked = names === null ? [...here.keys()] : names.filter((name) => here.has(name));
+    return Object.fromEntries(asked.map((name) => [name, here.get(name)?.clients.size ?? 0]));
+  }
+}
+
+export function createMessages(nodes: Nodes, clock: Clock): Messages {
+  const outboxes = new Map<string, Outbox>();
+  const local = new LocalSubscribers();
   const ends = [
     ...(["channels", "shards"] as const).map((to) =>
       nodes.onAsk(TOPICS[to], (body) => {
         const texts = (body as readonly string[]).map(decodeText);
         const reached: number[] = [];
         for (let at = 0; at < texts.length; at += 2)
-          reached.push(deliver(to, texts[at] as Text, texts[at + 1] as Text));
+          reached.push(local.deliver(to, texts[at] as Text, texts[at + 1] as Text));
         // Nodes of earlier releases send one message, and expect a number.
         return reached.length === 1 ? (reached[0] as number) : reached;
       }),
     ),
-    nodes.onAsk(LISTENERS, (body) => countsHere(...(body as [Topic, string[] | null]))),
+    nodes.onAsk(LISTENERS, (body) => local.counts(...(body as [Topic, string[] | null]))),
   ];
-
-  /** @param names the names to count subscribers for, or null for all */
-  function countsHere(topic: Topic, names: readonly string[] | null): Record<string, number> {
-    const here = listening[topic];
-    const asked = names === null ? [...here.keys()] : names.filter((name) => here.has(name));
-    return Object.fromEntries(asked.map((name) => [name, here.get(name)?.clients.size ?? 0]));
-  }
 
   async function countsEverywhere(
     topic: Topic,
     names: readonly string[] | null,
   ): Promise<ReadonlyMap<string, number>> {
-    const counts = new Map(Object.entries(countsHere(topic, names)));
+    const counts = new Map(Object.entries(local.counts(topic, names)));
     for (const reported of (await askOthers(nodes, LISTENERS, [topic, names])) as Record<string, number>[]) {
       for (const [name, count] of Object.entries(reported)) counts.set(name, (counts.get(name) ?? 0) + count);
     }
@@ -119,7 +131,7 @@ export function createMessages(nodes: Nodes, clock: Clock): Messages {
         .members.map(({ id }) => id)
         .filter((id) => id !== nodes.self);
       for (const peer of outboxes.keys()) if (!peers.includes(peer)) outboxes.delete(peer);
-      if (peers.length === 0) return deliver(to, channel, message);
+      if (peers.length === 0) return local.deliver(to, channel, message);
       const texts = [encodeText(channel), encodeText(message)] as const;
       // Deliver locally through a request too, so that a message too large for the peers reaches no subscriber at all.
       const counts = await Promise.all([
@@ -128,17 +140,11 @@ export function createMessages(nodes: Nodes, clock: Clock): Messages {
       ]);
       return counts.reduce<number>((sum, count) => sum + Number(count), 0);
     },
-    subscribe(topic, client, name) {
-      const key = keyOf(name);
-      const listeners = listening[topic].get(key) ?? { clients: new Set(), matches: createGlob(name) };
-      listening[topic].set(key, listeners);
-      listeners.clients.add(client);
-      client[topic].add(key);
-    },
-    unsubscribe,
+    subscribe: (topic, client, name) => local.add(topic, client, name),
+    unsubscribe: (topic, client, name) => local.remove(topic, client, name),
     forget(client) {
       for (const topic of ["channels", "patterns", "shards"] as const) {
-        for (const name of client[topic]) unsubscribe(topic, client, clientKeyOf(name));
+        for (const name of client[topic]) local.remove(topic, client, clientKeyOf(name));
       }
     },
     names: async (topic) => [...(await countsEverywhere(topic, null)).keys()].map(clientKeyOf),
@@ -147,7 +153,7 @@ export function createMessages(nodes: Nodes, clock: Clock): Messages {
       const counts = await countsEverywhere(topic, keys);
       return keys.map((key) => counts.get(key) ?? 0);
     },
-    sizeOf: (topic) => listening[topic].size,
+    sizeOf: (topic) => local.byTopic[topic].size,
     stop() {
       for (const end of ends) end();
     },

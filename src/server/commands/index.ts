@@ -1,49 +1,19 @@
-/** The table of all commands, and the dispatcher that validates, queues and starts them. */
+/** Validates each command that a client sends, and then queues or starts it. */
 import { type Client, isSubscriber } from "../client.ts";
 import type { Host } from "../host.ts";
 import type { Overlap, Started } from "../pipeline.ts";
 import { Failure, QUEUED, type Reply, Several } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
 import { admitSplit, BatchedCommand, keyPlanOf, weightOf } from "./batched-command.ts";
-import { BITS } from "./bits.ts";
-import { BIT_FIELDS } from "./bit-fields.ts";
-import { type Command, createCatalogue } from "./catalogue.ts";
-import { CLIENTS } from "./clients.ts";
-import { CLUSTER_MODE } from "./cluster-mode.ts";
-import { COMBINED_VALUES } from "./combined-values.ts";
-import { CONFIGURATION } from "./configuration.ts";
-import { CONNECTION } from "./connection.ts";
-import { DUMPS } from "./dump.ts";
+import type { Command } from "./catalogue.ts";
+import { createCommandTable } from "./command-table.ts";
 import { runKeyCommand } from "./execute.ts";
 import { wrongArity } from "./failures.ts";
-import { HASHES } from "./hashes.ts";
-import { INFO } from "./info.ts";
 import { hasArity, type KeyCommand } from "./key-command.ts";
-import { INSPECTION } from "./inspection.ts";
-import { KEYS } from "./keys.ts";
-import { MESSAGING } from "./messaging.ts";
-import { MOVES } from "./moves.ts";
 import { createOverlapOf } from "./overlap.ts";
 import { hasSeveralKeys, type Plan } from "./plan.ts";
-import { createScripting } from "./scripting.ts";
-import { SERVER_COMMANDS } from "./server-commands.ts";
-import { SET_MANY } from "./set-many.ts";
-import { SETS } from "./sets.ts";
-import { SET_ALGEBRA, SEVERAL_SETS } from "./several-sets.ts";
-import { SNAPSHOT } from "./snapshot.ts";
-import { STRINGS } from "./strings.ts";
-import { abortedBy, createTransactions } from "./transactions.ts";
+import { abortedBy } from "./transactions.ts";
 import { unknownCommand } from "./unsupported.ts";
-import { WHOLE_DATABASE } from "./whole-database.ts";
-
-export interface Commands {
-  /** Starts the command, or queues it if a transaction is open. @throws Failure */
-  run(client: Client, words: readonly Text[]): Started;
-  /** @param isAlone whether the client has no other command in flight or waiting */
-  readonly overlapOf: (client: Client, words: readonly Text[], isAlone: boolean) => Overlap;
-  /** Whether the command must wait until a CLIENT PAUSE ends. */
-  isHeld(client: Client, words: readonly Text[]): boolean;
-}
 
 /**
  * These words start lines of an HTTP request. A malicious web page can make a browser send such a request to this port, with
@@ -52,63 +22,64 @@ export interface Commands {
 const HTTP: ReadonlySet<string> = new Set(["POST", "HOST:"]);
 
 export function createCommands(host: Host): Commands {
-  const plain = {
-    ...CONNECTION,
-    ...CLIENTS,
-    ...CLUSTER_MODE,
-    ...COMBINED_VALUES,
-    ...CONFIGURATION,
-    ...INFO,
-    ...INSPECTION,
-    ...MESSAGING,
-    ...MOVES,
-    ...SERVER_COMMANDS,
-    ...SET_MANY,
-    ...SEVERAL_SETS,
-    ...SNAPSHOT,
-    ...WHOLE_DATABASE,
-    ...createTransactions({ commandOf, run: runNow }),
-    ...createScripting(
-      (words) => commandOf(words)?.key ?? null,
-      (words) => commandOf(words) !== undefined,
-    ),
-    ...createCatalogue(() => [...new Set(commands.values())]),
-  };
-  const commands = new Map<string, Command>();
-  const onKeys = {
-    ...STRINGS,
-    ...BITS,
-    ...BIT_FIELDS,
-    ...HASHES,
-    ...SETS,
-    ...SET_ALGEBRA,
-    ...DUMPS,
-    ...KEYS,
-  };
-  for (const [name, key] of Object.entries(onKeys)) add({ name, key, plain: null });
-  for (const [name, command] of Object.entries(plain)) add({ name, key: null, plain: command });
+  return new Commands(host);
+}
 
-  /** Registers the command in upper and lower case, so that most lookups need no case conversion. */
-  function add(command: Command): void {
-    commands.set(command.name, command);
-    commands.set(command.name.toLowerCase(), command);
+export class Commands {
+  /** @param isAlone whether the client has no other command in flight or waiting */
+  readonly overlapOf: (client: Client, words: readonly Text[], isAlone: boolean) => Overlap;
+  private readonly host: Host;
+  private readonly commandOf = createCommandTable((client, words) => this.runNow(client, words));
+
+  constructor(host: Host) {
+    this.host = host;
+    this.overlapOf = createOverlapOf(host, this.commandOf);
   }
 
-  function commandOf([name = ""]: readonly Text[]): Command | undefined {
-    return typeof name === "string" ? (commands.get(name) ?? commands.get(name.toUpperCase())) : undefined;
+  /** Starts the command, or queues it if a transaction is open. @throws Failure */
+  run(client: Client, words: readonly Text[]): Started {
+    const command = this.commandOf(words);
+    // EXEC counts too, because a transaction may contain CLIENT TRACKING ON.
+    const mayTrack = client.tracker !== null || command?.name === "EXEC";
+    if (!mayTrack || command?.name === "CLIENT") return this.runOrQueue(client, words, command);
+    const endCommand = (): void => this.host.tracking.endCommand(client);
+    // CLIENT CACHING applies only to the next command or transaction, whether that succeeds or fails.
+    const endException = (): void => {
+      if (client.tracker !== null && client.transaction === null) client.tracker.isException = false;
+    };
+    let reply: Started = null;
+    try {
+      reply = this.runOrQueue(client, words, command);
+      return reply;
+    } finally {
+      if (reply instanceof Promise) reply.then(endCommand, endCommand);
+      // A key command has already started its reads, and the next command may start before it ends, so reset the flag now.
+      // Other commands may start their reads later.
+      if (reply instanceof Promise && command?.key === null) reply.then(endException, endException);
+      else endException();
+    }
   }
 
-  function isWrite(words: readonly Text[]): boolean {
-    const command = commandOf(words);
+  /** Whether the command must wait until a CLIENT PAUSE ends. */
+  isHeld({ transaction }: Client, words: readonly Text[]): boolean {
+    const { kind } = this.host.pause;
+    if (kind !== "write") return kind === "all";
+    if (transaction === null) return this.isWrite(words);
+    return this.commandOf(words)?.name === "EXEC" && transaction.commands.some(this.isWrite);
+  }
+
+  private readonly isWrite = (words: readonly Text[]): boolean => {
+    const command = this.commandOf(words);
     return command?.key?.kind === "write" || command?.plain?.isWrite === true;
-  }
+  };
 
   /** Starts a command. A multi-key command runs atomically if the policy supports that, and otherwise key by key. */
-  function start(
+  private start(
     client: Client,
     { name, key, plain }: Command,
     words: readonly Text[],
   ): Reply | Promise<Reply> {
+    const { host } = this;
     const { wallMs } = host.expiryClock.now();
     const apart = (): Reply | Promise<Reply> =>
       key === null
@@ -129,7 +100,8 @@ export function createCommands(host: Host): Commands {
     return plan instanceof Promise ? plan.then(run) : run(plan);
   }
 
-  function addToBatch(client: Client, name: string, key: KeyCommand, words: readonly Text[]): Started {
+  private addToBatch(client: Client, name: string, key: KeyCommand, words: readonly Text[]): Started {
+    const { host } = this;
     const use = host.uses.of(name);
     use.calls++;
     try {
@@ -142,8 +114,9 @@ export function createCommands(host: Host): Commands {
     }
   }
 
-  function runNow(client: Client, words: readonly Text[]): Reply | Promise<Reply> {
-    const command = commandOf(words) as Command;
+  private runNow(client: Client, words: readonly Text[]): Reply | Promise<Reply> {
+    const { host } = this;
+    const command = this.commandOf(words) as Command;
     const { key, name } = command;
     const { monoMs } = host.turns.now();
     const use = host.uses.of(name);
@@ -152,7 +125,7 @@ export function createCommands(host: Host): Commands {
     let startedMs: number;
     let reply: Reply | Promise<Reply>;
     try {
-      reply = start(client, command, words);
+      reply = this.start(client, command, words);
     } catch (error) {
       use.failures++;
       throw error;
@@ -170,29 +143,12 @@ export function createCommands(host: Host): Commands {
     return reply;
   }
 
-  /** @throws Failure if the command is unknown, has the wrong arity, or is not allowed in the connection's state */
-  function check(client: Client, words: readonly Text[], command: Command | undefined): void {
-    if (command === undefined) throw unknownCommand(words);
-    const { arity } = command.key ?? command.plain;
-    if (!hasArity(words, arity)) throw wrongArity(command.name);
-    command.plain?.check?.(words);
-    if (!client.isTrusted && command.plain?.isOpen !== true) {
-      throw new Failure("NOAUTH Authentication required.");
-    }
-    const { protocol } = client.writer;
-    if (protocol === 2 && command.plain?.isForSubscribers !== true && isSubscriber(client)) {
-      const allowed =
-        "only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
-      const called = words.slice(0, command.plain?.hasSubcommands === true ? 2 : 1).map(wordOf);
-      throw new Failure(`ERR Can't execute '${called.join("|").toLowerCase()}': ${allowed}`);
-    }
-  }
-
-  function runOrQueue(client: Client, words: readonly Text[], command: Command | undefined): Started {
+  private runOrQueue(client: Client, words: readonly Text[], command: Command | undefined): Started {
     if (command === undefined && HTTP.has(optionOf(words[0] ?? ""))) {
       client.kill();
       return new Several([]);
     }
+    const { host } = this;
     const { transaction } = client;
     try {
       check(client, words, command);
@@ -203,43 +159,29 @@ export function createCommands(host: Host): Commands {
     }
     client.lastCommand = command?.name ?? "";
     host.monitors.note(client, words);
-    if (transaction === null && command?.plain?.isDeferred === true) return () => runNow(client, words);
+    if (transaction === null && command?.plain?.isDeferred === true) return () => this.runNow(client, words);
     if (transaction === null && command?.key && host.batches.takes(client))
-      return addToBatch(client, command.name, command.key, words);
-    if (transaction === null || command?.plain?.isImmediate === true) return runNow(client, words);
+      return this.addToBatch(client, command.name, command.key, words);
+    if (transaction === null || command?.plain?.isImmediate === true) return this.runNow(client, words);
     transaction.commands.push(words);
     return QUEUED;
   }
+}
 
-  return {
-    run(client, words) {
-      const command = commandOf(words);
-      // EXEC counts too, because a transaction may contain CLIENT TRACKING ON.
-      const mayTrack = client.tracker !== null || command?.name === "EXEC";
-      if (!mayTrack || command?.name === "CLIENT") return runOrQueue(client, words, command);
-      const endCommand = (): void => host.tracking.endCommand(client);
-      // CLIENT CACHING applies only to the next command or transaction, whether that succeeds or fails.
-      const endException = (): void => {
-        if (client.tracker !== null && client.transaction === null) client.tracker.isException = false;
-      };
-      let reply: Started = null;
-      try {
-        reply = runOrQueue(client, words, command);
-        return reply;
-      } finally {
-        if (reply instanceof Promise) reply.then(endCommand, endCommand);
-        // A key command has already started its reads, and the next command may start before it ends, so reset the flag now.
-        // Other commands may start their reads later.
-        if (reply instanceof Promise && command?.key === null) reply.then(endException, endException);
-        else endException();
-      }
-    },
-    overlapOf: createOverlapOf(host, commandOf),
-    isHeld({ transaction }, words) {
-      const { kind } = host.pause;
-      if (kind !== "write") return kind === "all";
-      if (transaction === null) return isWrite(words);
-      return commandOf(words)?.name === "EXEC" && transaction.commands.some(isWrite);
-    },
-  };
+/** @throws Failure if the command is unknown, has the wrong arity, or is not allowed in the connection's state */
+function check(client: Client, words: readonly Text[], command: Command | undefined): void {
+  if (command === undefined) throw unknownCommand(words);
+  const { arity } = command.key ?? command.plain;
+  if (!hasArity(words, arity)) throw wrongArity(command.name);
+  command.plain?.check?.(words);
+  if (!client.isTrusted && command.plain?.isOpen !== true) {
+    throw new Failure("NOAUTH Authentication required.");
+  }
+  const { protocol } = client.writer;
+  if (protocol === 2 && command.plain?.isForSubscribers !== true && isSubscriber(client)) {
+    const allowed =
+      "only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
+    const called = words.slice(0, command.plain?.hasSubcommands === true ? 2 : 1).map(wordOf);
+    throw new Failure(`ERR Can't execute '${called.join("|").toLowerCase()}': ${allowed}`);
+  }
 }

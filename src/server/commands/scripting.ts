@@ -21,111 +21,71 @@ import { Slot } from "./slot.ts";
 import { withSubcommands } from "./subcommands.ts";
 import { unknownInScript } from "./unsupported.ts";
 
+interface CommandLookup {
+  readonly keyCommandOf: (words: readonly Text[]) => KeyCommand | null;
+  readonly isCommand: (words: readonly Text[]) => boolean;
+}
+
+const SCRIPT_MANAGEMENT: PlainCommands = {
+  FUNCTION: withSubcommands("FUNCTION", {
+    // Functions cannot be loaded, so there is nothing to list or delete.
+    LIST: { arity: -2, run: () => [] },
+    FLUSH: { arity: -2, run: () => OK },
+    LOAD: {
+      arity: -3,
+      run() {
+        throw new Failure("ERR this server has scripts but no functions; use EVAL or SCRIPT LOAD");
+      },
+    },
+  }),
+  SCRIPT: withSubcommands("SCRIPT", {
+    LOAD: {
+      arity: 3,
+      run({ scripts }, _client, [, , source = ""]) {
+        scripts.keep(source);
+        return sha1(source);
+      },
+    },
+    EXISTS: {
+      arity: -3,
+      run: ({ scripts }, _client, [, , ...names]) =>
+        Promise.all(names.map(async (name) => Number(await scripts.has(wordOf(name).toLowerCase())))),
+    },
+    FLUSH: {
+      arity: -2,
+      async run({ scripts }, _client, [, , option, ...more]) {
+        if (more.length > 0 || (option !== undefined && !/^A?SYNC$/.test(optionOf(option)))) {
+          throw new Failure("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+        }
+        await scripts.clear();
+        return OK;
+      },
+    },
+    KILL: {
+      arity: 2,
+      run() {
+        throw new Failure("NOTBUSY No scripts in execution right now.");
+      },
+    },
+  }),
+};
+
 export function createScripting(
   keyCommandOf: (words: readonly Text[]) => KeyCommand | null,
   isCommand: (words: readonly Text[]) => boolean,
 ): PlainCommands {
-  /**
-   * Implements `redis.call` for one run of a script, which may use PING, TIME and commands on its declared keys.
-   *
-   * @param isReader whether write commands are rejected
-   */
-  function commandsOn(
-    slots: Slots,
-    keys: ReadonlySet<string>,
-    { expiryClock, random }: Sources,
-    isReader: boolean,
-  ): RunCommand {
-    const now = expiryClock.now();
-    const frozen: Sources = { expiryClock: { now: () => now }, random };
-    return (words) => {
-      const name = optionOf(words[0] as Text);
-      if (name === "TIME") return timeReply(now.wallMs);
-      if (name === "PING") {
-        if (words.length > 2) throw wrongArity("ping");
-        return words[1] ?? { status: "PONG" };
-      }
-      const command = keyCommandOf(words);
-      if (command === null) throw unknownInScript(words[0] as Text, isCommand(words));
-      if (!hasArity(words, command.arity)) {
-        throw new Failure("ERR Wrong number of args calling Redis command from script");
-      }
-      if (isReader && command.kind === "write") {
-        throw new Failure("ERR Write commands are not allowed from read-only scripts.");
-      }
-      const plan = keyPlanOf(frozen, command, words, now.wallMs);
-      if (plan.uses.some(({ key }) => !keys.has(key))) {
-        throw new Failure("ERR Script attempted to access a non local key in a cluster node");
-      }
-      return plan.run(slots);
-    };
-  }
-
-  function planScript(host: Host, words: readonly Text[], areAtomic: boolean): Plan | Promise<Plan> {
-    const count = countOf(words[2] as Text);
-    if (count < 0) throw new Failure("ERR Number of keys can't be negative");
-    if (count > words.length - 3)
-      throw new Failure("ERR Number of keys can't be greater than number of args");
-    const given = words.slice(3, 3 + count);
-    const args = words.slice(3 + count);
-    const keys = new Set(given.map(keyOf));
-    if (keys.size > 1 && !areAtomic) {
-      throw new Failure(
-        "CROSSSLOT Keys in request don't hash to the same slot: a script can use one key here, so call it for each key",
-      );
-    }
-    const name = optionOf(words[0] as Text);
-    const source = words[1] as Text;
-    const found = name.startsWith("EVALSHA")
-      ? host.scripts.called(wordOf(source).toLowerCase())
-      : host.scripts.keep(source);
-    const mustRead = name.endsWith("_RO");
-    const planIt = (script: Script): Plan => {
-      if (mustRead && script.access === "writes") {
-        throw new Failure("ERR Can not execute a script with write flag using *_ro command.");
-      }
-      const isReader = mustRead || script.access === "reads";
-      const plan: Plan = {
-        uses: Array.from(keys, (key) => ({ key, kind: isReader ? "read" : "write" })),
-        run(slots) {
-          const runCommand = commandsOn(slots, keys, host, isReader);
-          return script.run(given, args, (called) => {
-            if ((keyCommandOf(called)?.kind ?? "write") !== "write")
-              for (const use of plan.uses) use.isSeen = true;
-            return runCommand(called);
-          });
-        },
-      };
-      return plan;
-    };
-    return found instanceof Promise ? found.then(planIt) : planIt(found);
-  }
-
-  /** Runs a script's plan as one atomic update of its only key. */
-  function runPlan(host: Host, client: Client, plan: Plan): Reply | Promise<Reply> {
-    const key = plan.uses[0]?.key;
-    const runOn = (slot: Slot): Reply => plan.run({ of: () => slot, read: () => slot });
-    if (key === undefined) return runOn(new Slot(undefined));
-    const database = host.databaseOf(client);
-    const { keyed } = database;
-    const ran = change(database, key, runOn);
-    if (keyed.giveUp === undefined) return ran;
-    return ran.finally(() => {
-      if (plan.uses[0]?.isSeen === true) keyed.giveUp?.(key);
-    });
-  }
-
+  const lookup: CommandLookup = { keyCommandOf, isCommand };
   const evaluate: PlainCommand = {
     arity: -3,
     isWrite: true,
     keys: { first: 3, last: "counted", step: 1 },
     run(host, client, words) {
-      const plan = planScript(host, words, false);
+      const plan = planScript(lookup, host, words, false);
       return plan instanceof Promise
         ? plan.then((found) => runPlan(host, client, found))
         : runPlan(host, client, plan);
     },
-    together: (host, _client, words) => planScript(host, words, host.batches.areAtomic),
+    together: (host, _client, words) => planScript(lookup, host, words, host.batches.areAtomic),
   };
 
   return {
@@ -133,46 +93,101 @@ export function createScripting(
     EVAL_RO: { ...evaluate, isWrite: false },
     EVALSHA: evaluate,
     EVALSHA_RO: { ...evaluate, isWrite: false },
-    FUNCTION: withSubcommands("FUNCTION", {
-      // Functions cannot be loaded, so there is nothing to list or delete.
-      LIST: { arity: -2, run: () => [] },
-      FLUSH: { arity: -2, run: () => OK },
-      LOAD: {
-        arity: -3,
-        run() {
-          throw new Failure("ERR this server has scripts but no functions; use EVAL or SCRIPT LOAD");
-        },
-      },
-    }),
-    SCRIPT: withSubcommands("SCRIPT", {
-      LOAD: {
-        arity: 3,
-        run({ scripts }, _client, [, , source = ""]) {
-          scripts.keep(source);
-          return sha1(source);
-        },
-      },
-      EXISTS: {
-        arity: -3,
-        run: ({ scripts }, _client, [, , ...names]) =>
-          Promise.all(names.map(async (name) => Number(await scripts.has(wordOf(name).toLowerCase())))),
-      },
-      FLUSH: {
-        arity: -2,
-        async run({ scripts }, _client, [, , option, ...more]) {
-          if (more.length > 0 || (option !== undefined && !/^A?SYNC$/.test(optionOf(option)))) {
-            throw new Failure("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
-          }
-          await scripts.clear();
-          return OK;
-        },
-      },
-      KILL: {
-        arity: 2,
-        run() {
-          throw new Failure("NOTBUSY No scripts in execution right now.");
-        },
-      },
-    }),
+    ...SCRIPT_MANAGEMENT,
   };
+}
+
+/**
+ * Implements `redis.call` for one run of a script, which may use PING, TIME and commands on its declared keys.
+ *
+ * @param isReader whether write commands are rejected
+ */
+function commandsOn(
+  { keyCommandOf, isCommand }: CommandLookup,
+  slots: Slots,
+  keys: ReadonlySet<string>,
+  { expiryClock, random }: Sources,
+  isReader: boolean,
+): RunCommand {
+  const now = expiryClock.now();
+  const frozen: Sources = { expiryClock: { now: () => now }, random };
+  return (words) => {
+    const name = optionOf(words[0] as Text);
+    if (name === "TIME") return timeReply(now.wallMs);
+    if (name === "PING") {
+      if (words.length > 2) throw wrongArity("ping");
+      return words[1] ?? { status: "PONG" };
+    }
+    const command = keyCommandOf(words);
+    if (command === null) throw unknownInScript(words[0] as Text, isCommand(words));
+    if (!hasArity(words, command.arity)) {
+      throw new Failure("ERR Wrong number of args calling Redis command from script");
+    }
+    if (isReader && command.kind === "write") {
+      throw new Failure("ERR Write commands are not allowed from read-only scripts.");
+    }
+    const plan = keyPlanOf(frozen, command, words, now.wallMs);
+    if (plan.uses.some(({ key }) => !keys.has(key))) {
+      throw new Failure("ERR Script attempted to access a non local key in a cluster node");
+    }
+    return plan.run(slots);
+  };
+}
+
+function planScript(
+  lookup: CommandLookup,
+  host: Host,
+  words: readonly Text[],
+  areAtomic: boolean,
+): Plan | Promise<Plan> {
+  const count = countOf(words[2] as Text);
+  if (count < 0) throw new Failure("ERR Number of keys can't be negative");
+  if (count > words.length - 3) throw new Failure("ERR Number of keys can't be greater than number of args");
+  const given = words.slice(3, 3 + count);
+  const args = words.slice(3 + count);
+  const keys = new Set(given.map(keyOf));
+  if (keys.size > 1 && !areAtomic) {
+    throw new Failure(
+      "CROSSSLOT Keys in request don't hash to the same slot: a script can use one key here, so call it for each key",
+    );
+  }
+  const name = optionOf(words[0] as Text);
+  const source = words[1] as Text;
+  const found = name.startsWith("EVALSHA")
+    ? host.scripts.called(wordOf(source).toLowerCase())
+    : host.scripts.keep(source);
+  const mustRead = name.endsWith("_RO");
+  const planIt = (script: Script): Plan => {
+    if (mustRead && script.access === "writes") {
+      throw new Failure("ERR Can not execute a script with write flag using *_ro command.");
+    }
+    const isReader = mustRead || script.access === "reads";
+    const plan: Plan = {
+      uses: Array.from(keys, (key) => ({ key, kind: isReader ? "read" : "write" })),
+      run(slots) {
+        const runCommand = commandsOn(lookup, slots, keys, host, isReader);
+        return script.run(given, args, (called) => {
+          if ((lookup.keyCommandOf(called)?.kind ?? "write") !== "write")
+            for (const use of plan.uses) use.isSeen = true;
+          return runCommand(called);
+        });
+      },
+    };
+    return plan;
+  };
+  return found instanceof Promise ? found.then(planIt) : planIt(found);
+}
+
+/** Runs a script's plan as one atomic update of its only key. */
+function runPlan(host: Host, client: Client, plan: Plan): Reply | Promise<Reply> {
+  const key = plan.uses[0]?.key;
+  const runOn = (slot: Slot): Reply => plan.run({ of: () => slot, read: () => slot });
+  if (key === undefined) return runOn(new Slot(undefined));
+  const database = host.databaseOf(client);
+  const { keyed } = database;
+  const ran = change(database, key, runOn);
+  if (keyed.giveUp === undefined) return ran;
+  return ran.finally(() => {
+    if (plan.uses[0]?.isSeen === true) keyed.giveUp?.(key);
+  });
 }

@@ -97,7 +97,26 @@ export function trackedKeysOf(
     }
   }
 
-  const writes: Pick<ClientKeys, "set" | "delete" | "touch" | "compareAndSet" | "updateEntry"> = {
+  const writes = writesThrough(write, keyed);
+  if (!isTracked(tracker)) {
+    return { ...keyed, ...writes };
+  }
+  return {
+    ...writes,
+    giveUp: (key) => tracking.giveUp(client, key),
+    peek: () => undefined,
+    get: async <T>(key: string) => (await read<T>(key)).value,
+    read,
+    readUntracked: (key, options) => keyed.read(key, options),
+  };
+}
+
+/** Runs each write operation through `write`, together with a test of whether it has changed the key. */
+function writesThrough(
+  write: <A>(key: string, work: () => Promise<A>, hasChanged: () => boolean) => Promise<A>,
+  keyed: KeyedOperations,
+): Pick<ClientKeys, "set" | "delete" | "touch" | "compareAndSet" | "updateEntry"> {
+  return {
     set: (key, value, ttlMs, options) =>
       write(
         key,
@@ -147,17 +166,5 @@ export function trackedKeysOf(
         () => isChanged,
       );
     },
-  };
-
-  if (!isTracked(tracker)) {
-    return { ...keyed, ...writes };
-  }
-  return {
-    ...writes,
-    giveUp: (key) => tracking.giveUp(client, key),
-    peek: () => undefined,
-    get: async <T>(key: string) => (await read<T>(key)).value,
-    read,
-    readUntracked: (key, options) => keyed.read(key, options),
   };
 }

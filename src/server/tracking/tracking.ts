@@ -14,23 +14,6 @@ import { Push } from "../protocol/reply.ts";
 import { bytesOf, clientKeyOf, type Text } from "../text.ts";
 import { createReadKeys, type ReadKeys } from "./read-keys.ts";
 
-export interface Tracking {
-  /** Turns tracking on for the client. Resolves once this node receives the changes of all nodes. */
-  begin(client: Client, tracker: Tracker): Promise<void>;
-  end(client: Client): void;
-  readonly keys: ReadKeys<Client>;
-  /** Sends the client an invalidation for the key, after its pending replies. */
-  giveUp(client: Client, key: string): void;
-  /** Records that the client has changed the key, or may have changed it if `isCertain` is false. */
-  noteOwn(client: Client, database: number, key: string, isCertain: boolean): void;
-  /** Called when the client's command ends. In broadcast mode, this sends the invalidations for all keys that it changed. */
-  endCommand(client: Client): void;
-  /** Called when the client has flushed a database. Tracking clients on all nodes are told to discard everything. */
-  noteFlush(client: Client): void;
-  readonly clients: number;
-  stop(): void;
-}
-
 const CHANNEL = "__redis__:invalidate";
 const FLUSHED = "flushed";
 /** Changes are collected for this long, so that one invalidation message can carry many keys. */
@@ -51,31 +34,126 @@ function isOwn({ tracker }: Client, { operation, hasValue }: KeyChange): boolean
   return hasValue || !hadValue;
 }
 
+type TrackedCache = Pick<Cache, "followChanges" | "ask" | "onAsk" | "members" | "self">;
+
 export function createTracking(
-  cache: Pick<Cache, "followChanges" | "ask" | "onAsk" | "members" | "self">,
+  cache: TrackedCache,
   clock: Clock,
   clients: ReadonlyMap<number, Client>,
 ): Tracking {
-  const keys = createReadKeys<Client>(clock, {
-    notify: (client, key) => invalidate(client, [clientKeyOf(key)]),
-    ignores: isOwn,
-  });
-  const trackers = new Set<Client>();
-  /** The tracking clients in broadcast mode (BCAST). */
-  const listeners = new Set<Client>();
-  /** The keys that the running command of each broadcast client has changed. */
-  const written = new Map<Client, Text[]>();
-  let following: Promise<() => void> | null = null;
-  /** The changes not yet sent to the broadcast clients. */
-  let changed: KeyChange[] = [];
-  /** The clients that will soon be told to discard everything, each with whether to do so even if it has no tracked keys. */
-  const flushed = new Map<Client, boolean>();
+  return new Tracking(cache, clock, clients);
+}
 
-  function invalidate(client: Client, keys: readonly Text[] | null): void {
+export class Tracking {
+  readonly keys: ReadKeys<Client>;
+  private readonly cache: TrackedCache;
+  private readonly clock: Clock;
+  private readonly connected: ReadonlyMap<number, Client>;
+  private readonly endFlushed: () => void;
+  private readonly trackers = new Set<Client>();
+  /** The tracking clients in broadcast mode (BCAST). */
+  private readonly listeners = new Set<Client>();
+  /** The keys that the running command of each broadcast client has changed. */
+  private readonly written = new Map<Client, Text[]>();
+  /** The clients that will soon be told to discard everything, each with whether to do so even if it has no tracked keys. */
+  private readonly flushed = new Map<Client, boolean>();
+  private following: Promise<() => void> | null = null;
+  /** The changes not yet sent to the broadcast clients. */
+  private changed: KeyChange[] = [];
+
+  constructor(cache: TrackedCache, clock: Clock, clients: ReadonlyMap<number, Client>) {
+    this.cache = cache;
+    this.clock = clock;
+    this.connected = clients;
+    this.keys = createReadKeys<Client>(clock, {
+      notify: (client, key) => this.giveUp(client, key),
+      ignores: isOwn,
+    });
+    this.endFlushed = cache.onAsk(FLUSHED, () => {
+      this.invalidateEverybody(true);
+      return null;
+    });
+  }
+
+  get clients(): number {
+    return this.trackers.size;
+  }
+
+  /** Turns tracking on for the client. Resolves once this node receives the changes of all nodes. */
+  async begin(client: Client, tracker: Tracker): Promise<void> {
+    this.trackers.add(client);
+    this.following ??= this.cache.followChanges((change) => this.onChange(change));
+    await this.following;
+    // The client may have disconnected while we waited.
+    if (!this.trackers.has(client)) return;
+    client.tracker = tracker;
+    if (tracker.prefixes !== null) this.listeners.add(client);
+  }
+
+  end(client: Client): void {
+    this.keys.dropAll(client);
+    client.tracker = null;
+    this.listeners.delete(client);
+    this.flushed.delete(client);
+    this.written.delete(client);
+    if (!this.trackers.delete(client) || this.trackers.size > 0) return;
+    void this.following?.then((stop) => stop()).catch(() => {});
+    this.following = null;
+  }
+
+  /** Sends the client an invalidation for the key, after its pending replies. */
+  giveUp(client: Client, key: string): void {
+    this.invalidate(client, [clientKeyOf(key)]);
+  }
+
+  /** Records that the client has changed the key, or may have changed it if `isCertain` is false. */
+  noteOwn(client: Client, database: number, key: string, isCertain: boolean): void {
+    const { tracker } = client;
+    if (tracker === null) return;
+    const text = clientKeyOf(key);
+    const wantsIt = !(isCertain && tracker.isDeafToItself);
+    if (tracker.prefixes === null) {
+      if (this.keys.drop(client, database, key) && wantsIt) this.invalidate(client, [text]);
+    } else if (wantsIt) {
+      const texts = this.written.get(client) ?? [];
+      this.written.set(client, texts);
+      texts.push(text);
+    }
+  }
+
+  /** Called when the client's command ends. In broadcast mode, this sends the invalidations for all keys that it changed. */
+  endCommand(client: Client): void {
+    const texts = this.written.get(client);
+    if (texts === undefined) return;
+    this.written.delete(client);
+    for (const prefix of client.tracker?.prefixes ?? []) {
+      const ofPrefix = texts.filter((text) => beginningOf(text).startsWith(prefix));
+      if (ofPrefix.length > 0) this.invalidate(client, ofPrefix);
+    }
+  }
+
+  /** Called when the client has flushed a database. Tracking clients on all nodes are told to discard everything. */
+  noteFlush(client: Client): void {
+    const { cache } = this;
+    // Notify this client immediately, so that its next read cannot use a value cached before the flush.
+    this.invalidateAll(client, false);
+    this.invalidateEverybody(true);
+    for (const { id } of cache.members().members) {
+      // Errors are ignored, because a node that misses this request still learns of the deleted keys.
+      if (id !== cache.self) void cache.ask(id, FLUSHED, null).catch(() => {});
+    }
+  }
+
+  stop(): void {
+    this.endFlushed();
+    for (const client of this.trackers) this.end(client);
+  }
+
+  private invalidate(client: Client, keys: readonly Text[] | null): void {
     const { tracker, writer } = client;
     if (tracker === null) return;
     const { redirect } = tracker;
-    const target = redirect === 0 ? client : clients.get(redirect);
+    const target = redirect === 0 ? client : this.connected.get(redirect);
     if (target === undefined || (target !== client && target.hasEnded)) {
       tracker.isBroken = true;
       if (writer.protocol === 3) client.pushAfterReplies(new Push(["tracking-redir-broken", redirect]));
@@ -83,128 +161,61 @@ export function createTracking(
     else if (target !== client && isSubscriber(target)) target.push(new Push(["message", CHANNEL, keys]));
   }
 
-  function invalidateAll(client: Client, isCertain: boolean): void {
-    const hadRead = keys.dropAll(client);
-    if (isCertain || hadRead || listeners.has(client)) invalidate(client, null);
+  private invalidateAll(client: Client, isCertain: boolean): void {
+    const hadRead = this.keys.dropAll(client);
+    if (isCertain || hadRead || this.listeners.has(client)) this.invalidate(client, null);
   }
 
   /** @param isCertain if false, only clients that may have cached something are notified */
-  function invalidateEverybody(isCertain: boolean): void {
-    const isWaiting = flushed.size > 0;
-    for (const client of trackers) flushed.set(client, isCertain || flushed.get(client) === true);
-    if (isWaiting || flushed.size === 0) return;
+  private invalidateEverybody(isCertain: boolean): void {
+    const isWaiting = this.flushed.size > 0;
+    for (const client of this.trackers)
+      this.flushed.set(client, isCertain || this.flushed.get(client) === true);
+    if (isWaiting || this.flushed.size === 0) return;
     // Delay the notice so that repeated ones are merged: FLUSHALL causes one for each database.
-    void clock.sleep(ms(TOGETHER_MS)).then(() => {
-      if ([...listeners].every((client) => flushed.has(client))) changed = [];
-      for (const [client, wasCertain] of flushed) {
+    void this.clock.sleep(ms(TOGETHER_MS)).then(() => {
+      if ([...this.listeners].every((client) => this.flushed.has(client))) this.changed = [];
+      for (const [client, wasCertain] of this.flushed) {
         // On this notice, node-redis does not discard a reply that it is still processing, and would then keep that value
         // for ever. It does discard the reply if the key is named first.
-        const recent = keys.lastRead(client, RECENT_KEYS_MAX);
-        if (recent.length > 0) invalidate(client, recent.map(clientKeyOf));
-        invalidateAll(client, wasCertain);
+        const recent = this.keys.lastRead(client, RECENT_KEYS_MAX);
+        if (recent.length > 0) this.invalidate(client, recent.map(clientKeyOf));
+        this.invalidateAll(client, wasCertain);
       }
-      flushed.clear();
+      this.flushed.clear();
     });
   }
 
-  function invalidateChanged(): void {
-    const reported = changed.map((change) => {
+  private invalidateChanged(): void {
+    const reported = this.changed.map((change) => {
       const text = clientKeyOf(change.key);
       return { ...change, text, beginning: beginningOf(text) };
     });
-    changed = [];
+    this.changed = [];
     reported.sort((a, b) => (a.beginning < b.beginning ? -1 : 1));
-    for (const client of listeners) {
+    for (const client of this.listeners) {
       const { prefixes } = client.tracker ?? {};
       for (const prefix of prefixes ?? []) {
         const ofPrefix = reported.filter(
           (change) => change.beginning.startsWith(prefix) && !isOwn(client, change),
         );
         const texts = [...new Map(ofPrefix.map(({ beginning, text }) => [beginning, text])).values()];
-        if (texts.length > 0) invalidate(client, texts);
+        if (texts.length > 0) this.invalidate(client, texts);
       }
     }
   }
 
-  function onChange(change: KeyChange | null): void {
+  private onChange(change: KeyChange | null): void {
     if (change === null) {
-      invalidateEverybody(false);
+      this.invalidateEverybody(false);
       return;
     }
     const database = databaseOf(change.namespace);
     if (database === null) return;
-    keys.change(database, change.key, change);
-    if (listeners.size === 0) return;
-    changed.push(change);
-    if (changed.length === 1) void clock.sleep(ms(TOGETHER_MS)).then(invalidateChanged);
+    this.keys.change(database, change.key, change);
+    if (this.listeners.size === 0) return;
+    this.changed.push(change);
+    if (this.changed.length === 1)
+      void this.clock.sleep(ms(TOGETHER_MS)).then(() => this.invalidateChanged());
   }
-
-  const endFlushed = cache.onAsk(FLUSHED, () => {
-    invalidateEverybody(true);
-    return null;
-  });
-
-  function end(client: Client): void {
-    keys.dropAll(client);
-    client.tracker = null;
-    listeners.delete(client);
-    flushed.delete(client);
-    written.delete(client);
-    if (!trackers.delete(client) || trackers.size > 0) return;
-    void following?.then((stop) => stop()).catch(() => {});
-    following = null;
-  }
-
-  return {
-    keys,
-    async begin(client, tracker) {
-      trackers.add(client);
-      following ??= cache.followChanges(onChange);
-      await following;
-      // The client may have disconnected while we waited.
-      if (!trackers.has(client)) return;
-      client.tracker = tracker;
-      if (tracker.prefixes !== null) listeners.add(client);
-    },
-    end,
-    giveUp: (client, key) => invalidate(client, [clientKeyOf(key)]),
-    noteOwn(client, database, key, isCertain) {
-      const { tracker } = client;
-      if (tracker === null) return;
-      const text = clientKeyOf(key);
-      const wantsIt = !(isCertain && tracker.isDeafToItself);
-      if (tracker.prefixes === null) {
-        if (keys.drop(client, database, key) && wantsIt) invalidate(client, [text]);
-      } else if (wantsIt) {
-        const texts = written.get(client) ?? [];
-        written.set(client, texts);
-        texts.push(text);
-      }
-    },
-    endCommand(client) {
-      const texts = written.get(client);
-      if (texts === undefined) return;
-      written.delete(client);
-      for (const prefix of client.tracker?.prefixes ?? []) {
-        const ofPrefix = texts.filter((text) => beginningOf(text).startsWith(prefix));
-        if (ofPrefix.length > 0) invalidate(client, ofPrefix);
-      }
-    },
-    noteFlush(client) {
-      // Notify this client immediately, so that its next read cannot use a value cached before the flush.
-      invalidateAll(client, false);
-      invalidateEverybody(true);
-      for (const { id } of cache.members().members) {
-        // Errors are ignored, because a node that misses this request still learns of the deleted keys.
-        if (id !== cache.self) void cache.ask(id, FLUSHED, null).catch(() => {});
-      }
-    },
-    get clients() {
-      return trackers.size;
-    },
-    stop() {
-      endFlushed();
-      for (const client of trackers) end(client);
-    },
-  };
 }
