@@ -134,10 +134,7 @@ class Founder implements Founding {
     );
   }
 
-  /**
-   * Drops our acceptance once the offer is withdrawn or its proposer has ended. Silence is not enough: it may have founded the
-   * cluster.
-   */
+  /** Drops our acceptance once the offer is withdrawn or its proposer has ended. A silent proposer may have founded the cluster. */
   private release({ linked, isOver }: Surroundings): void {
     const { accepted } = this;
     if (accepted === null) return;

@@ -100,8 +100,7 @@ export class Call {
   private isNobodyThere(error: unknown): boolean {
     if (!(error instanceof SocketError)) return false;
     if (error.code === "refused") return true;
-    // `localhost` may resolve to ::1 on a machine without IPv6. If a node was seen there, the error means that ports have run
-    // out.
+    // `localhost` may resolve to ::1 without IPv6 support. Where a node was seen, this error means that ports ran out.
     return error.code === "address-not-available" && this.endpoint.host === "::1" && this.owner === null;
   }
 

@@ -34,10 +34,7 @@ export function logReportsFor(
   });
 }
 
-/**
- * Updates the remembered log positions from the members' notices. A member that was rolled back to a release without cluster
- * identities is removed.
- */
+/** Updates the members' log positions from their notices, dropping members rolled back to a release without cluster identities. */
 function updatedPeers(
   known: ClusterStamp["peers"],
   members: readonly string[],

@@ -63,10 +63,7 @@ export interface ClusterOptions extends Omit<CacheSetup, "members" | (typeof DEC
   readonly onProblem?: ((problem: Problem) => void) | undefined;
   /** Receives the address on which this node listens for peers, before it has joined them. */
   readonly onListening?: ((endpoint: Endpoint) => void) | undefined;
-  /**
-   * Aborts the start: the node leaves any cluster that it has joined, and `joinCluster` rejects with the reason. It has no effect
-   * later.
-   */
+  /** Aborts the start: the node leaves any cluster it has joined, and `joinCluster` rejects with the reason. Ignored later. */
   readonly signal?: AbortSignal | undefined;
   /** The network implementation. Defaults to the operating system's sockets. */
   readonly sockets?: Sockets | undefined;
@@ -212,8 +209,7 @@ function peerSocketsOf(
     connect: (endpoint) => sockets.connect(endpoint),
     listen(endpoint, accept) {
       const listening = sockets.listen(endpoint, accept, () => PENDING_PEERS_MAX);
-      // The caller handles a failure. Return the original promise, so that the caller resumes before the first connection
-      // arrives.
+      // The caller handles failures. It gets the original promise, so that it resumes before the first connection arrives.
       if (onListening !== undefined)
         listening.then((listener) => onListening(listener.endpoint)).catch(() => {});
       return listening;

@@ -4,10 +4,7 @@ import type { Transport } from "../wire/transport/transport.ts";
 export interface ClusterTransport extends Transport {
   /** Delivers a received frame to the cache node. */
   readonly receive: (from: string, frame: Uint8Array) => void;
-  /**
-   * Records whether the peer's incarnation has ended. If so, the node gets a connection reset now, and after each send to that
-   * peer.
-   */
+  /** Records whether the peer's incarnation has ended. If so, a connection reset is reported now and after each send to it. */
   readonly noteGone: (peer: string, isGone: boolean) => void;
   /** Replaces the list of peers. */
   readonly know: (peers: readonly string[]) => void;

@@ -11,10 +11,7 @@ export function sayText(stream: FrameStream, text: string): void {
 
 const CHECKSUM_BYTES = 4;
 
-/**
- * Sends a notice with a checksum, because TCP's is weak and a corrupted member list would do harm. Handshakes have an HMAC
- * instead.
- */
+/** Sends a notice with a checksum, because TCP's is weak and a corrupted member list would do harm. */
 export function sayNotice(stream: FrameStream, notice: Said): void {
   const text = new TextEncoder().encode(JSON.stringify(notice));
   const body = new Uint8Array(CHECKSUM_BYTES + text.length);

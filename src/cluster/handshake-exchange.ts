@@ -61,10 +61,7 @@ export class Exchange {
     this.onFailed(code, why);
   }
 
-  /**
-   * The smallest clock offset that explains the peer's timestamp, which it took between our last send and now. Positive if it is
-   * ahead.
-   */
+  /** The least amount by which the peer's clock is ahead, given that it took its timestamp between our last send and now. */
   aheadOf({ wallMs }: Identity): number {
     const [least, most] = [wallMs - this.clock.now().wallMs, wallMs - this.saidMs];
     return least > 0 ? least : Math.min(0, most);

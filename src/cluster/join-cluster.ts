@@ -31,10 +31,7 @@ export async function joinCluster(options: ClusterOptions): Promise<ClusterCache
   return joinClusterOn(COMPUTER, options, async () => {});
 }
 
-/**
- * @param prepare runs after a node with a folder has joined. A cluster being recovered from this node is not ready until it
- * resolves.
- */
+/** @param prepare runs after a node with a folder has joined. A cluster being recovered from this node waits for it. */
 export async function joinClusterOn(
   computer: Computer,
   options: ClusterOptions,

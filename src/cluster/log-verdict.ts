@@ -64,8 +64,7 @@ export function judgeLog(log: OwnLog, linked: Linked, rivals: number): LogVerdic
   if (defect !== null) return judgeDefect(defect, log, running, linked);
 
   const abandonment = abandonmentOf(log.clusterId, recoveriesAmong(null, linked));
-  // Once a survivor has left for a recovery, only members with logs can continue the old cluster. Empty nodes are meant for the
-  // new one.
+  // After a survivor has left for a recovery, only members with logs count. Empty nodes are meant for the new cluster.
   const allies = peers.filter((peer) => isAlly(peer, log) && (abandonment === null || hasLog(peer)));
   if (allies.some(({ notice }) => notice.configuration !== null)) return { kind: "open" };
   if (rivals > 1 + allies.filter(({ notice }) => notice.opening !== undefined).length)

@@ -99,10 +99,7 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
   };
 }
 
-/**
- * What this node knows about an absent member. Always "unknown" for a member with a write-ahead log, which may return with its
- * data.
- */
+/** What became of an absent member. Always "unknown" if it has a write-ahead log, because it may return with its data. */
 function fateOf(name: string, neighbours: Neighbours): "stopped" | "removed-from-dns" | "unknown" {
   const peer = neighbours.mesh.peers().find((known) => known.name === name);
   if (peer === undefined || neighbours.lastOf(name)?.isInMemory !== true) return "unknown";
@@ -125,8 +122,7 @@ function replaceMembers(options: LostMembersOptions, lost: readonly string[]): v
   const { self, zone, node, neighbours, isBestEffort } = options;
   const others = [...neighbours.linked()].map(([id, { notice }]) => ({ id, zone: notice?.zone ?? null }));
   const records = node.state.deref().records.size;
-  // The survivor may have missed writes. Skipping two flushes' worth of epochs makes it drop its records and the writes in
-  // flight.
+  // The survivor may have missed writes. Skipping the epochs of two flushes drops its records and the writes in flight.
   const epoch = node.membership.epoch + (isBestEffort ? 2 : 2 * FLUSH_EPOCHS);
   node.membership.adopt({ ...firstConfiguration([{ id: self.name, zone }, ...others]), epoch });
   const detail = `the members ${lost.join(", ")} stopped and lost their data, so new nodes took their places`;

@@ -1,7 +1,4 @@
-/**
- * The periodic cluster work of a running node: it makes itself a member, copies the data of leaving peers, and removes members
- * that are permanently gone.
- */
+/** A running node's periodic cluster work: becoming a member, copying the data of leaving peers, and removing dead members. */
 import { ms } from "@phyxius/clock";
 import { type Configuration, includes, nodesOf } from "../base/configuration.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
@@ -251,8 +248,7 @@ export class Maintenance {
     const absent = names.filter((name) => !this.isSeen(name));
     // With this many members absent, some key may have lost its majority, and could not be handed over.
     if (absent.length > replication - majorityOf(replication)) {
-      // This node may be the isolated one. Restart the timers, so that the last link to come back is not treated as a dead
-      // member.
+      // This node may be the isolated one. Restart the timers, so that the last peer to reconnect is not seen as dead.
       this.memberSinceMs.clear();
       return;
     }
@@ -368,10 +364,7 @@ export class Maintenance {
     return !this.isStopped && !this.isMember() && includes(cache.members().previous, self.name);
   }
 
-  /**
-   * Hands off the data but stays a member, because there are no more members than replicas. Its place remains for its return or a
-   * replacement.
-   */
+  /** Hands off the data but keeps the membership, for this node's return or a replacement, because no member can be spared. */
   private async handOver(): Promise<boolean> {
     const { clock, self, cache, node } = this.options;
     node.retire();

@@ -23,10 +23,7 @@ export interface MemberChangesOptions {
 }
 
 export interface MemberChanges {
-  /**
-   * Starts the change if it is possible now, and this node has no other change in progress. Call it repeatedly until it takes
-   * effect.
-   */
+  /** Starts the change if it is possible and this node has no other in progress. Call it repeatedly until it takes effect. */
   begin(wanted: MemberChange): void;
   /** Resolves when the change that `begin` last started has ended. */
   settled(): Promise<void>;

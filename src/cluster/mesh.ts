@@ -18,10 +18,7 @@ import type { Problem } from "./problems.ts";
 import { readNotice, type Said, sayNotice } from "./control-messages.ts";
 import type { Connection, Endpoint, Sockets } from "./sockets.ts";
 
-/**
- * Accept frames this many times our own limit, because peers may have higher limits. The cache then rejects only the oversized
- * message.
- */
+/** Accept frames of this many times our limit, because peers may have higher limits. The cache then rejects just that message. */
 const LENIENCE = 16;
 
 export interface MeshOptions {

@@ -25,10 +25,7 @@ import type { Connection, ConnectionHandlers, Endpoint, SocketError, Sockets } f
 export interface TlsIdentity {
   readonly key: string | Uint8Array;
   readonly cert: string | Uint8Array;
-  /**
-   * The CA that signs the peers' certificates. If omitted, callers need no certificate, and servers are verified against the
-   * public CAs.
-   */
+  /** The CA of the peers' certificates. If omitted, callers need no certificate, and servers are verified with public CAs. */
   readonly ca?: string | Uint8Array | undefined;
   /** The name that the peers' certificates must have. Defaults to the host name or address that was dialed. */
   readonly serverName?: string | undefined;
@@ -58,10 +55,7 @@ interface SocketSettings {
 const HALF_OPEN = { allowHalfOpen: true, noDelay: true } as const;
 /** A machine that loses power or connectivity never closes its connections, so TCP keep-alive probes those that stay idle. */
 const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 300_000 } as const;
-/**
- * After a graceful close, the socket is destroyed after this time, because an idle client may not notice the close until its next
- * use.
- */
+/** How long a closed socket waits for the peer to close too. An idle client may not notice the close until its next use. */
 const LINGER_MS = 500;
 /** The default connect timeout, which is longer than any caller waits. */
 const CONNECT_MS = 5000;

@@ -1,7 +1,4 @@
-/**
- * The notice in which a node announces its state to all peers whenever it changes. Each notice is complete, so only the latest
- * matters.
- */
+/** A notice announces a node's complete state to all peers whenever that changes, so only the latest notice matters. */
 import type { Configuration } from "../base/configuration.ts";
 import type { Recovery } from "../storage/wal/recovery-files.ts";
 import type { Said } from "./control-messages.ts";

@@ -85,10 +85,7 @@ export class RecoveryState {
     this.mark = mark;
   }
 
-  /**
-   * The `recovery` field of this node's notice. Only nodes of a recovered cluster need to announce that no recovery is in
-   * progress.
-   */
+  /** The `recovery` field of this node's notice. Only a recovered cluster needs to announce that no recovery is in progress. */
   announcement(clusterId: string | null): Pick<Notice, "recovery"> {
     const recoveryId = recoveryIdOf(clusterId);
     const recovery = this.own ?? (this.pending?.id === recoveryId ? this.pending : null);

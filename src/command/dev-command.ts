@@ -1,7 +1,4 @@
-/**
- * The `dev` command runs three local nodes as child processes, so that users can try a cluster and kill a node. They exit with
- * the parent.
- */
+/** The `dev` command runs three local nodes as child processes that exit with it, so that users can try a cluster and kill nodes. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { createServer } from "node:net";
 import { EXIT } from "./exit-code.ts";
@@ -28,10 +25,7 @@ async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/**
- * The children's environment. It omits PHYXIUS_ settings other than the password, because one like the log folder cannot be
- * shared.
- */
+/** The children's environment, without PHYXIUS_ settings except the password. Settings like the log folder cannot be shared. */
 function environmentOf({ password }: Settings, { env }: NodeJS.Process): NodeJS.ProcessEnv {
   const others = Object.entries(env).filter(([name]) => !name.startsWith("PHYXIUS_"));
   return {

@@ -30,10 +30,7 @@ const UNITS: ReadonlyMap<string, number> = new Map([
   ]),
 ]);
 
-/**
- * Parses a size as Redis and Kubernetes do: 1k is 1000 bytes, and 1kb or 1Ki is 1024. Helm may write exponents, as in
- * 5.36870912e+08.
- */
+/** Parses a size as Redis and Kubernetes do: 1k is 1000 bytes, and 1kb or 1Ki is 1024. Also accepts Helm's 5.36870912e+08. */
 export function parseBytes(text: string): number {
   const [, count = "", unit = ""] =
     /^((?:\d+(?:_\d{3})*(?:\.\d+)?|\.\d+)(?:e\+?\d+)?)\s*([a-z]*)$/.exec(text.trim().toLowerCase()) ?? [];

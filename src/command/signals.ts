@@ -1,7 +1,4 @@
-/**
- * Signals within this time count as one. Under npm, a signal arrives twice: once from the terminal or systemd, and once forwarded
- * by npm.
- */
+/** Signals within this time count as one, because under npm each arrives twice: from the terminal or systemd, and from npm. */
 const SAME_MS = 1000;
 
 /** Resolves with the first SIGTERM or SIGINT. If the same signal arrives again later, it ends the process immediately. */

@@ -108,10 +108,7 @@ interface StartContext {
   readonly prepare: (cache: Cache) => Promise<void>;
 }
 
-/**
- * Rejects a standalone start on a cluster member's log. The node would assume replication factor 1, and drop the keys assigned to
- * its peers.
- */
+/** Rejects a standalone start on a cluster member's log: assuming replication 1, it would drop the keys assigned to its peers. */
 async function requireNoPeers(
   computer: Computer,
   folder: string,

@@ -315,8 +315,7 @@ class Batch implements Transaction, Slots {
 
   end(error: unknown): void {
     this.onEnd(this, error);
-    // Clear the references: a Map's discarded hash table may still point to this batch, and would get its commands promoted to
-    // V8's old generation.
+    // A Map's discarded hash table may still point to this batch, and would promote its commands to V8's old generation.
     this.jobs = this.uses = this.slots = [];
     this.places = null;
   }

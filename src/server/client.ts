@@ -35,10 +35,7 @@ export interface Buffers {
 export interface Tracker {
   /** The id of the client that receives the invalidations instead (REDIRECT), or 0 for none. */
   readonly redirect: number;
-  /**
-   * In BCAST mode, the key prefixes to report, as encoded by `beginningOf`. Null means that only keys the client reads are
-   * tracked.
-   */
+  /** In BCAST mode, the key prefixes to report, encoded by `beginningOf`. Null if only the keys that the client reads count. */
   readonly prefixes: readonly string[] | null;
   /** Which reads are tracked: `optin` tracks only reads that follow CLIENT CACHING, and `optout` tracks all other reads. */
   readonly mode: "all" | "optin" | "optout";

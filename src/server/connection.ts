@@ -256,16 +256,12 @@ export class ClientConnection implements Client, Turner, InputClient {
       this.next++;
       const started = this.run(request);
       pipeline.add(started, overlap, host.turns.now().monoMs, this.noteStarted(request));
-      // Yield when the turn's time is up, but not in the middle of a batch: the remaining commands would wait for its round
-      // trips.
+      // Yield when the turn's time is up, but not within a batch, because the rest would wait for its round trips.
       if (host.turns.isOver && (overlap.isBatched !== true || pipeline.length === 0)) return this.advance();
     }
   }
 
-  /**
-   * Returns the bytes that stay in use until the request's reply. The bytes of a transaction are charged to the command that ends
-   * it.
-   */
+  /** Returns the bytes that stay in use until the request's reply. A transaction's bytes are charged to its last command. */
   private noteStarted({ words }: Request): number {
     const bytes = sizeOfWords(words);
     this.waitingBytes -= bytes;

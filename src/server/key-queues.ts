@@ -24,10 +24,7 @@ import type { ClientKeys } from "./tracking/client-keys.ts";
 /** The work that a command, script or transaction performs on one key. */
 export interface KeyStep<Result> {
   readonly key: string;
-  /**
-   * `read` needs only the value, and `time` only the TTL. `overwrite` needs neither, because it replaces the value
-   * unconditionally.
-   */
+  /** `read` needs only the value, and `time` only the TTL. `overwrite` needs neither, because it replaces the value. */
   readonly kind: "read" | "time" | "write" | "overwrite";
   /** Applies only to a `write`. See `KeyCommand.isUnconditional`. */
   readonly isUnconditional?: boolean | undefined;
@@ -188,8 +185,7 @@ export class KeyQueues {
       const running = batches.map((batch) =>
         this.runBatch(batch, queue).catch((error: unknown) => {
           if (error instanceof UnavailableError) {
-            // Also fail the jobs that waited through this whole attempt. Otherwise each batch would add another timeout to their
-            // wait.
+            // Also fail the jobs that waited through this attempt, or each batch would add another timeout to their wait.
             for (const { reject } of queue.splice(0, behind)) reject(error);
             behind = 0;
           }
@@ -221,8 +217,7 @@ export class KeyQueues {
     if (!this.parts.canUpdate && kind === "write" && isUnconditional === true)
       return readThenWrite(keyed, key, (slot) => this.apply(batch, slot));
     if (batch.some((job) => job.kind === "write")) {
-      // The callback may run several times, and the attempt that commits need not be the last. Each attempt therefore returns its
-      // own outcomes.
+      // The attempt that commits need not be the last one to run, so each attempt returns its own outcomes.
       return keyed.updateEntry(
         key,
         (entry) => {

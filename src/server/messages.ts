@@ -7,10 +7,7 @@ import { createOutbox, type Outbox } from "./outbox.ts";
 import { Push } from "./protocol/reply.ts";
 import { clientKeyOf, keyOf, type Text } from "./text.ts";
 
-/**
- * The kinds of subscription. Redis Cluster confines shard channels to some nodes, but here they are just a separate set of
- * channel names.
- */
+/** The kinds of subscription. Unlike in Redis Cluster, shard channels reach all nodes, and are just a separate set of names. */
 export type Topic = "channels" | "patterns" | "shards";
 
 export interface Messages {

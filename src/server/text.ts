@@ -13,10 +13,7 @@ export type Text = string | Uint8Array;
 const BYTE_MARK = 0x10_fe_00;
 /** Represents the empty key, which the cache does not allow. */
 const EMPTY = String.fromCodePoint(0x10_fd_00);
-/**
- * Matches the characters that must be escaped: the escape characters themselves, and a leading NUL, which is reserved for
- * namespaces.
- */
+/** Matches what must be escaped: the escape characters themselves, and a leading NUL, which is reserved for namespaces. */
 const MARKED = /^\0|[\u{10fd00}\u{10fe00}-\u{10feff}]/u;
 const MARK = /[\u{10fe00}-\u{10feff}]/u;
 

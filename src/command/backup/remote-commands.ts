@@ -11,10 +11,7 @@ import type { Settings } from "../settings.ts";
 import { connectToNode, type NodeConnection, ReplyError } from "./node-connection.ts";
 import { restoreSnapshot, RETRY_PAUSES_MS, summaryOf } from "./restore-snapshot.ts";
 
-/**
- * A backup does not replace a file with this many times more values. A scheduled backup after a data loss would destroy the only
- * copy.
- */
+/** A backup never replaces a file with this many times more values, which after a data loss may be the only copy. */
 const SHRINK_FACTOR_MAX = 10;
 
 export async function runBackup(

@@ -42,10 +42,7 @@ export function removeFrom(
   return held.size - next.size;
 }
 
-/**
- * HSCAN and SSCAN. Each page would have to read the whole collection, so the first page returns everything, as Redis does for
- * small collections.
- */
+/** HSCAN and SSCAN return everything in one page, as Redis does for small collections, because each page would read it all. */
 export function scanner(type: CollectionType): KeyCommand {
   return {
     arity: -3,

@@ -30,10 +30,7 @@ export const CONCURRENCY = 64;
 
 const only = ([reply = null]: readonly Reply[]): Reply => reply;
 
-/**
- * Computes the expiry when the command executes. Otherwise time spent in queues and retries would shorten a lock or a rate limit
- * window.
- */
+/** Computes the expiry at execution time, so that queueing and retries do not shorten a lock or a rate limit window. */
 function plannedAtExecution(
   plan: KeyCommand["plan"],
   words: readonly Text[],

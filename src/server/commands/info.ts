@@ -1,7 +1,4 @@
-/**
- * INFO, with the field names of Redis that clients and dashboards expect. The figures describe this node, and take constant time
- * in the number of keys.
- */
+/** INFO, with the Redis field names that dashboards expect. The figures describe this node, and their cost is independent of the key count. */
 import { replicaOf } from "../../node/replica.ts";
 import { namespaceOf } from "../databases.ts";
 import type { Host } from "../host.ts";

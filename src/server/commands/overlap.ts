@@ -34,10 +34,7 @@ export function createOverlapOf(
 ): (client: Client, words: readonly Text[], isAlone: boolean) => Overlap {
   const { scripts, cache, pipelineOrder, batches } = host;
 
-  /**
-   * Only a compiled script may overlap. Any other must be fetched from peers, or compiled while the deadlines of other commands
-   * run.
-   */
+  /** Only a compiled script may overlap. Others must be fetched from peers, or use up other commands' deadlines compiling. */
   function isCompiled(command: string, script: Text): boolean {
     return scripts.isHere(command.startsWith("EVALSHA") ? wordOf(script).toLowerCase() : sha1(script));
   }

@@ -142,8 +142,7 @@ async function runAll(
       stepped.add(place);
     } else if (!isPostponed(words)) {
       if (isWatched) throw crossSlot();
-      // This command splits the transaction. The first such command gets here before any key command has run, in time to reject
-      // it.
+      // This command splits the transaction. No key command has run before the first split, so it can still be rejected.
       if (firstOnKeys < lastOnKeys && firstOnKeys <= place && place <= lastOnKeys) host.splitGuard.admit();
       await runBefore(place + 1);
     }
@@ -274,8 +273,7 @@ export function createTransactions(runner: Runner): PlainCommands {
         const run = client.watched.size === 0 ? runAll : runWatched;
         return run(host, client, commands, runner).catch((error: unknown) => {
           const failure = failureOf(error);
-          // An OOM error aborts the transaction, as in Redis. Cluster errors keep their prefix, which clients use to decide
-          // whether to retry.
+          // OOM aborts the transaction, as in Redis. Cluster errors keep the prefix that tells clients whether to retry.
           throw failure.message.startsWith("OOM ") ? abortedBy(client, failure) : failure;
         });
       },

@@ -1,7 +1,4 @@
-/**
- * Decompresses LZF data, which Redis uses for long strings. It consists of literal runs and back-references. Returns null if the
- * data is malformed.
- */
+/** Decompresses Redis's LZF data, which consists of literal runs and back-references. Returns null if it is malformed. */
 export function unpackLzf(packed: Uint8Array, length: number): Buffer | null {
   const result = Buffer.alloc(length);
   let at = 0;

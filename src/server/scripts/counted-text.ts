@@ -1,7 +1,4 @@
-/**
- * Meters Lua pattern matching. The interpreter's step hook does not fire during a match, so we count the reads of the pattern
- * instead.
- */
+/** Meters Lua pattern matching by counting the reads of the pattern, because the step hook does not fire during a match. */
 import fengari, { type LuaState } from "fengari";
 import lstring from "fengari/src/lstring.js";
 

@@ -3,8 +3,7 @@
  * double, and 5 is printed as "5". The patch is applied once, when this module is loaded.
  */
 import { writeNumber } from "./printf.ts";
-// Import fengari before its internal modules, which have circular dependencies. Keep these imports last, or the bundler reorders
-// them.
+// Import fengari before its circularly dependent internal modules. Keep these imports last, or the bundler reorders them.
 import fengari, { type LuaState, type LuaValue } from "fengari";
 import lobject from "fengari/src/lobject.js";
 import lstring from "fengari/src/lstring.js";

@@ -1,7 +1,4 @@
-/**
- * The script cache for EVALSHA. A client may load a script on one node and call it on another, so a node fetches unknown scripts
- * from its peers.
- */
+/** The script cache for EVALSHA. Unknown scripts are fetched from peers, because a client may have loaded them on another node. */
 import { sha1 } from "../digests.ts";
 import { askOthers, decodeText, encodeText, type Nodes } from "../other-nodes.ts";
 import { Failure } from "../protocol/reply.ts";

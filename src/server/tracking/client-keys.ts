@@ -13,10 +13,7 @@ export interface ClientKeys extends Pick<
   KeyedOperations,
   "peek" | "get" | "read" | "set" | "delete" | "touch" | "compareAndSet" | "updateEntry"
 > {
-  /**
-   * Invalidates the client's cached copy of the key. Call it if the client read the key inside a write, as a script can, because
-   * the version that it saw is unknown.
-   */
+  /** Invalidates the client's copy of a key that it read inside a write, as a script can, because that version is unknown. */
   readonly giveUp?: (key: string) => void;
   /** An untracked `read`, for values that the client does not see. Present only if `read` is tracked. */
   readonly readUntracked?: KeyedOperations["read"];

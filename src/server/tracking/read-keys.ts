@@ -200,10 +200,7 @@ export class ReadKeys<Reader> {
   }
 }
 
-/**
- * Whether a change makes the entry stale. Replicas may report an old change late, so this compares the versions' increasing
- * counters.
- */
+/** Whether a change makes the entry stale. Replicas may report old changes late, so this compares the version counters. */
 function isNews({ version, hasValue }: KeyChange, { version: known, value }: Entry): boolean {
   if (!hasValue && value === undefined) return false;
   if (known === null) return true;
