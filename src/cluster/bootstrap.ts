@@ -16,7 +16,7 @@ export const SETTLE_MS = 500;
 const OFFER_MS = 1000;
 
 /** What a node that is looking for a cluster knows about other nodes. */
-export interface Surroundings {
+export interface FoundingView {
   /** Each linked peer with its latest notice, which is null until the peer has sent one. */
   readonly linked: ReadonlyMap<string, { readonly life: number; readonly notice: Notice | null }>;
   /** The reasons why founding must wait, such as addresses where a node may be running, or nodes not known to be gone. */
@@ -33,7 +33,7 @@ export interface Founding {
    * Advances the founding protocol. Call it after each change, and periodically.
    * @returns the founders if this node must found the cluster now, and otherwise null
    */
-  step(nowMs: number, around: Surroundings): readonly NodeIncarnation[] | null;
+  step(nowMs: number, view: FoundingView): readonly NodeIncarnation[] | null;
   /**
    * Returns the founders of the cluster that a running node announces. A proposer that crashes before announcing recovers the
    * cluster from its disk, but not the list of founders. The other founders would then consider themselves members with lost
@@ -65,10 +65,10 @@ class Founder implements Founding {
     this.expected = expected;
   }
 
-  step(nowMs: number, around: Surroundings): readonly NodeIncarnation[] | null {
-    const { linked } = around;
-    this.release(around);
-    const founders = this.founders(around);
+  step(nowMs: number, view: FoundingView): readonly NodeIncarnation[] | null {
+    const { linked } = view;
+    this.release(view);
+    const founders = this.founders(view);
     const seen = founders === null ? "" : textOf(founders);
     if (seen !== this.seen) {
       this.seen = seen;
@@ -77,7 +77,7 @@ class Founder implements Founding {
     if (this.offer !== null) {
       const { founders: asked, number } = this.offer;
       const others = asked.filter(({ name }) => name !== this.self.name);
-      if (others.every((other) => this.hasAccepted(other, number, around))) return asked;
+      if (others.every((other) => this.hasAccepted(other, number, view))) return asked;
       if (nowMs - this.offeredMs >= OFFER_MS) {
         this.offer = null;
         this.sinceMs = nowMs;
@@ -97,7 +97,7 @@ class Founder implements Founding {
     if (founders.length < this.expected || nowMs - this.sinceMs < SETTLE_MS) return null;
     this.offer = { number: ++this.offers, founders };
     this.offeredMs = nowMs;
-    return this.step(nowMs, around);
+    return this.step(nowMs, view);
   }
 
   foundersOf({
@@ -113,7 +113,7 @@ class Founder implements Founding {
   }
 
   /** Returns all seeking nodes including this one, sorted by name, or null while some node may belong to an existing cluster. */
-  private founders({ linked, open }: Surroundings): readonly NodeIncarnation[] | null {
+  private founders({ linked, open }: FoundingView): readonly NodeIncarnation[] | null {
     if (open.length > 0) return null;
     const found: NodeIncarnation[] = [this.self];
     for (const [name, { life, notice }] of linked) {
@@ -123,7 +123,7 @@ class Founder implements Founding {
     return found.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  private hasAccepted({ name, life }: NodeIncarnation, number: number, { linked }: Surroundings): boolean {
+  private hasAccepted({ name, life }: NodeIncarnation, number: number, { linked }: FoundingView): boolean {
     const other = linked.get(name);
     const accepted = other?.notice?.accepted ?? null;
     return (
@@ -135,7 +135,7 @@ class Founder implements Founding {
   }
 
   /** Drops our acceptance once the offer is withdrawn or its proposer has ended. A silent proposer may have founded the cluster. */
-  private release({ linked, isOver }: Surroundings): void {
+  private release({ linked, isOver }: FoundingView): void {
     const { accepted } = this;
     if (accepted === null) return;
     const maker = linked.get(accepted.name);

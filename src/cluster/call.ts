@@ -14,7 +14,7 @@ const TURNED_AWAY_MS = 1000;
 /** The connect timeout, after which the address counts as silent. */
 const CONNECT_MS = 2000;
 /** An address that was only learned from peers, and where no node was ever found, is given up after this many calls. */
-const HEARSAY_CALLS = 20;
+const LEARNED_ADDRESS_CALLS_MAX = 20;
 
 /** The result of the latest completed attempt to connect to an address, or "open" before the first one completes. */
 export type CallOutcome =
@@ -42,7 +42,7 @@ export interface CallHost {
   /** Called when the outcome for an address has changed. */
   readonly onChange: () => void;
   /** Called to give up an address that was only learned from peers, and where no node was ever found. */
-  readonly onVain: (endpoint: Endpoint) => void;
+  readonly onGiveUp: (endpoint: Endpoint) => void;
 }
 
 /** Dials one address repeatedly, with backoff, until the node there is linked. */
@@ -140,8 +140,8 @@ export class Call {
   }
 
   private retry(isSlow: boolean): void {
-    if (this.owner === null && this.given === null && this.failures >= HEARSAY_CALLS) {
-      this.host.onVain(this.endpoint);
+    if (this.owner === null && this.given === null && this.failures >= LEARNED_ADDRESS_CALLS_MAX) {
+      this.host.onGiveUp(this.endpoint);
       return;
     }
     const waitMs = isSlow

@@ -12,7 +12,7 @@ import type { Endpoint } from "./sockets.ts";
 /** The interval between DNS lookups: short while some node is missing, and long otherwise. */
 const LOOKUP_MS = { missing: 1000, complete: 10_000 };
 
-export interface Called {
+export interface CallStatus {
   readonly address: string;
   readonly outcome: CallOutcome;
   /** The entry of the `members` option that led to this address, or null if the address was learned from a peer. */
@@ -22,7 +22,7 @@ export interface Called {
 }
 
 /** Whether another node has responded at the address where `node` was last met. */
-export function hasSuccessor(node: string, call: Called | undefined): boolean {
+export function hasSuccessor(node: string, call: CallStatus | undefined): boolean {
   return call?.outcome.status === "node" && call.outcome.node !== node;
 }
 
@@ -50,27 +50,27 @@ export class Calls {
     this.host = {
       ...options,
       clock: inBackground(options.clock),
-      onVain: (endpoint) => void this.calls.delete(nameOfEndpoint(endpoint)),
+      onGiveUp: (endpoint) => void this.calls.delete(nameOfEndpoint(endpoint)),
     };
     this.isOpen = this.given.length > 0;
     if (this.isOpen) void this.lookUpAll();
   }
 
   /** Returns the current status of every address. */
-  report(): readonly Called[] {
+  report(): readonly CallStatus[] {
     const called = [...this.calls].map(([address, { outcome, given: from, isWithdrawn }]) => ({
       address,
       outcome,
       given: from,
       isWithdrawn,
     }));
-    const unfound = [...this.unknown].map(([address, why]): Called => ({
+    const unfound = [...this.unknown].map(([address, why]): CallStatus => ({
       address,
       outcome: { status: "silent", why },
       given: address,
       isWithdrawn: false,
     }));
-    const open: Called[] = this.isOpen
+    const open: CallStatus[] = this.isOpen
       ? [{ address: "", outcome: { status: "open" }, given: "", isWithdrawn: false }]
       : [];
     return [...called, ...unfound, ...open];

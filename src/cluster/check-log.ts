@@ -2,7 +2,7 @@
 import type { Configuration } from "../base/configuration.ts";
 import type { IncarnationState } from "../storage/wal/log-format.ts";
 import { logReportsFor } from "./cluster-identity.ts";
-import { createWelcome, differenceOf, otherOptions } from "./compatibility.ts";
+import { createRejectionCheck, differenceOf, otherOptions } from "./compatibility.ts";
 import { type Discovery, noticeWhileSeeking, PATIENCE_MS, type SeekingOptions } from "./discovery.ts";
 import { judgeLog, type OwnLog, respondentsOf } from "./log-verdict.ts";
 import { ProblemError } from "./problems.ts";
@@ -29,7 +29,7 @@ export function createLogCheck(options: SeekingOptions, found: CheckedLog): () =
     ? null
     : { incarnation: life.incarnation, sequence: life.cluster?.sequence ?? 0 };
   const log = { self, clusterId, configuration, position, replication: terms.replication, isBestEffort };
-  const requireWelcome = createWelcome(clock, neighbours.mesh);
+  const throwIfRejected = createRejectionCheck(clock, neighbours.mesh);
   const startedMs = clock.now().monoMs;
   /** When the node could first have proceeded. It then waits briefly for the remaining peers. */
   let decidedMs: number | null = null;
@@ -41,12 +41,12 @@ export function createLogCheck(options: SeekingOptions, found: CheckedLog): () =
       (name) => life.known.find(({ node }) => node === name)?.incarnation,
     );
     const seeking = noticeWhileSeeking(terms, zone, { offer: null, accepted: null });
-    neighbours.say({ ...seeking, opening: configuration, logReports });
+    neighbours.setNotice({ ...seeking, opening: configuration, logReports });
   }
 
   return () => {
     options.signal?.throwIfAborted();
-    requireWelcome();
+    throwIfRejected();
     announce();
     const { monoMs } = clock.now();
     const linked = neighbours.linked();

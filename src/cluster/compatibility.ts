@@ -25,18 +25,18 @@ export function differenceOf(own: Terms, other: Terms, usual: PolicyParameters):
  * Returns the running peers whose options differ from this node's, each with the difference. The eviction mode is ignored, so
  * that a cluster with write-ahead logs can change it in a rolling restart.
  */
-export function strangersAmong(
+export function incompatiblePeers(
   linked: ReadonlyMap<string, Neighbour>,
   terms: Terms,
   usual: PolicyParameters,
 ): ReadonlyMap<string, string> {
-  const strangers = new Map<string, string>();
+  const mismatches = new Map<string, string>();
   for (const [name, { notice }] of linked) {
     if (notice === null || notice.configuration === null) continue;
     const difference = differenceOf(terms, { ...notice.terms, eviction: terms.eviction }, usual);
-    if (difference !== null) strangers.set(name, difference);
+    if (difference !== null) mismatches.set(name, difference);
   }
-  return strangers;
+  return mismatches;
 }
 
 export function otherOptions(name: string, difference: string): ProblemError {
@@ -45,7 +45,7 @@ export function otherOptions(name: string, difference: string): ProblemError {
 }
 
 /** Creates a check to call periodically. It throws a `ProblemError` once this node has been rejected for a while, and has no links. */
-export function createWelcome(clock: Clock, mesh: Mesh): () => void {
+export function createRejectionCheck(clock: Clock, mesh: Mesh): () => void {
   let turnedAwaySinceMs: number | null = null;
   return () => {
     const { monoMs } = clock.now();

@@ -3,16 +3,16 @@ import { checksumOf } from "../wire/checksum.ts";
 import type { FrameStream } from "./frame-stream.ts";
 import { FRAME } from "./frames.ts";
 
-export type Said = Readonly<Record<string, unknown>>;
+export type ControlMessage = Readonly<Record<string, unknown>>;
 
-export function sayText(stream: FrameStream, text: string): void {
+export function sendGreeting(stream: FrameStream, text: string): void {
   stream.send(FRAME.greeting, new TextEncoder().encode(text));
 }
 
 const CHECKSUM_BYTES = 4;
 
 /** Sends a notice with a checksum, because TCP's is weak and a corrupted member list would do harm. */
-export function sayNotice(stream: FrameStream, notice: Said): void {
+export function sendNotice(stream: FrameStream, notice: ControlMessage): void {
   const text = new TextEncoder().encode(JSON.stringify(notice));
   const body = new Uint8Array(CHECKSUM_BYTES + text.length);
   body.set(text, CHECKSUM_BYTES);
@@ -21,7 +21,7 @@ export function sayNotice(stream: FrameStream, notice: Said): void {
 }
 
 /** Returns null if the notice is corrupted. */
-export function readNotice(body: Uint8Array): Said | null {
+export function readNotice(body: Uint8Array): ControlMessage | null {
   if (body.length < CHECKSUM_BYTES) return null;
   const text = body.subarray(CHECKSUM_BYTES);
   if (viewOf(body).getUint32(0, true) !== checksumOf(text, 0, text.length)) return null;
@@ -33,11 +33,11 @@ function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
 }
 
 /** Returns null unless the body is a JSON object. */
-export function readText(body: Uint8Array): { readonly text: string; readonly said: Said } | null {
+export function readText(body: Uint8Array): { readonly text: string; readonly said: ControlMessage } | null {
   const text = new TextDecoder().decode(body);
   const said = parsed(text);
   return typeof said === "object" && said !== null && !Array.isArray(said)
-    ? { text, said: said as Said }
+    ? { text, said: said as ControlMessage }
     : null;
 }
 

@@ -1,9 +1,9 @@
 import type { Clock } from "@phyxius/clock";
 import { type Configuration, firstConfiguration, nodesOf } from "../base/configuration.ts";
 import type { PolicyParameters } from "../base/policy-parameters.ts";
-import { type Called, hasSuccessor } from "./calls.ts";
+import { type CallStatus, hasSuccessor } from "./calls.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
-import { createFounding, type Surroundings } from "./bootstrap.ts";
+import { createFounding, type FoundingView } from "./bootstrap.ts";
 import { drawClusterId } from "./cluster-identity.ts";
 import type { LogDefect } from "./log-verdict.ts";
 import type { Mesh } from "./mesh.ts";
@@ -19,7 +19,7 @@ import {
   rivalryOf,
 } from "./recovery.ts";
 import type { Steps } from "./steps.ts";
-import { createWelcome, differenceOf, otherOptions } from "./compatibility.ts";
+import { createRejectionCheck, differenceOf, otherOptions } from "./compatibility.ts";
 
 /** How long a waiting node stays quiet before it first reports that it is waiting, and how often it repeats the report. */
 export const PATIENCE_MS = { first: 4000, again: 30_000 };
@@ -75,7 +75,7 @@ export function seekCluster(seek: () => Discovery | null, steps: Steps): Promise
 }
 
 /** Why an unknown running node may be at this address, or null if none can be. */
-export function whyNotAlone({ address, outcome, isWithdrawn }: Called, mesh: Mesh): string | null {
+export function whyNotAlone({ address, outcome, isWithdrawn }: CallStatus, mesh: Mesh): string | null {
   switch (outcome.status) {
     case "open":
       return address === "" ? "names are being looked up" : `${address} is being called`;
@@ -106,7 +106,7 @@ function recoveryObstacle({ neighbours, recovery: { own } }: SeekingOptions): st
 }
 
 /** Collects the linked peers, and every reason why this node must not found a cluster yet. */
-function surroundingsOf(options: SeekingOptions): Surroundings {
+function foundingViewOf(options: SeekingOptions): FoundingView {
   const { terms, hasJournal, neighbours } = options;
   const { mesh } = neighbours;
   const linked = new Map(neighbours.linked());
@@ -152,11 +152,11 @@ export function createSeeking(options: SeekingOptions): () => Discovery | null {
   const { clock, self, zone, terms, expected, neighbours, onProblem } = options;
   const { mesh } = neighbours;
   const founding = createFounding(self, expected);
-  const requireWelcome = createWelcome(clock, mesh);
+  const throwIfRejected = createRejectionCheck(clock, mesh);
   const startedMs = clock.now().monoMs;
   let reportedMs = startedMs + PATIENCE_MS.first - PATIENCE_MS.again;
 
-  function reportWaiting(nowMs: number, { linked, open }: Surroundings): void {
+  function reportWaiting(nowMs: number, { linked, open }: FoundingView): void {
     if (nowMs - reportedMs < PATIENCE_MS.again) return;
     reportedMs = nowMs;
     const there = [self.name, ...linked.keys()].sort().join(", ");
@@ -179,15 +179,15 @@ export function createSeeking(options: SeekingOptions): () => Discovery | null {
 
   return () => {
     options.signal?.throwIfAborted();
-    const around = surroundingsOf(options);
+    const view = foundingViewOf(options);
     const { monoMs } = clock.now();
     const obstacle = recoveryObstacle(options);
     if (obstacle !== null) {
-      neighbours.say(noticeWhileSeeking(terms, zone, founding));
+      neighbours.setNotice(noticeWhileSeeking(terms, zone, founding));
       onProblem({ code: "waiting", address: null, message: obstacle });
       return null;
     }
-    for (const [name, { notice }] of around.linked) {
+    for (const [name, { notice }] of view.linked) {
       if (notice === null || notice.configuration === null || notice.isStranded === true) continue;
       const difference = differenceOf(terms, notice.terms, options.usualParameters);
       if (difference === null) {
@@ -196,18 +196,18 @@ export function createSeeking(options: SeekingOptions): () => Discovery | null {
       }
       throw otherOptions(name, difference);
     }
-    requireWelcome();
-    const founders = founding.step(monoMs, around);
+    throwIfRejected();
+    const founders = founding.step(monoMs, view);
     if (founders !== null) {
       const members = founders.map(({ name: id }) => {
-        return { id, zone: id === self.name ? zone : (around.linked.get(id)?.notice?.zone ?? null) };
+        return { id, zone: id === self.name ? zone : (view.linked.get(id)?.notice?.zone ?? null) };
       });
-      const [recovery] = recoveriesAmong(options.recovery.own, around.linked);
+      const [recovery] = recoveriesAmong(options.recovery.own, view.linked);
       const clusterId = clusterIdFor(drawClusterId(self, options.random), recovery);
       return { configuration: firstConfiguration(members), clusterId, founders, isFirst: true };
     }
-    neighbours.say(noticeWhileSeeking(terms, zone, founding));
-    reportWaiting(monoMs, around);
+    neighbours.setNotice(noticeWhileSeeking(terms, zone, founding));
+    reportWaiting(monoMs, view);
     return null;
   };
 }

@@ -3,19 +3,19 @@ import { after } from "../base/timers.ts";
 import type { FrameStream } from "./frame-stream.ts";
 import { FRAME } from "./frames.ts";
 import type { Identity, RefusalCode } from "./identity.ts";
-import { readText, type Said, sayText } from "./control-messages.ts";
+import { readText, type ControlMessage, sendGreeting } from "./control-messages.ts";
 
 /** The timeout for the whole handshake, which bounds the cost of a peer that accepts a connection and never responds. */
 const GREETING_MS = 3000;
 
 /** Sends and receives the messages of one handshake in turn, under a timeout. */
-export class Exchange {
+export class HandshakeExchange {
   private readonly stream: FrameStream;
   private readonly clock: Clock;
   private readonly onFailed: (code: RefusalCode, why: string) => void;
   private readonly limit: TimerHandle;
   /** The wall-clock time at which this side last sent a message. */
-  private saidMs = 0;
+  private sentMs = 0;
 
   constructor(stream: FrameStream, clock: Clock, onFailed: (code: RefusalCode, why: string) => void) {
     this.stream = stream;
@@ -30,18 +30,18 @@ export class Exchange {
     };
   }
 
-  say(said: string[], what: Said): void {
+  send(said: string[], what: ControlMessage): void {
     const text = JSON.stringify(what);
     said.push(text);
-    this.saidMs = this.clock.now().wallMs;
-    sayText(this.stream, text);
+    this.sentMs = this.clock.now().wallMs;
+    sendGreeting(this.stream, text);
   }
 
   /**
    * Waits for the next message, and appends it to the transcript.
    * @param take receives the message, and the transcript before it
    */
-  hear(said: string[], take: (what: Said, before: readonly string[]) => void): void {
+  receive(said: string[], take: (what: ControlMessage, before: readonly string[]) => void): void {
     this.stream.onFrame = (kind, body) => {
       this.stream.onFrame = () => {};
       const before = [...said];
@@ -63,7 +63,7 @@ export class Exchange {
 
   /** The least amount by which the peer's clock is ahead, given that it took its timestamp between our last send and now. */
   aheadOf({ wallMs }: Identity): number {
-    const [least, most] = [wallMs - this.clock.now().wallMs, wallMs - this.saidMs];
+    const [least, most] = [wallMs - this.clock.now().wallMs, wallMs - this.sentMs];
     return least > 0 ? least : Math.min(0, most);
   }
 

@@ -14,11 +14,11 @@
  * secret that both know. Earlier releases read only the first proof.
  */
 import type { Clock } from "@phyxius/clock";
-import { Exchange } from "./handshake-exchange.ts";
+import { HandshakeExchange } from "./handshake-exchange.ts";
 import type { FrameStream } from "./frame-stream.ts";
 import { type Identity, identityOf, isRefusal, type Refusal } from "./identity.ts";
 import { isProof, prove, type Secret, secretsOf } from "./authentication.ts";
-import { sayText } from "./control-messages.ts";
+import { sendGreeting } from "./control-messages.ts";
 
 /** The version of the handshake and of the framing that follows it. */
 const PROTOCOL = 1;
@@ -30,7 +30,7 @@ export interface GreetingOptions {
   readonly clock: Clock;
   readonly secret: Secret;
   /** Returns a fresh nonce. */
-  readonly drawNumber: () => string;
+  readonly drawNonce: () => string;
   readonly self: () => Identity;
 }
 
@@ -47,12 +47,12 @@ export interface CallerEnd {
 
 /** Runs the caller's side of the handshake. */
 export function greet(stream: FrameStream, options: GreetingOptions, end: CallerEnd): void {
-  const { clock, secret, drawNumber, self } = options;
-  const said: string[] = [];
-  const exchange = new Exchange(stream, clock, (code, why) => end.onRefused({ code, why }));
+  const { clock, secret, drawNonce, self } = options;
+  const transcript: string[] = [];
+  const exchange = new HandshakeExchange(stream, clock, (code, why) => end.onRefused({ code, why }));
 
-  exchange.say(said, { protocol: PROTOCOL, number: drawNumber() });
-  exchange.hear(said, ({ protocol, name, life }) => {
+  exchange.send(transcript, { protocol: PROTOCOL, number: drawNonce() });
+  exchange.receive(transcript, ({ protocol, name, life }) => {
     if (typeof protocol !== "number" || typeof name !== "string" || typeof life !== "number")
       return exchange.fail("does not speak as a node of a cache");
     if (protocol !== PROTOCOL)
@@ -64,9 +64,9 @@ export function greet(stream: FrameStream, options: GreetingOptions, end: Caller
     }
     const own = JSON.stringify(self());
     const secrets = secretsOf(secret);
-    const [ownProof, secondProof] = secrets.map((each) => prove(each, "caller", [...said, own]));
-    exchange.say(said, { node: own, proof: ownProof, secondProof });
-    exchange.hear(said, ({ refusal, node, proof }, before) => {
+    const [ownProof, secondProof] = secrets.map((each) => prove(each, "caller", [...transcript, own]));
+    exchange.send(transcript, { node: own, proof: ownProof, secondProof });
+    exchange.receive(transcript, ({ refusal, node, proof }, before) => {
       exchange.over();
       if (isRefusal(refusal)) {
         stream.close();
@@ -100,25 +100,25 @@ export interface CalledEnd {
 
 /** Runs the called node's side of the handshake. */
 export function answerGreeting(stream: FrameStream, options: GreetingOptions, end: CalledEnd): void {
-  const { clock, secret, drawNumber, self } = options;
-  const said: string[] = [];
-  const exchange = new Exchange(stream, clock, (code, why) => end.onRefused({ code, why }));
+  const { clock, secret, drawNonce, self } = options;
+  const transcript: string[] = [];
+  const exchange = new HandshakeExchange(stream, clock, (code, why) => end.onRefused({ code, why }));
 
   function refuse(refusal: Refusal): void {
     exchange.over();
-    sayText(stream, JSON.stringify({ refusal }));
+    sendGreeting(stream, JSON.stringify({ refusal }));
     exchange.endSoon();
     end.onRefused(refusal);
   }
 
-  exchange.hear(said, ({ protocol, number }) => {
+  exchange.receive(transcript, ({ protocol, number }) => {
     if (typeof protocol !== "number" || typeof number !== "string")
       return exchange.fail("does not speak as a node of a cache");
     const { name, life } = self();
-    exchange.say(said, { protocol: PROTOCOL, number: drawNumber(), name, life });
+    exchange.send(transcript, { protocol: PROTOCOL, number: drawNonce(), name, life });
     if (protocol !== PROTOCOL)
       return exchange.fail(`speaks version ${protocol} of the protocol, not ${PROTOCOL}`);
-    exchange.hear(said, ({ node, proof, secondProof }, before) => {
+    exchange.receive(transcript, ({ node, proof, secondProof }, before) => {
       const peer = identityOf(node);
       const shared = secretsOf(secret).find((each) => {
         const expected = prove(each, "caller", [...before, String(node)]);
@@ -137,7 +137,7 @@ export function answerGreeting(stream: FrameStream, options: GreetingOptions, en
         }
         exchange.over();
         const own = JSON.stringify(self());
-        exchange.say(said, { node: own, proof: prove(shared, "called", [...said, own]) });
+        exchange.send(transcript, { node: own, proof: prove(shared, "called", [...transcript, own]) });
         end.onMet(peer, aheadMs);
       });
     });

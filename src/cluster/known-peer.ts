@@ -3,7 +3,7 @@ import type { Link } from "./link.ts";
 import type { Endpoint } from "./sockets.ts";
 
 /** What this node knows about a peer to which it is linked, or was linked earlier. */
-export interface Peer {
+export interface MeshPeer {
   readonly name: string;
   /** The peer's most recently seen incarnation. */
   readonly life: number;
@@ -29,7 +29,7 @@ export class KnownPeer {
     this.endpoint = endpoint;
   }
 
-  asSeenAt(nowMs: number): Peer {
+  asSeenAt(nowMs: number): MeshPeer {
     const { name, life, endpoint, link, isGone, lostMs } = this;
     return {
       name,

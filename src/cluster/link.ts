@@ -6,7 +6,7 @@ import { LongFrames, PART_BYTES, sendMessage } from "./long-frames.ts";
 /** The interval at which links are checked for liveness. */
 export const TICK_MS = ms(500);
 /** After this many ticks without incoming traffic, the peer is pinged. */
-const ASK_TICKS = 2;
+const PING_TICKS = 2;
 /** After this many ticks without incoming traffic, the link is closed. A long message must therefore arrive at 16 KiB/s or more. */
 const DEAD_TICKS = 8;
 /** After this many ticks without outgoing traffic, the peer is pinged, because its own ping may be stuck behind its messages. */
@@ -83,7 +83,7 @@ export class Link {
   /** Sends the message, or drops it if the send buffer is full, which bounds the memory that a slow peer can cost. */
   send(message: Uint8Array): void {
     if (this.stream.waitingBytes > this.waitingBytesMax) return;
-    if (this.isBeingTaken(message) || this.isBeingAnswered(message)) return;
+    if (this.isStillInTransit(message) || this.mayHaveResponseInTransit(message)) return;
     sendMessage(this.stream, message);
     if (message.length <= PART_BYTES) return;
     this.ping();
@@ -94,7 +94,7 @@ export class Link {
    * Whether this long message is still in transit. TCP loses nothing, so a retransmission would only delay other traffic. The
    * pong for the ping that followed the message shows that the peer has read it. A timeout covers a corrupted pong.
    */
-  private isBeingTaken(message: Uint8Array): boolean {
+  private isStillInTransit(message: Uint8Array): boolean {
     const sent = message.length > PART_BYTES ? this.sent.get(message) : undefined;
     if (sent === undefined || this.pongs >= sent.ping) return false;
     return this.clock.now().monoMs - sent.atMs < message.length / BYTES_PER_MS_MIN;
@@ -105,7 +105,7 @@ export class Link {
    * behind it. Resending would cause a duplicate response that delays all other traffic. Once a later ping gets its pong, the
    * response was not queued.
    */
-  private isBeingAnswered(message: Uint8Array): boolean {
+  private mayHaveResponseInTransit(message: Uint8Array): boolean {
     if (!this.longFrames.isArriving) return false;
     const ping = this.asked.get(message) ?? 0;
     if (this.pongs >= ping) {
@@ -138,7 +138,7 @@ export class Link {
     this.quietTicks++;
     if (this.quietTicks >= DEAD_TICKS || this.probes.some((probe) => ++probe.ticks > PROBE_TICKS))
       this.close();
-    else if (this.quietTicks >= ASK_TICKS || this.muteTicks >= MUTE_TICKS) this.ping();
+    else if (this.quietTicks >= PING_TICKS || this.muteTicks >= MUTE_TICKS) this.ping();
   }
 
   close(): void {

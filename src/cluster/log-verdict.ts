@@ -29,19 +29,19 @@ export type LogVerdict =
   | { readonly kind: "discard"; readonly defect: LogDefect; readonly peer: RunningPeer }
   | { readonly kind: "reject" };
 
-interface Peer {
+interface Respondent {
   readonly name: string;
   readonly notice: Notice;
 }
 
-interface RunningPeer extends Peer {
+interface RunningPeer extends Respondent {
   readonly configuration: Configuration;
 }
 
 type Linked = ReadonlyMap<string, Neighbour>;
 
 /** The linked peers that have reported what they know about this node's log, or that run a release without such reports. */
-export function respondentsOf(self: NodeIncarnation, linked: Linked): readonly Peer[] {
+export function respondentsOf(self: NodeIncarnation, linked: Linked): readonly Respondent[] {
   return [...linked].flatMap(([name, { notice }]) =>
     notice !== null && (notice.logReports === undefined || reportOn(self, notice) !== undefined)
       ? [{ name, notice }]
@@ -106,16 +106,16 @@ function reportOn(self: NodeIncarnation, { logReports }: Notice): LogReport | un
   return logReports?.find(({ name, life }) => name === self.name && life === self.life);
 }
 
-function hasLog({ notice }: Peer): boolean {
+function hasLog({ notice }: Respondent): boolean {
   return notice.configuration !== null || notice.opening !== undefined;
 }
 
-function sharesIdentity({ notice }: Peer, { clusterId }: OwnLog): boolean {
+function sharesIdentity({ notice }: Respondent, { clusterId }: OwnLog): boolean {
   return clusterId !== null && notice.clusterId === clusterId;
 }
 
 /** Whether the peer may belong to the log's cluster. */
-function isAlly(peer: Peer, log: OwnLog): boolean {
+function isAlly(peer: Respondent, log: OwnLog): boolean {
   const configuration = peer.notice.configuration ?? peer.notice.opening;
   // An empty peer counts only if this node is still a member. A former member must not revive a cluster that may no longer exist.
   if (configuration === undefined) return nodesOf(log.configuration).includes(log.self.name);
@@ -131,7 +131,7 @@ function isOutvotedBy(peer: RunningPeer, log: OwnLog, linked: Linked): boolean {
   return !includes(configuration.members, log.self.name) || !canCoexist(configuration, log.configuration);
 }
 
-function missingIdentity(log: OwnLog, peers: readonly Peer[]): LogDefect | null {
+function missingIdentity(log: OwnLog, peers: readonly Respondent[]): LogDefect | null {
   if (log.clusterId !== null) return null;
   // During a rollback, a peer that was down still remembers identities that the logs have lost since.
   const isRolledBack = peers.some(({ notice }) => notice.hasCaughtUp && typeof notice.clusterId !== "string");
@@ -143,7 +143,7 @@ function missingIdentity(log: OwnLog, peers: readonly Peer[]): LogDefect | null 
   return { reason: "other-cluster", detail };
 }
 
-function olderCopy(log: OwnLog, peers: readonly Peer[]): LogDefect | null {
+function olderCopy(log: OwnLog, peers: readonly Respondent[]): LogDefect | null {
   const own = log.position;
   if (own === null) return null;
   const witness = peers.find((peer) => {

@@ -11,11 +11,11 @@ import type { IdentityKeeper } from "./cluster-identity.ts";
 import { type LostMembers, watchLostMembers } from "./lost-members.ts";
 import type { ClusterTransport } from "./cluster-transport.ts";
 import { createHandingOver, type HandingOver } from "./handing-over.ts";
-import type { Peer } from "./known-peer.ts";
+import type { MeshPeer } from "./known-peer.ts";
 import { createLostChange } from "./lost-change.ts";
 import { createMemberChanges, type MemberChanges, type MemberChangesOptions } from "./member-changes.ts";
 import type { NodeIncarnation } from "./notice.ts";
-import { otherOptions, strangersAmong } from "./compatibility.ts";
+import { otherOptions, incompatiblePeers } from "./compatibility.ts";
 import { abandonmentOf, recoveriesAmong } from "./recovery.ts";
 import {
   growthWarning,
@@ -27,7 +27,7 @@ import {
 } from "./replacement.ts";
 
 /** The polling interval while a node waits to become ready or to finish leaving. */
-export const LOOK_MS = ms(10);
+export const POLL_MS = ms(10);
 /** A notice lists at most this many ended incarnations of non-members, most recent first. */
 const ENDED_MAX = 16;
 
@@ -101,18 +101,18 @@ export class Maintenance {
       configuration.members.map(({ id }) => [id, this.memberSinceMs.get(id) ?? monoMs]),
     );
     this.notifyNode(configuration);
-    if (!nodesOf(configuration).every(this.isSeen)) neighbours.callHeardOf();
+    if (!nodesOf(configuration).every(this.isSeen)) neighbours.dialReportedAddresses();
     this.handingOver.takeAll();
     this.noteLostChange();
     this.warnOfGrowth(configuration);
     if (this.hasTransactions) this.replaced = this.findReplaced(configuration, neighbours.linked());
-    const strangers = strangersAmong(neighbours.linked(), terms, this.options.usualParameters);
-    this.reportConflicts(strangers);
+    const mismatches = incompatiblePeers(neighbours.linked(), terms, this.options.usualParameters);
+    this.reportConflicts(mismatches);
     if (!this.isLeaving) {
       const own = configuration.members.find(({ id }) => id === self.name);
       if (own !== undefined) this.joining = null;
       if (own !== undefined && own.zone === zone) this.removeGone(configuration);
-      else if (strangers.size === 0) this.join(configuration);
+      else if (mismatches.size === 0) this.join(configuration);
     }
     this.announce(configuration, losses);
   }
@@ -133,23 +133,23 @@ export class Maintenance {
     const { epoch, members, previous } = cache.members();
     const linked = neighbours.linked();
     // A node with a write-ahead log may have started without comparing its options with those of its peers.
-    const strangers = strangersAmong(linked, terms, this.options.usualParameters);
-    const [stranger] = strangers;
-    if (stranger !== undefined && strangers.size >= majorityOf(members.length))
-      throw otherOptions(...stranger);
+    const mismatches = incompatiblePeers(linked, terms, this.options.usualParameters);
+    const [mismatch] = mismatches;
+    if (mismatch !== undefined && mismatches.size >= majorityOf(members.length))
+      throw otherOptions(...mismatch);
     const blocked = this.hasCaughtUp() && includes(members, self.name) ? null : this.whyBlocked();
     if (blocked !== null) return blocked;
     if (this.joining?.next.kind === "wait") return this.joining.next.reason;
     if (previous !== null || !includes(members, self.name)) return "it becomes a member";
     if (!this.hasCaughtUp()) return "it catches up with the other members";
     const reported = members.flatMap(({ id }) =>
-      strangers.has(id) ? [] : (linked.get(id)?.notice?.configuration ?? []),
+      mismatches.has(id) ? [] : (linked.get(id)?.notice?.configuration ?? []),
     );
     if (reported.some((other) => other.epoch > epoch)) return "it learns who belongs to the cluster by now";
     // A node with a write-ahead log can vote immediately but may have missed changes, so it must first reach a majority.
     const needed = this.options.isBestEffort ? 1 : majorityOf(members.length);
     if (reported.length + 1 >= needed) return null;
-    const alike = strangers.size === 0 ? "" : " with the same options";
+    const alike = mismatches.size === 0 ? "" : " with the same options";
     return `${needed} of the members ${members.map(({ id }) => id).join(", ")} must be there${alike}`;
   }
 
@@ -166,7 +166,7 @@ export class Maintenance {
     await this.changes.insist({ drain: [self.name] }, canBeSpared);
     const isTaken = !this.isMember() || (await this.handOver());
     // Wait for the change to complete, whichever node began it, because the others need this node's data until then.
-    while (this.isBeingDrained()) await clock.sleep(LOOK_MS);
+    while (this.isBeingDrained()) await clock.sleep(POLL_MS);
     return isTaken;
   }
 
@@ -174,8 +174,8 @@ export class Maintenance {
     this.isStopped = true;
   }
 
-  private reportConflicts(strangers: ReadonlyMap<string, string>): void {
-    for (const [name, difference] of strangers) {
+  private reportConflicts(mismatches: ReadonlyMap<string, string>): void {
+    for (const [name, difference] of mismatches) {
       const message = `"${name}" ${difference}: give all nodes the same options`;
       this.options.onProblem({ code: "other-options", address: null, message });
     }
@@ -188,7 +188,7 @@ export class Maintenance {
     const { zone, terms, founders, node, neighbours } = this.options;
     const isPart = new Set(nodesOf(configuration));
     const gone = neighbours.mesh.peers().filter(({ isGone }) => isGone);
-    neighbours.say({
+    neighbours.setNotice({
       ...losses,
       ...this.options.identity.step(node, this.options.log),
       stage: this.stage,
@@ -227,7 +227,7 @@ export class Maintenance {
   }
 
   /** Whether an absent peer's state may be dropped. A peer that is merely silent may still have operations in flight. */
-  private isForgettable({ isGone, seenMs }: Peer): boolean {
+  private isForgettable({ isGone, seenMs }: MeshPeer): boolean {
     return this.options.clock.now().monoMs - seenMs >= (isGone ? this.strangerMs : this.options.graceMs);
   }
 
@@ -373,7 +373,7 @@ export class Maintenance {
     const others = (): readonly string[] =>
       cache.members().members.flatMap(({ id }) => (id !== self.name && this.isSeen(id) ? [id] : []));
     while (this.isMember() && !others().every((name) => this.handingOver.isTakenBy(name)))
-      await clock.sleep(LOOK_MS);
+      await clock.sleep(POLL_MS);
     return !this.isMember() || others().length > 0 || cache.members().members.length === 1;
   }
 }

@@ -39,15 +39,15 @@ export interface Meetings {
 
 export function createMeetings(options: MeetingsOptions): Meetings {
   const { clock, random, self, knownAs, nextPlace, onMet, onProblem } = options;
-  const strangers = new Set<FrameStream>();
-  const strangersMax = sizeOf(options.hooks ?? NO_HOOKS, "callersNotLetIn");
-  options.hooks?.holds?.("callers that are not let in yet", () => strangers.size);
+  const pendingCallers = new Set<FrameStream>();
+  const pendingCallersMax = sizeOf(options.hooks ?? NO_HOOKS, "callersNotLetIn");
+  options.hooks?.holds?.("callers that are not let in yet", () => pendingCallers.size);
   let isStopped = false;
 
   const greeting: GreetingOptions = {
     clock,
     secret: options.secret,
-    drawNumber: () => [1, 2, 3].map(() => Math.floor(random() * NUMBERS).toString(36)).join("-"),
+    drawNonce: () => [1, 2, 3].map(() => Math.floor(random() * NUMBERS).toString(36)).join("-"),
     self: () => ({ ...self, wallMs: clock.now().wallMs }),
   };
 
@@ -110,30 +110,30 @@ export function createMeetings(options: MeetingsOptions): Meetings {
       });
     },
     accept(connection) {
-      if (isStopped || strangers.size >= strangersMax) {
+      if (isStopped || pendingCallers.size >= pendingCallersMax) {
         connection.destroy();
         return;
       }
       const address = nameOfEndpoint(connection.remote);
       const stream = streamOf(connection, address);
       const begun = nextPlace();
-      strangers.add(stream);
+      pendingCallers.add(stream);
       answerGreeting(stream, greeting, {
         admit: (peer, decide) => admit(self, knownAs(peer.name), peer, begun, decide),
         onMet(peer, aheadMs) {
-          strangers.delete(stream);
+          pendingCallers.delete(stream);
           connection.admit?.();
           onMet(peer, aheadMs, stream, endpointOf(peer, connection.remote));
         },
         onRefused(refusal) {
-          strangers.delete(stream);
+          pendingCallers.delete(stream);
           report(address, refusal);
         },
       });
     },
     stop() {
       isStopped = true;
-      for (const stream of strangers) stream.close();
+      for (const stream of pendingCallers) stream.close();
     },
   };
 }

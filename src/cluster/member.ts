@@ -32,8 +32,8 @@ import { createPeerScreen } from "./foreign-peers.ts";
 import { createSeeking, type Discovery, PATIENCE_MS, seekCluster } from "./discovery.ts";
 import type { Connection, Endpoint, Listener, Sockets } from "./sockets.ts";
 import { createSteps, type Steps } from "./steps.ts";
-import { createMaintenance, LOOK_MS, type Maintenance } from "./maintenance.ts";
-import { createWelcome } from "./compatibility.ts";
+import { createMaintenance, POLL_MS, type Maintenance } from "./maintenance.ts";
+import { createRejectionCheck } from "./compatibility.ts";
 
 /** The interval between periodic steps while a node looks for a cluster, and while it runs in one. Events also trigger steps. */
 const STEP_MS = { seeking: 50, running: 500 };
@@ -266,7 +266,7 @@ class ClusterMember {
   /** Resolves to true when the node is ready, or to false if it can never become ready in this cluster. */
   async untilReady({ maintenance, node }: Running, quietUntilMs: number): Promise<boolean> {
     const { options, clock, neighbours } = this;
-    const requireWelcome = createWelcome(clock, neighbours.mesh);
+    const throwIfRejected = createRejectionCheck(clock, neighbours.mesh);
     const isBypassed = (peer: string): boolean =>
       options.isBestEffort && (node.state.deref().nodes.get(peer)?.status ?? "healthy") !== "healthy";
     let reported: string | null = null;
@@ -275,7 +275,7 @@ class ClusterMember {
       options.signal?.throwIfAborted();
       if (why === null) return true;
       if (maintenance.mustStartOver()) return false;
-      requireWelcome();
+      throwIfRejected();
       if (why !== reported && clock.now().monoMs >= quietUntilMs) {
         reported = why;
         const message = `this node cannot be asked yet: ${why}`;
@@ -283,7 +283,7 @@ class ClusterMember {
           withStorageTrouble({ code: "waiting", address: null, message }, node.state.deref().stats),
         );
       }
-      await clock.sleep(LOOK_MS);
+      await clock.sleep(POLL_MS);
     }
   }
 

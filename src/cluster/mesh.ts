@@ -5,21 +5,21 @@
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import type { Hooks } from "../base/hooks.ts";
 import type { Secret } from "./authentication.ts";
-import { type Called, type Calls, createCalls } from "./calls.ts";
+import { type CallStatus, type Calls, createCalls } from "./calls.ts";
 import { EarlyMessages } from "./early-messages.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import type { FrameStream } from "./frame-stream.ts";
 import type { Identity } from "./identity.ts";
-import { KnownPeer, type Peer } from "./known-peer.ts";
+import { KnownPeer, type MeshPeer } from "./known-peer.ts";
 import { Link, TICK_MS } from "./link.ts";
 import { createMeetings, type Meetings } from "./meetings.ts";
 import type { NodeIncarnation } from "./notice.ts";
 import type { Problem } from "./problems.ts";
-import { readNotice, type Said, sayNotice } from "./control-messages.ts";
+import { readNotice, type ControlMessage, sendNotice } from "./control-messages.ts";
 import type { Connection, Endpoint, Sockets } from "./sockets.ts";
 
 /** Accept frames of this many times our limit, because peers may have higher limits. The cache then rejects just that message. */
-const LENIENCE = 16;
+const FRAME_LIMIT_FACTOR = 16;
 
 export interface MeshOptions {
   readonly sockets: Sockets;
@@ -37,7 +37,7 @@ export interface MeshOptions {
 
 export interface MeshListener {
   readonly onMessage: (from: string, message: Uint8Array) => void;
-  readonly onNotice: (from: string, notice: Said) => void;
+  readonly onNotice: (from: string, notice: ControlMessage) => void;
   /** Called when a link is established or re-established. Notices sent over an earlier link may have been lost. */
   readonly onLinked: (node: string) => void;
   readonly onUnlinked: (node: string) => void;
@@ -113,13 +113,13 @@ export class Mesh {
     else link.send(message);
   }
 
-  notify(to: string, notice: Said): void {
+  notify(to: string, notice: ControlMessage): void {
     const stream = this.knownPeers.get(to)?.link?.stream;
-    if (stream !== undefined) sayNotice(stream, notice);
+    if (stream !== undefined) sendNotice(stream, notice);
   }
 
   /** All peers that have been linked and not forgotten since, sorted by name. */
-  peers(): readonly Peer[] {
+  peers(): readonly MeshPeer[] {
     return [...this.knownPeers.values()]
       .map((peer) => peer.asSeenAt(this.clock.now().monoMs))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -129,7 +129,7 @@ export class Mesh {
     return (this.knownPeers.get(node)?.link ?? null) !== null;
   }
 
-  calls(): readonly Called[] {
+  calls(): readonly CallStatus[] {
     return this.dialer.report();
   }
 
@@ -187,7 +187,7 @@ export class Mesh {
     known.life = peer.life;
     known.endpoint = endpoint;
     known.isGone = false;
-    stream.allow(LENIENCE * frameBytesMax);
+    stream.allow(FRAME_LIMIT_FACTOR * frameBytesMax);
     const link = new Link(clock, peer, stream, ++this.order, frameBytesMax);
     known.link = link;
     link.open({

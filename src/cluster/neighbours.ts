@@ -1,6 +1,6 @@
 /** Tracks the peers of a node and their latest notices, and announces this node's own notice to them. */
 import type { Configuration } from "../base/configuration.ts";
-import type { Said } from "./control-messages.ts";
+import type { ControlMessage } from "./control-messages.ts";
 import { haveOtherIdentities } from "./identity.ts";
 import { isLoopback, nameOfEndpoint, readEndpoint } from "./endpoints.ts";
 import { createMesh, type Mesh, type MeshListener, type MeshOptions } from "./mesh.ts";
@@ -101,7 +101,7 @@ export class Neighbours {
   }
 
   /** Sets this node's notice. It is sent to all peers if it has changed, and to each peer that links later. */
-  say(notice: Omit<Notice, "order" | "addresses">): void {
+  setNotice(notice: Omit<Notice, "order" | "addresses">): void {
     this.own = notice;
     this.self.isRunning = notice.configuration !== null;
     if (this.ignored.size > 0) this.review();
@@ -120,7 +120,7 @@ export class Neighbours {
   }
 
   /** Redials the addresses that linked peers report, because an address learned from peers is given up after a while. */
-  callHeardOf(): void {
+  dialReportedAddresses(): void {
     for (const [node, { notice }] of this.heard)
       if (notice !== null && this.isLinked(node)) this.learn(node, notice);
   }
@@ -139,7 +139,7 @@ export class Neighbours {
     this.ignored.delete(node);
   }
 
-  private onNotice(from: string, said: Said): void {
+  private onNotice(from: string, said: ControlMessage): void {
     const notice = noticeOf(said);
     const before = this.heard.get(from);
     if (notice === null || before === undefined || (before.notice?.order ?? 0) >= notice.order) return;

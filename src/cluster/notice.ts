@@ -1,7 +1,7 @@
 /** A notice announces a node's complete state to all peers whenever that changes, so only the latest notice matters. */
 import type { Configuration } from "../base/configuration.ts";
 import type { Recovery } from "../storage/wal/recovery-files.ts";
-import type { Said } from "./control-messages.ts";
+import type { ControlMessage } from "./control-messages.ts";
 
 /** One start of one node. The wire format calls the number of an incarnation `life`. */
 export interface NodeIncarnation {
@@ -95,7 +95,7 @@ export interface Notice {
 const STAGES: ReadonlySet<unknown> = new Set(["seeking", "running", "leaving"]);
 
 /** Returns null for a malformed notice, such as another release might send. */
-export function noticeOf(said: Said): Notice | null {
+export function noticeOf(said: ControlMessage): Notice | null {
   const { order, stage, terms, addresses, gone, ended = [], taken } = said;
   const isNotice =
     typeof order === "number" &&

@@ -68,7 +68,7 @@ export function chainsOf(cert: string, ca: string | undefined): Chain[] {
   return extend([own]);
 }
 
-export interface Verdict {
+export interface CertificateVerdict {
   /** Why no chain is valid at the moment, or null if one is. */
   readonly problem: string | null;
   /** The certificate that expires first in the best chain. */
@@ -76,8 +76,8 @@ export interface Verdict {
 }
 
 /** @param chains must not be empty */
-export function judge(chains: readonly Chain[], nowMs: number): Verdict {
-  const verdicts = chains.map((chain): Verdict => {
+export function judge(chains: readonly Chain[], nowMs: number): CertificateVerdict {
+  const verdicts = chains.map((chain): CertificateVerdict => {
     const expiring = chain.reduce((first, link) => (link.untilMs < first.untilMs ? link : first));
     const early = chain.find(({ fromMs }) => nowMs < fromMs);
     if (nowMs > expiring.untilMs)

@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 import { messageOf } from "../base/errors.ts";
-import { dateOf, judge, type Verdict } from "./certificate-dates.ts";
+import { dateOf, judge, type CertificateVerdict } from "./certificate-dates.ts";
 import type { Log } from "./log.ts";
 import type { Settings } from "./settings.ts";
 import { type Identities, identitiesOf } from "./tls.ts";
@@ -72,7 +72,7 @@ export class Certificates {
     this.logDates();
   }
 
-  private verdict(identities = this.identities): Verdict {
+  private verdict(identities = this.identities): CertificateVerdict {
     return judge(identities.chains, this.clock.now().wallMs);
   }
 

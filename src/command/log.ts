@@ -1,6 +1,6 @@
 /** The server's log: one line per event, as readable text or as JSON. */
-export type Fields = Readonly<Record<string, string | number | boolean | undefined>>;
-export type Log = (level: "info" | "warn" | "error", message: string, fields?: Fields) => void;
+export type LogFields = Readonly<Record<string, string | number | boolean | undefined>>;
+export type Log = (level: "info" | "warn" | "error", message: string, fields?: LogFields) => void;
 
 export function createLog(
   format: "text" | "json",

@@ -15,7 +15,7 @@ import { didYouMean } from "../base/names.ts";
 import { UsageError } from "./usage-error.ts";
 
 /** The part of a setting's definition that the file reader needs. */
-export interface Field {
+export interface SettingSyntax {
   readonly parse: (text: string, isQuoted?: boolean) => unknown;
   /** A secret or a certificate must have a value. Any other setting without one keeps its default. */
   readonly kind?: "secret" | "certificate" | "list" | "switch";
@@ -53,7 +53,10 @@ const PASTED: readonly (readonly [pattern: RegExp, cause: string])[] = [
  * @returns the parsed values, keyed by the same names
  * @throws UsageError
  */
-export function readSettingsFile(file: string, fields: ReadonlyMap<string, Field>): Map<string, unknown> {
+export function readSettingsFile(
+  file: string,
+  fields: ReadonlyMap<string, SettingSyntax>,
+): Map<string, unknown> {
   try {
     if (statSync(file).size > BYTES_MAX)
       throw new UsageError("expected a file of settings, of 1 MiB at most");
@@ -64,7 +67,7 @@ export function readSettingsFile(file: string, fields: ReadonlyMap<string, Field
   }
 }
 
-function parseSettings(text: string, fields: ReadonlyMap<string, Field>): Map<string, unknown> {
+function parseSettings(text: string, fields: ReadonlyMap<string, SettingSyntax>): Map<string, unknown> {
   const lineCounter = new (yaml().LineCounter)();
   const at = (offset: number): string => `at line ${lineCounter.linePos(offset).line}`;
   for (const [pattern, cause] of PASTED) {
@@ -105,9 +108,9 @@ function parseSettings(text: string, fields: ReadonlyMap<string, Field>): Map<st
 /** `max-memory` may also be written `maxmemory`, as in redis.conf, `maxMemory` or `MAX_MEMORY`. */
 function fieldOf(
   { key, value }: Pair<ParsedNode, ParsedNode | null>,
-  fields: ReadonlyMap<string, Field>,
+  fields: ReadonlyMap<string, SettingSyntax>,
   place: string,
-): [string, Field] {
+): [string, SettingSyntax] {
   const lettersOf = (name: string): string => name.toLowerCase().replaceAll(/[-_]/g, "");
   const written = yaml().isScalar(key) ? key.source : "";
   const found = [...fields].find(([name]) => lettersOf(name) === lettersOf(written));
@@ -120,7 +123,12 @@ function fieldOf(
 }
 
 /** Parses one setting's value. Returns undefined if the setting keeps its default. */
-function valueOf(written: ParsedNode | null, name: string, { parse, kind }: Field, source: Source): unknown {
+function valueOf(
+  written: ParsedNode | null,
+  name: string,
+  { parse, kind }: SettingSyntax,
+  source: Source,
+): unknown {
   const node = resolved(written, source);
   if (kind === "secret" && yaml().isScalar(node)) requireWholeSecret(node, source);
   if (isNull(node)) {

@@ -18,10 +18,10 @@ import {
   parseText,
   parseYesNo,
 } from "./setting-values.ts";
-import { type Field, readSettingsFile } from "./settings-file.ts";
+import { type SettingSyntax, readSettingsFile } from "./settings-file.ts";
 import { UsageError } from "./usage-error.ts";
 
-interface Setting<Value> extends Field {
+interface Setting<Value> extends SettingSyntax {
   readonly placeholder: string;
   readonly brief: string;
   /** @throws UsageError that says what was expected */
@@ -32,7 +32,7 @@ function setting<Value>(
   placeholder: string,
   brief: string,
   parse: (text: string) => Value,
-  kind?: Field["kind"],
+  kind?: SettingSyntax["kind"],
 ): Setting<Value> {
   return { placeholder, brief, parse, ...(kind !== undefined && { kind }) };
 }
@@ -130,7 +130,7 @@ export function mergeSettings(
     flags;
   const known = [...NAMES, "config"].map(variableOf);
   const own = Object.fromEntries(
-    Object.entries(variables).filter(([name, value]) => !isOfService(name, value)),
+    Object.entries(variables).filter(([name, value]) => !isKubernetesServiceVariable(name, value)),
   );
   const stranger = Object.keys(own).find((name) => name.startsWith("PHYXIUS_") && !known.includes(name));
   if (stranger !== undefined) {
@@ -145,7 +145,7 @@ export function mergeSettings(
 }
 
 /** Recognizes the variables that Kubernetes injects for each Service, which start with PHYXIUS_ if a Service has that name. */
-function isOfService(name: string, value: string | undefined): boolean {
+function isKubernetesServiceVariable(name: string, value: string | undefined): boolean {
   if (/_SERVICE_(?:HOST|PORT)|_PORT_\d+_/.test(name)) return true;
   return name.endsWith("_PORT") && /^(?:tcp|udp|sctp):\/\//.test(value ?? "");
 }

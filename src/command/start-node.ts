@@ -22,7 +22,7 @@ import { UsageError } from "./usage-error.ts";
 
 const LISTEN_PORT = 7400;
 /** The settings that have an effect only in a cluster. */
-const OF_CLUSTERS = [
+const CLUSTER_ONLY_SETTINGS = [
   "expect",
   "secret",
   "previousSecret",
@@ -141,7 +141,7 @@ async function startUnder(
     limits: { ...capacity.limits, ...further.limits },
   };
   if (isAlone(settings)) {
-    const idle = OF_CLUSTERS.filter((setting) => settings[setting] !== undefined);
+    const idle = CLUSTER_ONLY_SETTINGS.filter((setting) => settings[setting] !== undefined);
     if (idle.length > 0) {
       const flags = idle.map((setting) => `--${flagOf(setting)}`).join(", ");
       log(

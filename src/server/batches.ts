@@ -19,13 +19,13 @@ import { Slot, type Trail } from "./commands/slot.ts";
 import { namespaceOf } from "./databases.ts";
 import { BATCH_MS_MAX, isRefusal } from "./key-queues.ts";
 import { noteOwnOperation } from "./tracking/client-keys.ts";
-import type { Turner, Turns } from "./turns.ts";
+import type { TurnParticipant, Turns } from "./turns.ts";
 import type { Replica } from "../node/replica.ts";
 import type { Notifications } from "./notifications.ts";
 import type { Tracking } from "./tracking/tracking.ts";
 import type { Database } from "./commands/execute.ts";
 
-export interface Job<Result = unknown> {
+export interface BatchJob<Result = unknown> {
   readonly client: Client;
   readonly plan: Plan<Result>;
   /** Roughly how much of a batch's capacity the job takes: 1 for a short command. */
@@ -37,7 +37,7 @@ export interface Job<Result = unknown> {
 }
 
 interface Queued {
-  readonly job: Job;
+  readonly job: BatchJob;
   readonly prefix: string;
   /** A job whose batch was rejected is retried alone. If it is rejected again, it runs key by key ("apart"). */
   way: "together" | "alone" | "apart";
@@ -60,7 +60,7 @@ const WEIGHT_MAX = 256;
 /** No new batch starts while this many keys are in flight, because it would only use up its deadline waiting. */
 const KEYS_IN_FLIGHT = 2048;
 
-export class Batches implements Turner {
+export class Batches implements TurnParticipant {
   /** The number of multi-key commands and transactions that had to run key by key. */
   splits = 0;
   private readonly host: () => BatchHost;
@@ -86,7 +86,7 @@ export class Batches implements Turner {
   }
 
   /** Queues a job. It takes effect after the jobs that the same client added earlier. */
-  add(job: Job, prefix = ""): void {
+  add(job: BatchJob, prefix = ""): void {
     // A client that tracks keys must be able to tell its own writes from those of others.
     const way = job.client.tracker === null ? "together" : "alone";
     this.waiting.push({ job, prefix, way, result: null, hasFailed: false });
@@ -97,7 +97,7 @@ export class Batches implements Turner {
   async run<Result>(
     client: Client,
     plan: Plan<Result>,
-    apart: Job<Result>["apart"],
+    apart: BatchJob<Result>["apart"],
     weight = WEIGHT_MAX / 16,
   ): Promise<Result> {
     const host = this.host();
@@ -112,7 +112,7 @@ export class Batches implements Turner {
     } finally {
       // We do not know which versions a tracking client saw in the batch, so invalidate its cached copies.
       for (const use of client.tracker === null ? [] : plan.uses)
-        if (!isChange(use) || use.isSeen === true) host.databaseOf(client).keyed.giveUp?.(use.key);
+        if (!isChange(use) || use.isSeen === true) host.databaseOf(client).keyed.invalidateKey?.(use.key);
     }
   }
 
@@ -214,7 +214,7 @@ export class Batches implements Turner {
 }
 
 /** Turns an indeterminate error into an unavailable error for a read-only job, because a read cannot have had an effect. */
-function errorFor({ plan }: Job, error: unknown): unknown {
+function errorFor({ plan }: BatchJob, error: unknown): unknown {
   if (!(error instanceof IndeterminateError) || plan.uses.some(isChange)) return error;
   return new UnavailableError("a write in the same batch was not acknowledged; read it again");
 }

@@ -5,7 +5,7 @@ import type { Reply } from "./protocol/reply.ts";
 import type { Text } from "./text.ts";
 
 /** The commands queued since MULTI, which run at EXEC. */
-export interface Transaction {
+export interface QueuedTransaction {
   readonly commands: (readonly Text[])[];
   /** True if a command was rejected while being queued. EXEC then runs none of them. */
   hasFailed: boolean;
@@ -35,21 +35,21 @@ export interface Buffers {
 export interface Tracker {
   /** The id of the client that receives the invalidations instead (REDIRECT), or 0 for none. */
   readonly redirect: number;
-  /** In BCAST mode, the key prefixes to report, encoded by `beginningOf`. Null if only the keys that the client reads count. */
+  /** In BCAST mode, the key prefixes to report, encoded by `byteStringOf`. Null if only the keys that the client reads count. */
   readonly prefixes: readonly string[] | null;
   /** Which reads are tracked: `optin` tracks only reads that follow CLIENT CACHING, and `optout` tracks all other reads. */
   readonly mode: "all" | "optin" | "optout";
   /** NOLOOP: the client receives no invalidations for its own writes. */
-  readonly isDeafToItself: boolean;
+  readonly isNoLoop: boolean;
   /**
    * The ids of the client's most recent write operations, each with whether it was seen to store a value. Change reports for
    * these operations are skipped, because the client was already notified or has set NOLOOP.
    */
   readonly own: Map<string, boolean>;
   /** True after CLIENT CACHING: the next command is exempt from the default of the tracking mode. */
-  isException: boolean;
+  hasCachingOverride: boolean;
   /** True once the REDIRECT target has disconnected. */
-  isBroken: boolean;
+  isRedirectBroken: boolean;
 }
 
 export interface Client {
@@ -66,7 +66,7 @@ export interface Client {
   isTrusted: boolean;
   name: Text;
   library: { name: Text; version: Text };
-  transaction: Transaction | null;
+  transaction: QueuedTransaction | null;
   /** The keys that must not change before EXEC, with their versions at WATCH, indexed by database and key. */
   readonly watched: Map<string, Watched>;
   readonly channels: Set<string>;
@@ -75,7 +75,7 @@ export interface Client {
   lastCommand: string;
   lastMs: number;
   /** The number of upcoming replies to suppress (CLIENT REPLY). `Infinity` suppresses all of them. */
-  silence: number;
+  repliesToSkip: number;
   /** Null if CLIENT TRACKING is off. */
   tracker: Tracker | null;
   /** Sends an unsolicited message, such as a published message or an invalidation. */
@@ -102,5 +102,5 @@ export function resetClient(client: Client, isTrusted: boolean): void {
   client.transaction = null;
   client.watched.clear();
   client.writer.protocol = 2;
-  client.silence = 0;
+  client.repliesToSkip = 0;
 }

@@ -1,6 +1,6 @@
 /** The call counts, durations and errors of each command, for the `commandstats` and `errorstats` sections of INFO. */
 
-export interface CommandUse {
+export interface CommandCounts {
   calls: number;
   /** The total time from the start of each call to its reply. */
   totalMs: number;
@@ -13,14 +13,14 @@ export interface CommandUse {
 const KINDS_MAX = 128;
 
 export class CommandStatistics {
-  readonly commands = new Map<string, CommandUse>();
+  readonly commands = new Map<string, CommandCounts>();
   /** Error counts, keyed by the first word of the error message. */
   readonly errors = new Map<string, number>();
 
-  of(name: string): CommandUse {
+  of(name: string): CommandCounts {
     const known = this.commands.get(name);
     if (known !== undefined) return known;
-    const use: CommandUse = { calls: 0, totalMs: 0, refusals: 0, failures: 0 };
+    const use: CommandCounts = { calls: 0, totalMs: 0, refusals: 0, failures: 0 };
     this.commands.set(name, use);
     return use;
   }
@@ -34,7 +34,7 @@ export class CommandStatistics {
   reset(): void {
     this.errors.clear();
     for (const use of this.commands.values()) {
-      Object.assign(use, { calls: 0, totalMs: 0, refusals: 0, failures: 0 } satisfies CommandUse);
+      Object.assign(use, { calls: 0, totalMs: 0, refusals: 0, failures: 0 } satisfies CommandCounts);
     }
   }
 }

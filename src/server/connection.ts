@@ -6,13 +6,13 @@
  * `input-buffers.ts` the memory of requests.
  */
 import type { Connection, Endpoint } from "../cluster/sockets.ts";
-import type { Buffers, Client, Transaction } from "./client.ts";
+import type { Buffers, Client, QueuedTransaction } from "./client.ts";
 import { ClientOutput } from "./client-output.ts";
 import { ClusterOrder } from "./cluster-order.ts";
 import type { CommandWindow } from "./command-window.ts";
 import { failureOf } from "./commands/failures.ts";
 import type { Commands } from "./commands/index.ts";
-import type { Host } from "./host.ts";
+import type { ServerHost } from "./host.ts";
 import { type InputClient, UNCOUNTED_BYTES_MAX } from "./input-buffers.ts";
 import { sizeOfWords, Subscriptions, WatchedKeys } from "./input-sizes.ts";
 import { Pipeline, type Started } from "./pipeline.ts";
@@ -21,18 +21,18 @@ import { Failure, Push, type Reply, Several } from "./protocol/reply.ts";
 import { ReplyWriter } from "./protocol/reply-writer.ts";
 import { type Request, type RequestLimits, RequestReader } from "./protocol/request-reader.ts";
 import type { Text } from "./text.ts";
-import type { Turner } from "./turns.ts";
+import type { TurnParticipant } from "./turns.ts";
 
 /** Reading from the socket pauses while more than this many commands are waiting. */
 const WAITING_MAX = 1024;
 /** A subscriber with more unread output than this is disconnected. */
-const UNTAKEN_BYTES_MAX = 33_554_432;
+const UNREAD_BYTES_MAX = 33_554_432;
 
 /** The estimated memory per character of a subscribed pattern, which is compiled to one function per character. */
 const PATTERN_BYTES_PER_CHARACTER = 128;
 
 export interface ConnectionParts {
-  readonly host: Host;
+  readonly host: ServerHost;
   readonly commands: Commands;
   readonly limits: RequestLimits;
   readonly window: CommandWindow;
@@ -42,7 +42,7 @@ export interface ConnectionParts {
   readonly onClose: (client: Client) => void;
 }
 
-export class ClientConnection implements Client, Turner, InputClient {
+export class ClientConnection implements Client, TurnParticipant, InputClient {
   readonly id: number;
   readonly remote: Endpoint;
   readonly local: Endpoint;
@@ -51,12 +51,12 @@ export class ClientConnection implements Client, Turner, InputClient {
   database = 0;
   name: Text = "";
   library: Client["library"] = { name: "", version: "" };
-  transaction: Transaction | null = null;
+  transaction: QueuedTransaction | null = null;
   readonly watched = new WatchedKeys();
   readonly channels = new Subscriptions(1);
   readonly patterns = new Subscriptions(PATTERN_BYTES_PER_CHARACTER);
   readonly shards = new Subscriptions(1);
-  silence = 0;
+  repliesToSkip = 0;
   tracker: Client["tracker"] = null;
   lastCommand = "";
   lastMs: number;
@@ -105,7 +105,7 @@ export class ClientConnection implements Client, Turner, InputClient {
       // Run the request immediately: it may be AUTH, which raises the size limit for the next request.
       if (!this.isTrusted) host.turns.demand(this);
     });
-    this.reader.isTrusted = !host.isGuarded;
+    this.reader.isTrusted = !host.requiresPassword;
     connection.open({
       onBytes: (bytes) => this.take(bytes),
       onDrain: () => {
@@ -173,7 +173,7 @@ export class ClientConnection implements Client, Turner, InputClient {
 
   push(reply: Reply): void {
     if (this.output.isClosed) return;
-    if (this.output.unreadBytes > UNTAKEN_BYTES_MAX) return this.evict();
+    if (this.output.unreadBytes > UNREAD_BYTES_MAX) return this.evict();
     this.writer.write(reply);
     this.flushSoon();
   }
@@ -288,12 +288,12 @@ export class ClientConnection implements Client, Turner, InputClient {
   private write(reply: Reply): void {
     if (reply instanceof Failure) {
       this.parts.host.counts.failures++;
-      this.parts.host.uses.noteError(reply.message);
+      this.parts.host.commandStats.noteError(reply.message);
     }
     if (this.output.isClosed) return;
     // CLIENT REPLY suppresses only replies, not push messages.
-    const isSilent = this.silence > 0 && !(reply instanceof Push);
-    if (isSilent) this.silence--;
+    const isSilent = this.repliesToSkip > 0 && !(reply instanceof Push);
+    if (isSilent) this.repliesToSkip--;
     // Subscription confirmations are sent even when replies are suppressed.
     if (!isSilent || reply instanceof Several) this.writer.write(reply);
   }

@@ -7,15 +7,15 @@ import { bytesOf, type Text } from "./text.ts";
 export type Matches = (text: Text) => boolean;
 
 /** One element of a compiled pattern: a test for one byte, or null for `*`. */
-type Place = ((byte: number) => boolean) | null;
+type PatternElement = ((byte: number) => boolean) | null;
 
 export function createGlob(pattern: Text): Matches {
   // Compile lazily: a compiled pattern is much larger than its text, and plain channel subscriptions never use it.
-  let places: readonly Place[] | undefined;
+  let places: readonly PatternElement[] | undefined;
   return (text) => isLike((places ??= placesOf(bytesOf(pattern))), bytesOf(text));
 }
 
-function isLike(places: readonly Place[], bytes: Buffer): boolean {
+function isLike(places: readonly PatternElement[], bytes: Buffer): boolean {
   let place = 0;
   let at = 0;
   /** The positions to backtrack to if the pattern after the last `*` fails to match. */
@@ -37,8 +37,8 @@ function isLike(places: readonly Place[], bytes: Buffer): boolean {
   return places.slice(place).every((takes) => takes === null);
 }
 
-function placesOf(pattern: Buffer): Place[] {
-  const places: Place[] = [];
+function placesOf(pattern: Buffer): PatternElement[] {
+  const places: PatternElement[] = [];
   for (let at = 0; at < pattern.length; at++) {
     const character = String.fromCharCode(pattern[at] as number);
     if (character === "*") {

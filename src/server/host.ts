@@ -44,7 +44,7 @@ export interface ProcessInfo {
   readonly systemCpuSeconds: number;
 }
 
-export interface Host {
+export interface ServerHost {
   readonly cache: Cache;
   /** The internals of the cache node. Null if `cache` is not a real node, such as a test stub. */
   readonly replica: Replica | null;
@@ -77,9 +77,9 @@ export interface Host {
   readonly pause: Pause;
   readonly counts: ServerCounts;
   readonly rates: Rates;
-  readonly uses: CommandStatistics;
+  readonly commandStats: CommandStatistics;
   /** Whether clients must authenticate before they can run commands. */
-  readonly isGuarded: boolean;
+  readonly requiresPassword: boolean;
   isPassword(user: Text, password: Text): boolean;
   /** Returns the cache operations for a database's namespace. */
   keyedOf(database: number): KeyedOperations;

@@ -40,7 +40,7 @@ export interface KeyQueuesParts {
   readonly counts: { hits: number; misses: number };
 }
 
-interface Job extends KeyStep<unknown> {
+interface QueuedStep extends KeyStep<unknown> {
   readonly keyed: ClientKeys;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
@@ -70,7 +70,7 @@ export class KeyQueues {
   private readonly database: number;
   private readonly parts: KeyQueuesParts;
   /** The waiting jobs of each key that has an operation in flight. */
-  private readonly queues = new BriefMap<string, Job[]>();
+  private readonly queues = new BriefMap<string, QueuedStep[]>();
 
   constructor(database: number, parts: KeyQueuesParts) {
     this.database = database;
@@ -146,7 +146,7 @@ export class KeyQueues {
     operation: Promise<Found>,
     end: (found: Found) => Result,
   ): Promise<Result> {
-    const queue: Job[] = [];
+    const queue: QueuedStep[] = [];
     this.queues.set(key, queue);
     return operation.then(
       (found) => {
@@ -177,7 +177,7 @@ export class KeyQueues {
     this.parts.notifications.publish(this.database, key, events);
   }
 
-  private async drain(key: string, queue: Job[]): Promise<void> {
+  private async drain(key: string, queue: QueuedStep[]): Promise<void> {
     this.queues.set(key, queue);
     while (queue.length > 0) {
       const batches = takeBatches(queue);
@@ -197,7 +197,7 @@ export class KeyQueues {
     this.queues.delete(key);
   }
 
-  private apply(batch: readonly Job[], slot: Slot): Applied {
+  private apply(batch: readonly QueuedStep[], slot: Slot): Applied {
     const { clock } = this.parts;
     const untilMs = clock.now().monoMs + BATCH_MS_MAX;
     const outcomes: Outcome[] = [];
@@ -212,8 +212,8 @@ export class KeyQueues {
     return { slot, outcomes };
   }
 
-  private async operate(batch: readonly Job[]): Promise<Applied> {
-    const { key, keyed, kind, isUnconditional } = batch[0] as Job;
+  private async operate(batch: readonly QueuedStep[]): Promise<Applied> {
+    const { key, keyed, kind, isUnconditional } = batch[0] as QueuedStep;
     if (!this.parts.canUpdate && kind === "write" && isUnconditional === true)
       return readThenWrite(keyed, key, (slot) => this.apply(batch, slot));
     if (batch.some((job) => job.kind === "write")) {
@@ -237,12 +237,12 @@ export class KeyQueues {
     return applied;
   }
 
-  private async runBatch(batch: readonly Job[], queue: Job[]): Promise<void> {
-    const { key } = batch[0] as Job;
+  private async runBatch(batch: readonly QueuedStep[], queue: QueuedStep[]): Promise<void> {
+    const { key } = batch[0] as QueuedStep;
     const { slot, outcomes } = await this.operate(batch);
     this.notify(key, slot);
     for (const [place, outcome] of outcomes.entries()) {
-      const job = batch[place] as Job;
+      const job = batch[place] as QueuedStep;
       if ("error" in outcome) job.reject(outcome.error);
       else {
         if (isRead(job)) this.noteRead(key, outcome.isHit);
@@ -260,22 +260,22 @@ function store(keyed: ClientKeys, key: string, { value, expiry }: Slot): Promise
 }
 
 /** Takes the next jobs from the queue, as batches of one cache operation each. Only read batches run concurrently. */
-function takeBatches(queue: Job[]): readonly (readonly Job[])[] {
-  const first = queue[0] as Job;
+function takeBatches(queue: QueuedStep[]): readonly (readonly QueuedStep[])[] {
+  const first = queue[0] as QueuedStep;
   if (first.mustRunAlone || queue.length === 1) return [queue.splice(0, 1)];
   // Reads at the front of the queue are not batched with writes, so that they need not wait for the disk.
   const joins = isRead(first)
     ? isRead
-    : ({ keyed, mustRunAlone }: Job) => keyed === first.keyed && !mustRunAlone;
+    : ({ keyed, mustRunAlone }: QueuedStep) => keyed === first.keyed && !mustRunAlone;
   const end = queue.findIndex((job, place) => place === BATCH_MAX || !joins(job));
   const jobs = queue.splice(0, end < 0 ? queue.length : end);
   if (!isRead(first)) return [jobs];
-  const isLikeFirst = ({ keyed, kind }: Job): boolean => keyed === first.keyed && kind === first.kind;
+  const isLikeFirst = ({ keyed, kind }: QueuedStep): boolean => keyed === first.keyed && kind === first.kind;
   return [jobs.filter(isLikeFirst), ...jobs.filter((job) => !isLikeFirst(job)).map((job) => [job])];
 }
 
 /** Handles a failed batch: rejects the jobs that the error applies to, and returns the jobs to retry. */
-function failBatch(batch: readonly Job[], error: unknown): readonly Job[] {
+function failBatch(batch: readonly QueuedStep[], error: unknown): readonly QueuedStep[] {
   if (batch.length === 1 || batch.every(isRead) || error instanceof UnavailableError) {
     for (const { reject } of batch) reject(error);
     return [];

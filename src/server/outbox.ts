@@ -13,7 +13,7 @@ export interface Outbox {
   send(topic: string, channel: string, message: string): Promise<number>;
 }
 
-interface Letter {
+interface QueuedMessage {
   readonly topic: string;
   readonly texts: readonly [channel: string, message: string];
   readonly size: number;
@@ -25,41 +25,41 @@ interface Letter {
 const TICK_MS = ms(50);
 const TICKS_MAX = 4;
 /** The overhead that is added to each message's size. All sizes here are in characters. */
-const LETTER_SIZE = 128;
+const MESSAGE_OVERHEAD = 128;
 const BATCH_SIZE_MAX = 131_072;
 const BACKLOG_SIZE_MAX = 33_554_432;
 /** When a request to the peer fails, queued messages older than this are dropped. */
 const AGE_MS_MAX = 5000;
 
 export function createOutbox(clock: Clock, ask: (topic: string, body: Json) => Promise<Json>): Outbox {
-  const letters: Letter[] = [];
+  const queue: QueuedMessage[] = [];
   let backlogSize = 0;
   let isLate = false;
 
   function remove(count: number, reached: readonly Json[] = []): void {
-    for (const [place, { size, resolve }] of letters.splice(0, count).entries()) {
+    for (const [place, { size, resolve }] of queue.splice(0, count).entries()) {
       backlogSize -= size;
       resolve(Number(reached[place] ?? 0));
     }
   }
 
   function stopWaiting(): void {
-    if (!isLate) for (const { resolve } of letters) resolve(0);
+    if (!isLate) for (const { resolve } of queue) resolve(0);
     isLate = true;
   }
 
-  function countWhile(holds: (letter: Letter, place: number) => boolean): number {
-    const end = letters.findIndex((letter, place) => !holds(letter, place));
-    return end < 0 ? letters.length : end;
+  function countWhile(holds: (queued: QueuedMessage, place: number) => boolean): number {
+    const end = queue.findIndex((queued, place) => !holds(queued, place));
+    return end < 0 ? queue.length : end;
   }
 
   async function drain(): Promise<void> {
     let countMax = Number.POSITIVE_INFINITY;
-    while (letters.length > 0) {
-      const { topic } = letters[0] as Letter;
+    while (queue.length > 0) {
+      const { topic } = queue[0] as QueuedMessage;
       let size = 0;
       const fitting = countWhile(
-        (letter) => letter.topic === topic && (size += letter.size) <= BATCH_SIZE_MAX,
+        (queued) => queued.topic === topic && (size += queued.size) <= BATCH_SIZE_MAX,
       );
       const count = Math.max(1, Math.min(fitting, countMax));
       let ticks = 0;
@@ -69,7 +69,7 @@ export function createOutbox(clock: Clock, ask: (topic: string, body: Json) => P
       try {
         const answer = await ask(
           topic,
-          letters.slice(0, count).flatMap(({ texts }) => texts),
+          queue.slice(0, count).flatMap(({ texts }) => texts),
         );
         if (ticks < TICKS_MAX) isLate = false;
         if (Array.isArray(answer)) remove(count, answer);
@@ -97,10 +97,10 @@ export function createOutbox(clock: Clock, ask: (topic: string, body: Json) => P
         const isDropped = isLate && backlogSize > BACKLOG_SIZE_MAX;
         if (isLate) resolve(0);
         if (isDropped) return;
-        const size = LETTER_SIZE + channel.length + message.length;
+        const size = MESSAGE_OVERHEAD + channel.length + message.length;
         backlogSize += size;
-        letters.push({ topic, texts: [channel, message], size, sinceMs: clock.now().monoMs, resolve });
-        if (letters.length === 1) void drain();
+        queue.push({ topic, texts: [channel, message], size, sinceMs: clock.now().monoMs, resolve });
+        if (queue.length === 1) void drain();
       }),
   };
 }

@@ -25,7 +25,7 @@ export type Started = Reply | Promise<Reply> | LateReply | Deferred;
 /** A command that must not take effect before the earlier ones have, such as PUBLISH. Later ones do not wait for it. */
 export type Deferred = () => Reply | Promise<Reply>;
 
-interface Place extends Pick<Overlap, "kind" | "cost"> {
+interface PendingReply extends Pick<Overlap, "kind" | "cost"> {
   readonly bytes: number;
   readonly sinceMs: number;
   readonly wasBusy: boolean;
@@ -42,7 +42,7 @@ export class Pipeline {
   private readonly window: CommandWindow;
   private readonly write: (reply: Reply) => void;
   private readonly onReply: () => void;
-  private readonly places: Place[] = [];
+  private readonly places: PendingReply[] = [];
   /** The number of commands at the front that have taken effect, or that were deferred and have now started. */
   private passed = 0;
   private cost = 0;
@@ -79,14 +79,14 @@ export class Pipeline {
     this.bytes += bytes;
     const deferred = isDeferred ? reply : null;
     const wasBusy = this.window.isBusy(this.cost);
-    const place: Place = { kind, cost, bytes, sinceMs: nowMs, wasBusy, reply: undefined, deferred };
+    const place: PendingReply = { kind, cost, bytes, sinceMs: nowMs, wasBusy, reply: undefined, deferred };
     this.places.push(place);
     if (kind === "read") this.reads++;
     if (isDeferred) this.advance(nowMs);
     else this.expect(place, reply);
   }
 
-  private expect(place: Place, reply: Reply | Promise<Reply> | LateReply): void {
+  private expect(place: PendingReply, reply: Reply | Promise<Reply> | LateReply): void {
     if (!(reply instanceof Promise) && !(reply instanceof LateReply)) {
       place.reply = reply;
       return;

@@ -16,9 +16,9 @@ import { createCommands } from "./commands/index.ts";
 import { ClientConnection, type ConnectionParts } from "./connection.ts";
 import { isSecret } from "./digests.ts";
 import { namespaceOf } from "./databases.ts";
-import type { Host, ProcessInfo, ServerCounts } from "./host.ts";
+import type { ServerHost, ProcessInfo, ServerCounts } from "./host.ts";
 import { INPUT_BYTES_MAX, InputBuffers } from "./input-buffers.ts";
-import { inCommon } from "./shared-parts.ts";
+import { sharedPerNode } from "./shared-parts.ts";
 import { createSplitGuard } from "./split-guard.ts";
 import { KeyQueues } from "./key-queues.ts";
 import { createMessages } from "./messages.ts";
@@ -204,7 +204,7 @@ function requestLimitsOf({ wordBytesMax = WORD_BYTES_MAX }: ServerOptions): Conn
   return { wordBytesMax, commandBytesMax: 2 * wordBytesMax };
 }
 
-function createHost(options: ServerOptions, endpoint: Endpoint, clients: Host["clients"]): Host {
+function createHost(options: ServerOptions, endpoint: Endpoint, clients: ServerHost["clients"]): ServerHost {
   const { cache, clock = createSystemClock(), password, databases = 16, clientsMax = CLIENTS_MAX } = options;
   const { processInfo = () => NO_PROCESS, settings = {}, notifyKeyspaceEvents } = options;
   const { splitTransactions = "warn", onWarning, outputBytesMax = OUTPUT_BYTES_MAX } = options;
@@ -225,12 +225,12 @@ function createHost(options: ServerOptions, endpoint: Endpoint, clients: Host["c
     hits: 0,
     misses: 0,
   };
-  const messages = inCommon(cache, createMessages, clock);
-  const notifications = inCommon(cache, createNotifications, clock, messages);
+  const messages = sharedPerNode(cache, createMessages, clock);
+  const notifications = sharedPerNode(cache, createNotifications, clock, messages);
   notifications.start(notifyKeyspaceEvents);
-  const scripts = inCommon(cache, createKeptScripts);
+  const scripts = sharedPerNode(cache, createKeptScripts);
   const tracking = createTracking(cache, clock, clients);
-  const host: Host = {
+  const host: ServerHost = {
     cache,
     replica,
     clock,
@@ -262,8 +262,8 @@ function createHost(options: ServerOptions, endpoint: Endpoint, clients: Host["c
     pause: createPause(clock, clients),
     counts,
     rates: createRates(clock, counts),
-    uses: new CommandStatistics(),
-    isGuarded: password !== undefined,
+    commandStats: new CommandStatistics(),
+    requiresPassword: password !== undefined,
     isPassword: (user, given) => user === "default" && (password === undefined || isSecret(given, password)),
     keyedOf(database) {
       const known = keyed.get(database) ?? cache.namespace(namespaceOf(database) as string);

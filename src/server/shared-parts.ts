@@ -12,7 +12,7 @@ const inUse = new WeakMap<Nodes, Map<unknown, { readonly part: Part; servers: nu
  *
  * @param create creates the part for the first server. The part is stopped when the last server stops.
  */
-export function inCommon<Made extends Part, Owner extends Nodes, More extends unknown[]>(
+export function sharedPerNode<Made extends Part, Owner extends Nodes, More extends unknown[]>(
   nodes: Owner,
   create: (nodes: Owner, ...more: More) => Made,
   ...more: More

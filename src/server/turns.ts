@@ -7,7 +7,7 @@ import type { Clock, Instant } from "@phyxius/clock";
 import type { Replica } from "../node/replica.ts";
 
 /** A connection or batch queue that has work to do in a turn. */
-export interface Turner {
+export interface TurnParticipant {
   /** Runs commands until none is left or `Turns.isOver` becomes true. */
   runTurn(): void;
   /** Sends the replies that the turn produced. */
@@ -20,7 +20,7 @@ const TURN_MS = 5;
 export class Turns {
   private readonly clock: Clock;
   private readonly atOnce: Replica["atOnce"];
-  private readonly waiting = new Set<Turner>();
+  private readonly waiting = new Set<TurnParticipant>();
   private isScheduled = false;
   /** When the last command of this turn ended. Null between turns. */
   private last: Instant | null = null;
@@ -47,7 +47,7 @@ export class Turns {
   }
 
   /** Schedules a turn for after all ready input has been read. With a clock that has no event loop, the turn runs immediately. */
-  request(turner: Turner): void {
+  request(turner: TurnParticipant): void {
     this.waiting.add(turner);
     this.schedule();
   }
@@ -63,15 +63,15 @@ export class Turns {
   }
 
   /** Runs a turn for this participant immediately, or schedules one if a turn is already running. */
-  demand(turner: Turner): void {
+  demand(turner: TurnParticipant): void {
     if (this.last === null) this.run([turner]);
     else this.request(turner);
   }
 
-  private run(turners: Iterable<Turner> = this.waiting): void {
+  private run(turners: Iterable<TurnParticipant> = this.waiting): void {
     if (this.last !== null) return;
     const { waiting } = this;
-    const served: Turner[] = [];
+    const served: TurnParticipant[] = [];
     this.last = this.clock.now();
     this.untilMs = this.last.monoMs + TURN_MS;
     try {

@@ -1,10 +1,10 @@
-import type { Job } from "../batches.ts";
+import type { BatchJob } from "../batches.ts";
 import type { Client } from "../client.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { LateReply } from "../pipeline.ts";
 import { Failure, type Reply } from "../protocol/reply.ts";
 import type { Text } from "../text.ts";
-import { partOf, planOf, runKeyCommand, type Sources } from "./execute.ts";
+import { partOf, planOf, runKeyCommand, type CommandSources } from "./execute.ts";
 import { failureOf } from "./failures.ts";
 import type { KeyCommand } from "./key-command.ts";
 import { hasSeveralKeys, isChange, KeyPlan, type Plan, planFor } from "./plan.ts";
@@ -13,7 +13,12 @@ import { hasSeveralKeys, isChange, KeyPlan, type Plan, planFor } from "./plan.ts
 const LENGTH_PER_KEY = 256;
 
 /** @throws Failure if the arguments are invalid */
-export function keyPlanOf(host: Sources, command: KeyCommand, words: readonly Text[], nowMs: number): Plan {
+export function keyPlanOf(
+  host: CommandSources,
+  command: KeyCommand,
+  words: readonly Text[],
+  nowMs: number,
+): Plan {
   if (command.together !== undefined) return command.together(words);
   if (command.step === undefined) return new KeyPlan(partOf(command, words, nowMs, host));
   return planFor(planOf(command, words, nowMs, host));
@@ -26,16 +31,16 @@ export function weightOf(words: readonly Text[]): number {
 }
 
 /** Call it before a command runs key by key although transactions are atomic. @throws Failure if the server rejects split writes */
-export function admitSplit({ splitGuard }: Host, plan: Plan): void {
+export function admitSplit({ splitGuard }: ServerHost, plan: Plan): void {
   if (hasSeveralKeys(plan) && plan.uses.some(isChange)) splitGuard.admit();
 }
 
 /** A key command that runs in a batch. This is the hot path, so one object is both the job and its pending reply, with no promise. */
-export class BatchedCommand extends LateReply implements Job<Reply> {
+export class BatchedCommand extends LateReply implements BatchJob<Reply> {
   readonly client: Client;
   readonly plan: Plan;
   readonly weight: number;
-  private readonly host: Host;
+  private readonly host: ServerHost;
   private readonly command: KeyCommand;
   private readonly words: readonly Text[];
   private readonly name: string;
@@ -43,7 +48,7 @@ export class BatchedCommand extends LateReply implements Job<Reply> {
   private readonly startedMs: number;
 
   /** @throws Failure if the arguments are invalid */
-  constructor(host: Host, client: Client, name: string, command: KeyCommand, words: readonly Text[]) {
+  constructor(host: ServerHost, client: Client, name: string, command: KeyCommand, words: readonly Text[]) {
     super();
     this.host = host;
     this.client = client;
@@ -63,7 +68,7 @@ export class BatchedCommand extends LateReply implements Job<Reply> {
   }
 
   resolve(reply: Reply): void {
-    const use = this.host.uses.of(this.name);
+    const use = this.host.commandStats.of(this.name);
     use.totalMs += Math.max(0, this.host.expiryClock.now().monoMs - this.startedMs);
     if (reply instanceof Failure) use.failures++;
     this.settle?.(reply);

@@ -5,26 +5,26 @@ import { bitAt, offsetOf, setBit } from "./bits.ts";
 import { syntaxError } from "./failures.ts";
 import type { KeyCommand, KeyCommands } from "./key-command.ts";
 import { integerOf } from "./numbers.ts";
-import { withRoom } from "./room.ts";
+import { paddedCopy } from "./string-length.ts";
 
-interface Field {
+interface BitField {
   readonly isSigned: boolean;
   readonly bits: number;
   readonly offset: number;
 }
 
 /** An OVERFLOW mode: maps a number into the field's range, or returns null to leave the field unchanged. */
-type Fit = (value: bigint, field: Field) => bigint | null;
+type Fit = (value: bigint, field: BitField) => bigint | null;
 
 interface Step {
-  readonly field: Field;
+  readonly field: BitField;
   /** Absent for a GET step. */
   readonly write?: { readonly value: bigint; readonly isAdded: boolean; readonly fit: Fit };
 }
 
 const BITS_MAX = 64;
 
-function fieldOf(type: Text, place: Text): Field {
+function fieldOf(type: Text, place: Text): BitField {
   const [, sign, digits] = /^([iu])([1-9]\d?)$/.exec(wordOf(type)) ?? [];
   const bits = Number(digits);
   if (!(bits >= 1 && bits <= (sign === "i" ? BITS_MAX : BITS_MAX - 1))) {
@@ -38,12 +38,12 @@ function fieldOf(type: Text, place: Text): Field {
   return { isSigned: sign === "i", bits, offset };
 }
 
-function limitsOf({ isSigned, bits }: Field): readonly [min: bigint, max: bigint] {
+function limitsOf({ isSigned, bits }: BitField): readonly [min: bigint, max: bigint] {
   const count = 1n << BigInt(bits);
   return isSigned ? [-count / 2n, count / 2n - 1n] : [0n, count - 1n];
 }
 
-function wrap(value: bigint, { isSigned, bits }: Field): bigint {
+function wrap(value: bigint, { isSigned, bits }: BitField): bigint {
   return isSigned ? BigInt.asIntN(bits, value) : BigInt.asUintN(bits, value);
 }
 
@@ -90,13 +90,13 @@ function stepsOf([, , ...words]: readonly Text[]): readonly Step[] {
   return steps;
 }
 
-function read(bytes: Uint8Array, field: Field): bigint {
+function read(bytes: Uint8Array, field: BitField): bigint {
   let value = 0n;
   for (let at = 0; at < field.bits; at++) value = value * 2n + BigInt(bitAt(bytes, field.offset + at));
   return wrap(value, field);
 }
 
-function store(bytes: Uint8Array, { bits, offset }: Field, value: bigint): void {
+function store(bytes: Uint8Array, { bits, offset }: BitField, value: bigint): void {
   let left = BigInt.asUintN(bits, value);
   for (let at = bits - 1; at >= 0; at--, left >>= 1n) setBit(bytes, offset + at, Number(left & 1n));
 }
@@ -122,7 +122,7 @@ const bitField: KeyCommand = {
     return (slot) => {
       const held = bytesOf(slot.text ?? "");
       if (last < 0) return steps.map((step) => run(held, step));
-      const bytes = withRoom(held, Math.floor(last / 8), 1);
+      const bytes = paddedCopy(held, Math.floor(last / 8), 1);
       const replies = steps.map((step) => run(bytes, step));
       slot.put("setbit", textOf(bytes));
       return replies;

@@ -4,7 +4,7 @@ import { bytesOf, optionOf, type Text, textOf, wordOf } from "../text.ts";
 import { syntaxError } from "./failures.ts";
 import type { KeyCommands } from "./key-command.ts";
 import { countOf } from "./numbers.ts";
-import { withRoom } from "./room.ts";
+import { paddedCopy } from "./string-length.ts";
 
 /** The number of bits in the largest value that Redis allows (512 MiB). */
 const BITS_MAX = 4_294_967_296;
@@ -83,7 +83,7 @@ export const BITS: KeyCommands = {
       if (bit !== "0" && bit !== "1") throw new Failure("ERR bit is not an integer or out of range");
       return (slot) => {
         const held = bytesOf(slot.text ?? "");
-        const next = withRoom(held, offset >>> 3, 1);
+        const next = paddedCopy(held, offset >>> 3, 1);
         setBit(next, offset, Number(bit));
         slot.put("setbit", textOf(next));
         return bitAt(held, offset);

@@ -1,13 +1,13 @@
 /** Formats clients for CLIENT LIST and CLIENT INFO, and parses the filters of CLIENT LIST and CLIENT KILL. */
 import { nameOfEndpoint } from "../../cluster/endpoints.ts";
 import { type Client, isSubscriber } from "../client.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { Failure } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
 import { syntaxError } from "./failures.ts";
 import { isInteger } from "./numbers.ts";
 
-type IsMeant = (client: Client) => boolean;
+type ClientFilter = (client: Client) => boolean;
 
 function flagsOf(client: Client): string {
   const { transaction, tracker } = client;
@@ -15,13 +15,13 @@ function flagsOf(client: Client): string {
     isSubscriber(client) ? "P" : "",
     transaction === null ? "" : "x",
     tracker === null ? "" : "t",
-    tracker?.isBroken === true ? "R" : "",
+    tracker?.isRedirectBroken === true ? "R" : "",
     (tracker?.prefixes ?? null) === null ? "" : "B",
   ].join("");
   return flags === "" ? "N" : flags;
 }
 
-export function lineOf({ clock }: Host, client: Client): string {
+export function lineOf({ clock }: ServerHost, client: Client): string {
   const { monoMs } = clock.now();
   const { remote, local, transaction, channels, patterns, shards, library, buffers, writer, tracker } =
     client;
@@ -58,7 +58,7 @@ export function lineOf({ clock }: Host, client: Client): string {
     .join(" ");
 }
 
-const TYPES: Readonly<Record<string, IsMeant>> = {
+const TYPES: Readonly<Record<string, ClientFilter>> = {
   normal: (client) => !isSubscriber(client),
   pubsub: isSubscriber,
   // Nodes do not connect to each other as clients, so the replication types match nothing.
@@ -67,14 +67,14 @@ const TYPES: Readonly<Record<string, IsMeant>> = {
   slave: () => false,
 };
 
-function ofType(name: Text): IsMeant {
-  const isMeant = TYPES[wordOf(name).toLowerCase()];
-  if (isMeant === undefined) throw new Failure(`ERR Unknown client type '${wordOf(name)}'`);
-  return isMeant;
+function ofType(name: Text): ClientFilter {
+  const matches = TYPES[wordOf(name).toLowerCase()];
+  if (matches === undefined) throw new Failure(`ERR Unknown client type '${wordOf(name)}'`);
+  return matches;
 }
 
 /** Parses the filter of CLIENT LIST. @throws Failure */
-export function listedBy([, , option, ...values]: readonly Text[]): IsMeant {
+export function listedBy([, , option, ...values]: readonly Text[]): ClientFilter {
   if (option === undefined) return () => true;
   const [first] = values;
   if (optionOf(option) === "TYPE" && first !== undefined && values.length === 1) return ofType(first);
@@ -84,7 +84,7 @@ export function listedBy([, , option, ...values]: readonly Text[]): IsMeant {
   return ({ id }) => ids.has(String(id));
 }
 
-const FILTERS: Readonly<Record<string, (value: Text, self: Client) => IsMeant>> = {
+const FILTERS: Readonly<Record<string, (value: Text, self: Client) => ClientFilter>> = {
   ID(value) {
     if (!isInteger(value) || Number(wordOf(value)) < 1) {
       throw new Failure("ERR client-id should be greater than 0");
@@ -112,7 +112,7 @@ const FILTERS: Readonly<Record<string, (value: Text, self: Client) => IsMeant>> 
 };
 
 /** Parses the filters of CLIENT KILL. A client must match all of them. If a filter is repeated, the last one wins. @throws Failure */
-export function killedBy(self: Client, words: readonly Text[]): IsMeant {
+export function killedBy(self: Client, words: readonly Text[]): ClientFilter {
   const filters = new Map([["SKIPME", (client: Client) => client !== self]]);
   for (let at = 2; at < words.length; at += 2) {
     const name = optionOf(words[at] as Text);
@@ -121,5 +121,5 @@ export function killedBy(self: Client, words: readonly Text[]): IsMeant {
     if (filter === undefined || value === undefined) throw syntaxError();
     filters.set(name, filter(value, self));
   }
-  return (client) => [...filters.values()].every((isMeant) => isMeant(client));
+  return (client) => [...filters.values()].every((matches) => matches(client));
 }

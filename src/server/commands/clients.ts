@@ -1,7 +1,7 @@
 /** The CLIENT command, which inspects and controls the connections to this node. */
 import { nameOfEndpoint } from "../../cluster/endpoints.ts";
 import type { Client } from "../client.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { Failure, OK, type Reply, Verbatim } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
 import { killedBy, lineOf, listedBy } from "./client-list.ts";
@@ -13,13 +13,13 @@ import { timeoutMsOf } from "./server-commands.ts";
 import { withSubcommands } from "./subcommands.ts";
 import { TRACKING } from "./tracking.ts";
 
-function kill(host: Host, client: Client, words: readonly Text[]): Reply {
+function kill(host: ServerHost, client: Client, words: readonly Text[]): Reply {
   const [, , address] = words;
   const isOld = words.length === 3;
-  const isMeant = isOld
+  const matches = isOld
     ? ({ remote }: Client) => nameOfEndpoint(remote) === wordOf(address as Text)
     : killedBy(client, words);
-  const found = [...host.clients.values()].filter(isMeant);
+  const found = [...host.clients.values()].filter(matches);
   // A client that kills itself still receives the reply before it is disconnected.
   for (const each of found)
     if (each === client) each.quit();
@@ -30,7 +30,7 @@ function kill(host: Host, client: Client, words: readonly Text[]): Reply {
 }
 
 /** For each CLIENT REPLY mode, the number of replies to suppress, including the reply to CLIENT REPLY itself. */
-const SILENCES: Readonly<Record<string, (before: number) => number>> = {
+const REPLIES_TO_SKIP: Readonly<Record<string, (before: number) => number>> = {
   ON: () => 0,
   OFF: () => Number.POSITIVE_INFINITY,
   SKIP: (before) => Math.max(before, 2),
@@ -78,9 +78,9 @@ export const CLIENTS: PlainCommands = {
     REPLY: {
       arity: 3,
       run(_host, client, [, , word = ""]) {
-        const silence = SILENCES[optionOf(word)];
-        if (silence === undefined) throw syntaxError();
-        client.silence = silence(client.silence);
+        const repliesToSkip = REPLIES_TO_SKIP[optionOf(word)];
+        if (repliesToSkip === undefined) throw syntaxError();
+        client.repliesToSkip = repliesToSkip(client.repliesToSkip);
         return OK;
       },
     },

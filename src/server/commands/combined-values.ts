@@ -1,6 +1,6 @@
 /** BITOP and LCS, which compute a result from several values. When they run key by key, another client may write between the reads. */
 import type { Client } from "../client.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { Failure, Pairs, type Reply } from "../protocol/reply.ts";
 import { bytesOf, keyOf, optionOf, type Text, textOf } from "../text.ts";
 import { change, readEach } from "./execute.ts";
@@ -12,7 +12,7 @@ import type { PlainCommands } from "./plain-command.ts";
 import { type Plan, reading, storing } from "./plan.ts";
 import type { Slot } from "./slot.ts";
 
-function valuesOf(host: Host, client: Client, keys: readonly Text[]): Promise<readonly Buffer[]> {
+function valuesOf(host: ServerHost, client: Client, keys: readonly Text[]): Promise<readonly Buffer[]> {
   return readEach(host.databaseOf(client), keys, bytesIn);
 }
 
@@ -56,7 +56,7 @@ function storeBits(slot: Slot, bits: Buffer): number {
 }
 
 async function bitOperation(
-  host: Host,
+  host: ServerHost,
   client: Client,
   [, name = "", target = "", ...keys]: readonly Text[],
 ): Promise<Reply> {
@@ -71,14 +71,14 @@ function planBitOperation([, name = "", target = "", ...keys]: readonly Text[]):
   return storing(target, keys, (slot, sources) => storeBits(slot, combine(sources.map(bytesIn), operation)));
 }
 
-interface Question {
+interface LcsOptions {
   readonly isLength: boolean;
   readonly isIndexes: boolean;
   readonly withLengths: boolean;
   readonly lengthMin: number;
 }
 
-function questionOf(options: readonly Text[]): Question {
+function lcsOptionsOf(options: readonly Text[]): LcsOptions {
   const names = new Set<string>();
   let lengthMin = 0;
   for (let at = 0; at < options.length; at++) {
@@ -99,7 +99,7 @@ function questionOf(options: readonly Text[]): Question {
 }
 
 function answerOf(
-  { isLength, isIndexes, withLengths, lengthMin }: Question,
+  { isLength, isIndexes, withLengths, lengthMin }: LcsOptions,
   { text, matches }: Common,
 ): Reply {
   if (isLength) return text.length;
@@ -127,12 +127,12 @@ export const COMBINED_VALUES: PlainCommands = {
     arity: -3,
     keys: { first: 1, last: 2, step: 1 },
     async run(host, client, [, one = "", other = "", ...options]) {
-      const question = questionOf(options);
+      const question = lcsOptionsOf(options);
       const [first, second] = (await valuesOf(host, client, [one, other])) as [Buffer, Buffer];
       return answerOf(question, commonOf(first, second));
     },
     together(_host, _client, [, one = "", other = "", ...options]) {
-      const question = questionOf(options);
+      const question = lcsOptionsOf(options);
       return reading([one, other], (slots) =>
         answerOf(question, commonOf(...(slots.map(bytesIn) as [Buffer, Buffer]))),
       );

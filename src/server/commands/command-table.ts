@@ -23,13 +23,15 @@ import { SET_ALGEBRA, SEVERAL_SETS } from "./several-sets.ts";
 import { SNAPSHOT } from "./snapshot.ts";
 import { STRINGS } from "./strings.ts";
 import { WHOLE_DATABASE } from "./whole-database.ts";
-import { createTransactions, type Runner } from "./transactions.ts";
+import { createTransactions, type CommandRunner } from "./transactions.ts";
 
 /**
  * Returns a function that looks up the command named by a request's first word.
  * @param run starts a command that was queued in a transaction
  */
-export function createCommandTable(run: Runner["run"]): (words: readonly Text[]) => Command | undefined {
+export function createCommandTable(
+  run: CommandRunner["run"],
+): (words: readonly Text[]) => Command | undefined {
   const plain = {
     ...CONNECTION,
     ...CLIENTS,

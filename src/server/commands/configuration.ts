@@ -1,6 +1,6 @@
 /** The CONFIG command. Most settings are fixed when the server starts. */
 import { createGlob } from "../glob.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { formatFlags, parseFlags } from "../notification-flags.ts";
 import { Failure, OK, Pairs, type Reply } from "../protocol/reply.ts";
 import { type Text, wordOf } from "../text.ts";
@@ -20,7 +20,7 @@ function settingsOf({
   clientsMax,
   output,
   tunables,
-}: Host): readonly (readonly [string, string])[] {
+}: ServerHost): readonly (readonly [string, string])[] {
   return [
     ["port", String(endpoint.port)],
     ["databases", String(databases)],
@@ -49,7 +49,7 @@ function invalid(name: string, problem: string): Failure {
 }
 
 /** CONFIG SET: applies either all changes or none. Setting a fixed option to its current value is allowed. */
-async function configure(host: Host, words: readonly Text[]): Promise<Reply> {
+async function configure(host: ServerHost, words: readonly Text[]): Promise<Reply> {
   if (words.length % 2 !== 0) throw syntaxError();
   const settings = new Map(settingsOf(host));
   const tuned: Partial<Tunables> = {};
@@ -82,8 +82,8 @@ export const CONFIGURATION: PlainCommands = {
     },
     RESETSTAT: {
       arity: 2,
-      run({ counts, uses }) {
-        uses.reset();
+      run({ counts, commandStats }) {
+        commandStats.reset();
         for (const name of Object.keys(counts) as (keyof typeof counts)[]) counts[name] = 0;
         return OK;
       },

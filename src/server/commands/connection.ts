@@ -1,6 +1,6 @@
 /** Commands about the connection itself. */
 import { type Client, isSubscriber, resetClient } from "../client.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { Failure, OK, Pairs, type Reply, type Status } from "../protocol/reply.ts";
 import type { ProtocolVersion } from "../protocol/reply-writer.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
@@ -11,14 +11,14 @@ import { REDIS_VERSION } from "../redis-version.ts";
 
 const PONG: Status = { status: "PONG" };
 
-function authenticate(host: Host, client: Client, user: Text, password: Text): void {
+function authenticate(host: ServerHost, client: Client, user: Text, password: Text): void {
   if (!host.isPassword(user, password)) {
     throw new Failure("WRONGPASS invalid username-password pair or user is disabled.");
   }
   client.isTrusted = true;
 }
 
-function hello(host: Host, client: Client, [, version, ...options]: readonly Text[]): Reply {
+function hello(host: ServerHost, client: Client, [, version, ...options]: readonly Text[]): Reply {
   if (version !== undefined && !isInteger(version)) {
     throw new Failure("ERR Protocol version is not an integer or out of range");
   }
@@ -58,7 +58,7 @@ export function requireName(name: Text): Text {
 }
 
 /** Parses a database index. @throws Failure if it is out of range */
-export function databaseOf({ databases }: Host, index: Text): number {
+export function databaseOf({ databases }: ServerHost, index: Text): number {
   const database = countOf(index);
   if (database < 0 || database >= databases) throw new Failure("ERR DB index is out of range");
   return database;
@@ -67,7 +67,7 @@ export function databaseOf({ databases }: Host, index: Text): number {
 export const CONNECTION: PlainCommands = {
   PING: {
     arity: -1,
-    isForSubscribers: true,
+    isAllowedWhileSubscribed: true,
     run(_host, client, words) {
       if (words.length > 2) throw wrongArity("ping");
       if (isSubscriber(client) && client.writer.protocol === 2) return ["pong", words[1] ?? ""];
@@ -77,9 +77,9 @@ export const CONNECTION: PlainCommands = {
   ECHO: { arity: 2, run: (_host, _client, [, text = ""]) => text },
   QUIT: {
     arity: -1,
-    isOpen: true,
+    isAllowedBeforeAuth: true,
     isImmediate: true,
-    isForSubscribers: true,
+    isAllowedWhileSubscribed: true,
     run(_host, client) {
       client.quit();
       return OK;
@@ -87,24 +87,24 @@ export const CONNECTION: PlainCommands = {
   },
   RESET: {
     arity: 1,
-    isOpen: true,
+    isAllowedBeforeAuth: true,
     isImmediate: true,
-    isForSubscribers: true,
-    run({ messages, monitors, tracking, isGuarded }, client) {
+    isAllowedWhileSubscribed: true,
+    run({ messages, monitors, tracking, requiresPassword }, client) {
       messages.forget(client);
       monitors.delete(client);
       tracking.end(client);
-      resetClient(client, !isGuarded);
+      resetClient(client, !requiresPassword);
       return { status: "RESET" };
     },
   },
-  HELLO: { arity: -1, isOpen: true, run: hello },
+  HELLO: { arity: -1, isAllowedBeforeAuth: true, run: hello },
   AUTH: {
     arity: -2,
-    isOpen: true,
+    isAllowedBeforeAuth: true,
     run(host, client, words) {
       if (words.length > 3) throw syntaxError();
-      if (words.length === 2 && !host.isGuarded) {
+      if (words.length === 2 && !host.requiresPassword) {
         throw new Failure(
           "ERR AUTH <password> called without any password configured for the default user. Are you sure your " +
             "configuration is correct?",

@@ -7,7 +7,7 @@ import { keyOf, type Text, wordOf } from "../text.ts";
 import type { ClientKeys } from "../tracking/client-keys.ts";
 import { failureOf, wrongArity } from "./failures.ts";
 import type { KeyCommand, Work } from "./key-command.ts";
-import { isChange, type Planned } from "./plan.ts";
+import { isChange, type PerKeyPlan } from "./plan.ts";
 import { changeEach, failureAmong } from "./several-changes.ts";
 import type { Slot } from "./slot.ts";
 
@@ -18,7 +18,7 @@ export interface Database {
 }
 
 /** The clock and the random number source that commands use. */
-export interface Sources {
+export interface CommandSources {
   readonly expiryClock: Pick<Clock, "now">;
   readonly random: () => number;
 }
@@ -34,7 +34,7 @@ const only = ([reply = null]: readonly Reply[]): Reply => reply;
 function plannedAtExecution(
   plan: KeyCommand["plan"],
   words: readonly Text[],
-  { expiryClock, random }: Sources,
+  { expiryClock, random }: CommandSources,
 ): Work {
   return (slot) => plan(words, expiryClock.now().wallMs, random)(slot);
 }
@@ -43,7 +43,7 @@ export function partOf(
   { kind, isBlind, isUnconditional, setsExpiry, plan }: KeyCommand,
   words: readonly Text[],
   nowMs: number,
-  sources: Sources,
+  sources: CommandSources,
 ): Part {
   const isOverwrite = isBlind?.(words, nowMs) === true;
   const key = keyOf(words[1] as Text);
@@ -62,8 +62,8 @@ export function planOf(
   command: KeyCommand,
   words: readonly Text[],
   nowMs: number,
-  sources: Sources,
-): Planned {
+  sources: CommandSources,
+): PerKeyPlan {
   const { step, join = only } = command;
   const perKey = step === undefined ? [words] : wordsPerKey(step, words);
   return { parts: perKey.map((own) => partOf(command, own, nowMs, sources)), join };
@@ -83,7 +83,7 @@ export function runKeyCommand(
   command: KeyCommand,
   words: readonly Text[],
   nowMs: number,
-  sources: Sources,
+  sources: CommandSources,
 ): Reply | Promise<Reply> {
   if (command.step === undefined) return queues.run(keyed, partOf(command, words, nowMs, sources));
   const { parts, join } = planOf(command, words, nowMs, sources);
@@ -137,7 +137,7 @@ function areUnconditional(parts: readonly Part[]): boolean {
  */
 export async function runTogether(
   database: Database,
-  commands: readonly Planned[],
+  commands: readonly PerKeyPlan[],
   guard: ((slot: Slot) => void) | null = null,
 ): Promise<Reply[]> {
   const replies: Reply[][] = commands.map(() => []);
@@ -152,7 +152,7 @@ export async function runTogether(
   // Commands without keys, such as TIME, run within the step of the first key.
   const [firstKey] = byKey.keys();
   const keyless = commands.filter(({ parts }) => parts.length === 0);
-  const keylessReplies = new Map<Planned, Reply>();
+  const keylessReplies = new Map<PerKeyPlan, Reply>();
   await eachOf([...byKey], CONCURRENCY, async ([key, steps]) => {
     const added = key === firstKey ? keyless : [];
     const runAll = (slot: Slot): readonly Reply[] => {
@@ -167,7 +167,7 @@ export async function runTogether(
       for (const [place, { emit }] of steps.entries()) emit(results[place] as Reply);
       for (const [place, command] of added.entries())
         keylessReplies.set(command, results[steps.length + place] as Reply);
-      if (!isRead && steps.some(({ part }) => !isChange(part))) database.keyed.giveUp?.(key);
+      if (!isRead && steps.some(({ part }) => !isChange(part))) database.keyed.invalidateKey?.(key);
     } catch (error) {
       if (guard !== null) throw error;
       for (const { emit } of steps) emit(failureOf(error));

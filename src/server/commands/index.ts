@@ -1,6 +1,6 @@
 /** Validates each command that a client sends, and then queues or starts it. */
 import { type Client, isSubscriber } from "../client.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import type { Overlap, Started } from "../pipeline.ts";
 import { Failure, QUEUED, type Reply, Several } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
@@ -21,17 +21,17 @@ import { unknownCommand } from "./unsupported.ts";
  */
 const HTTP: ReadonlySet<string> = new Set(["POST", "HOST:"]);
 
-export function createCommands(host: Host): Commands {
+export function createCommands(host: ServerHost): Commands {
   return new Commands(host);
 }
 
 export class Commands {
   /** @param isAlone whether the client has no other command in flight or waiting */
   readonly overlapOf: (client: Client, words: readonly Text[], isAlone: boolean) => Overlap;
-  private readonly host: Host;
+  private readonly host: ServerHost;
   private readonly commandOf = createCommandTable((client, words) => this.runNow(client, words));
 
-  constructor(host: Host) {
+  constructor(host: ServerHost) {
     this.host = host;
     this.overlapOf = createOverlapOf(host, this.commandOf);
   }
@@ -44,8 +44,8 @@ export class Commands {
     if (!mayTrack || command?.name === "CLIENT") return this.runOrQueue(client, words, command);
     const endCommand = (): void => this.host.tracking.endCommand(client);
     // CLIENT CACHING applies only to the next command or transaction, whether that succeeds or fails.
-    const endException = (): void => {
-      if (client.tracker !== null && client.transaction === null) client.tracker.isException = false;
+    const endCachingOverride = (): void => {
+      if (client.tracker !== null && client.transaction === null) client.tracker.hasCachingOverride = false;
     };
     let reply: Started = null;
     try {
@@ -55,8 +55,9 @@ export class Commands {
       if (reply instanceof Promise) reply.then(endCommand, endCommand);
       // A key command has already started its reads, and the next command may start before it ends, so reset the flag now.
       // Other commands may start their reads later.
-      if (reply instanceof Promise && command?.key === null) reply.then(endException, endException);
-      else endException();
+      if (reply instanceof Promise && command?.key === null)
+        reply.then(endCachingOverride, endCachingOverride);
+      else endCachingOverride();
     }
   }
 
@@ -102,7 +103,7 @@ export class Commands {
 
   private addToBatch(client: Client, name: string, key: KeyCommand, words: readonly Text[]): Started {
     const { host } = this;
-    const use = host.uses.of(name);
+    const use = host.commandStats.of(name);
     use.calls++;
     try {
       const command = new BatchedCommand(host, client, name, key, words);
@@ -119,7 +120,7 @@ export class Commands {
     const command = this.commandOf(words) as Command;
     const { key, name } = command;
     const { monoMs } = host.turns.now();
-    const use = host.uses.of(name);
+    const use = host.commandStats.of(name);
     use.calls++;
     if (key === null) host.replica?.commit();
     let startedMs: number;
@@ -154,7 +155,7 @@ export class Commands {
       check(client, words, command);
     } catch (error) {
       if (transaction !== null) transaction.hasFailed = true;
-      if (command !== undefined) host.uses.of(command.name).refusals++;
+      if (command !== undefined) host.commandStats.of(command.name).refusals++;
       throw command?.name === "EXEC" ? abortedBy(client, error) : error;
     }
     client.lastCommand = command?.name ?? "";
@@ -174,11 +175,11 @@ function check(client: Client, words: readonly Text[], command: Command | undefi
   const { arity } = command.key ?? command.plain;
   if (!hasArity(words, arity)) throw wrongArity(command.name);
   command.plain?.check?.(words);
-  if (!client.isTrusted && command.plain?.isOpen !== true) {
+  if (!client.isTrusted && command.plain?.isAllowedBeforeAuth !== true) {
     throw new Failure("NOAUTH Authentication required.");
   }
   const { protocol } = client.writer;
-  if (protocol === 2 && command.plain?.isForSubscribers !== true && isSubscriber(client)) {
+  if (protocol === 2 && command.plain?.isAllowedWhileSubscribed !== true && isSubscriber(client)) {
     const allowed =
       "only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
     const called = words.slice(0, command.plain?.hasSubcommands === true ? 2 : 1).map(wordOf);

@@ -1,7 +1,7 @@
 /** INFO, with the Redis field names that dashboards expect. The figures describe this node, and their cost is independent of the key count. */
 import { replicaOf } from "../../node/replica.ts";
 import { namespaceOf } from "../databases.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { isSubscriber } from "../client.ts";
 import { type Reply, Verbatim } from "../protocol/reply.ts";
 import { type Text, wordOf } from "../text.ts";
@@ -9,13 +9,13 @@ import type { PlainCommands } from "./plain-command.ts";
 import { REDIS_VERSION } from "../redis-version.ts";
 
 type Fields = Readonly<Record<string, string | number>>;
-type Section = (host: Host) => Fields | Promise<Fields>;
+type Section = (host: ServerHost) => Fields | Promise<Fields>;
 
-function uptimeSeconds({ clock, startedMs }: Host): number {
+function uptimeSeconds({ clock, startedMs }: ServerHost): number {
   return Math.floor((clock.now().monoMs - startedMs) / 1000);
 }
 
-async function keyspace({ cache, databases }: Host): Promise<Fields> {
+async function keyspace({ cache, databases }: ServerHost): Promise<Fields> {
   const replica = replicaOf(cache);
   if (replica === null) return {};
   const sizes = await Promise.all(
@@ -115,8 +115,8 @@ const SECTIONS: Readonly<Record<string, Section>> = {
       cache_transactions_declined: batches.splits,
     };
   },
-  commandstats({ uses }) {
-    const used = [...uses.commands].filter(([, { calls, refusals }]) => calls + refusals > 0);
+  commandstats({ commandStats }) {
+    const used = [...commandStats.commands].filter(([, { calls, refusals }]) => calls + refusals > 0);
     return Object.fromEntries(
       used.map(([name, { calls, totalMs, refusals, failures }]) => {
         const micros = Math.round(totalMs * 1000);
@@ -129,8 +129,10 @@ const SECTIONS: Readonly<Record<string, Section>> = {
       }),
     );
   },
-  errorstats: ({ uses }) =>
-    Object.fromEntries([...uses.errors].map(([kind, count]) => [`errorstat_${kind}`, `count=${count}`])),
+  errorstats: ({ commandStats }) =>
+    Object.fromEntries(
+      [...commandStats.errors].map(([kind, count]) => [`errorstat_${kind}`, `count=${count}`]),
+    ),
   keyspace,
 };
 
@@ -141,7 +143,7 @@ function isAsked(section: string, names: readonly string[]): boolean {
   return (names.length === 0 || names.includes("default")) && !ONLY_IF_ASKED.has(section);
 }
 
-async function describe(host: Host, names: readonly string[]): Promise<Reply> {
+async function describe(host: ServerHost, names: readonly string[]): Promise<Reply> {
   const parts: string[] = [];
   for (const [name, fieldsOf] of Object.entries(SECTIONS)) {
     if (!isAsked(name, names)) continue;

@@ -1,7 +1,7 @@
 /** OBJECT and MEMORY, which tools use to inspect individual values, for example to find large keys. */
 import type { Client } from "../client.ts";
 import { type Collection, fieldsOf, isCollection, namesOf, typeOf } from "../collection.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { Failure } from "../protocol/reply.ts";
 import { bytesOf, keyOf, optionOf, type Text, wordOf } from "../text.ts";
 import { read } from "./execute.ts";
@@ -13,7 +13,7 @@ import { type Subcommands, withSubcommands } from "./subcommands.ts";
 /** Redis reports the encoding `embstr` for strings up to this length, and `raw` for longer ones. */
 const SHORT_LENGTH_MAX = 44;
 
-function collectionEncodingOf(value: Collection, { tunables }: Host): string {
+function collectionEncodingOf(value: Collection, { tunables }: ServerHost): string {
   if (typeOf(value) === "set") {
     return value.size <= tunables["set-max-intset-entries"] && namesOf(value).every(isInteger)
       ? "intset"
@@ -25,7 +25,7 @@ function collectionEncodingOf(value: Collection, { tunables }: Host): string {
     : "hashtable";
 }
 
-function encodingOf(value: Text | Collection, _key: Text, host: Host): string {
+function encodingOf(value: Text | Collection, _key: Text, host: ServerHost): string {
   if (isCollection(value)) return collectionEncodingOf(value, host);
   if (isInteger(value)) return "int";
   return bytesOf(value).length <= SHORT_LENGTH_MAX ? "embstr" : "raw";
@@ -36,9 +36,9 @@ const OVERHEAD_BYTES = 200;
 
 /** Creates a subcommand that describes a key's value, and replies with null if the key is missing. */
 function about(
-  describe: (value: Text | Collection, key: Text, host: Host) => string | number,
+  describe: (value: Text | Collection, key: Text, host: ServerHost) => string | number,
 ): PlainCommand["run"] {
-  return async (host: Host, client: Client, [, , key = ""]: readonly Text[]) => {
+  return async (host: ServerHost, client: Client, [, , key = ""]: readonly Text[]) => {
     const value = await read(host.databaseOf(client), keyOf(key), ({ content }) => content);
     return value === null ? null : describe(value, key, host);
   };

@@ -16,7 +16,7 @@ function countOf(topic: Topic, { channels, patterns, shards }: Client): number {
 function subscription(word: string, topic: Topic): PlainCommand {
   return {
     arity: -2,
-    isForSubscribers: true,
+    isAllowedWhileSubscribed: true,
     run({ messages }, client, [, ...names]) {
       const answers = names.map((name): Reply => {
         messages.subscribe(topic, client, name);
@@ -31,7 +31,7 @@ function subscription(word: string, topic: Topic): PlainCommand {
 function cancellation(word: string, topic: Topic): PlainCommand {
   return {
     arity: -1,
-    isForSubscribers: true,
+    isAllowedWhileSubscribed: true,
     run({ messages }, client, [, ...names]) {
       const ended = names.length > 0 ? names : [...client[topic]].map(clientKeyOf);
       if (ended.length === 0) return new Several([new Push([word, null, countOf(topic, client)])]);

@@ -3,7 +3,7 @@
  * to the destination before it is removed from the source, so a failure in between can duplicate it but never lose it.
  */
 import type { Client } from "../client.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { WITH_END } from "../../operations/exact-end.ts";
 import type { Entry, KeyedOperations } from "../../operations/keyed-operations.ts";
 import type { KeyEvent } from "../notification-flags.ts";
@@ -18,7 +18,7 @@ import { moving, type Plan, storing } from "./plan.ts";
 import { nextOf } from "./slot.ts";
 
 /** The source or destination of a move: a key, with the means to read and change it in its database. */
-interface Place {
+interface KeyLocation {
   readonly key: string;
   readonly database: number;
   readonly keyed: KeyedOperations;
@@ -34,24 +34,29 @@ interface Copy {
 
 const isNothing = ({ value }: Entry): boolean => value === undefined;
 
-function placeOf(host: Host, client: Client, key: Text, database = client.database): Place {
+function locationOf(host: ServerHost, client: Client, key: Text, database = client.database): KeyLocation {
   const keyed = host.keyedOf(database);
   const notify = (...events: KeyEvent[]): void => host.notifications.publish(database, keyOf(key), events);
   return { key: keyOf(key), database, keyed, changes: host.databaseOf(client, database), notify };
 }
 
 /** Reads the key with its version, after the commands that are queued for it. */
-async function entryAt({ key, keyed, changes }: Place): Promise<Entry> {
+async function entryAt({ key, keyed, changes }: KeyLocation): Promise<Entry> {
   await changes.queues.drained(keyed, key);
   return keyed.read(key, WITH_END);
 }
 
-function isSame(from: Place, to: Place): boolean {
+function isSame(from: KeyLocation, to: KeyLocation): boolean {
   return from.key === to.key && from.database === to.database;
 }
 
 /** Copies the entry to the destination. Returns null if `isKept` is set and the destination holds another value. */
-async function write(to: Place, entry: Entry, last: Copy | null, isKept: boolean): Promise<Copy | null> {
+async function write(
+  to: KeyLocation,
+  entry: Entry,
+  last: Copy | null,
+  isKept: boolean,
+): Promise<Copy | null> {
   const expiry = expiryIn(entry);
   for (;;) {
     const held = await entryAt(to);
@@ -70,7 +75,7 @@ async function write(to: Place, entry: Entry, last: Copy | null, isKept: boolean
 }
 
 /** Removes the value if it still has this version. Otherwise reports whether the key was changed or deleted. */
-function removeVersion(from: Place, version: string | null): Promise<"removed" | "changed" | "gone"> {
+function removeVersion(from: KeyLocation, version: string | null): Promise<"removed" | "changed" | "gone"> {
   return from.changes.keyed.updateEntry(from.key, (entry) => {
     if (entry === undefined) return { result: "gone" };
     return entry.version === version
@@ -80,7 +85,7 @@ function removeVersion(from: Place, version: string | null): Promise<"removed" |
 }
 
 /** Restores the value that the copy replaced, unless the key has been changed since. */
-function undo(to: Place, { version, before }: Copy): Promise<void> {
+function undo(to: KeyLocation, { version, before }: Copy): Promise<void> {
   return to.changes.keyed.updateEntry(to.key, (entry) => {
     if (entry?.version !== version) return { result: undefined };
     return {
@@ -95,7 +100,11 @@ function undo(to: Place, { version, before }: Copy): Promise<void> {
  *
  * @param isKept if true, an existing value at the destination is kept, and nothing is moved
  */
-async function move(from: Place, to: Place, isKept: boolean): Promise<"moved" | "occupied" | "missing"> {
+async function move(
+  from: KeyLocation,
+  to: KeyLocation,
+  isKept: boolean,
+): Promise<"moved" | "occupied" | "missing"> {
   let copy: Copy | null = null;
   try {
     for (;;) {
@@ -122,7 +131,7 @@ async function move(from: Place, to: Place, isKept: boolean): Promise<"moved" | 
   }
 }
 
-async function copy(from: Place, to: Place, isReplaced: boolean): Promise<Reply> {
+async function copy(from: KeyLocation, to: KeyLocation, isReplaced: boolean): Promise<Reply> {
   const entry = await entryAt(from);
   if (isNothing(entry)) return 0;
   return change(
@@ -140,12 +149,12 @@ async function copy(from: Place, to: Place, isReplaced: boolean): Promise<Reply>
 const SAME = "ERR source and destination objects are the same";
 
 async function rename(
-  host: Host,
+  host: ServerHost,
   client: Client,
   [, source = "", target = ""]: readonly Text[],
   isKept: boolean,
 ): Promise<boolean> {
-  const [from, to] = [placeOf(host, client, source), placeOf(host, client, target)];
+  const [from, to] = [locationOf(host, client, source), locationOf(host, client, target)];
   const end = isSame(from, to)
     ? isNothing(await entryAt(from))
       ? "missing"
@@ -165,7 +174,7 @@ function planRename([, source = "", target = ""]: readonly Text[], isKept: boole
 }
 
 function copyOptionsOf(
-  host: Host,
+  host: ServerHost,
   client: Client,
   [, source = "", target = "", ...options]: readonly Text[],
 ) {
@@ -202,7 +211,7 @@ export const MOVES: PlainCommands = {
     isWrite: true,
     run(host, client, words) {
       const { source, target, database, isReplaced } = copyOptionsOf(host, client, words);
-      return copy(placeOf(host, client, source), placeOf(host, client, target, database), isReplaced);
+      return copy(locationOf(host, client, source), locationOf(host, client, target, database), isReplaced);
     },
     together(host, client, words) {
       const { source, target, database, isReplaced } = copyOptionsOf(host, client, words);
@@ -219,7 +228,10 @@ export const MOVES: PlainCommands = {
     keys: { first: 1, last: 1, step: 1 },
     isWrite: true,
     async run(host, client, [, key = "", database = ""]) {
-      const [from, to] = [placeOf(host, client, key), placeOf(host, client, key, databaseOf(host, database))];
+      const [from, to] = [
+        locationOf(host, client, key),
+        locationOf(host, client, key, databaseOf(host, database)),
+      ];
       if (isSame(from, to)) throw new Failure(SAME);
       return (await move(from, to, true)) === "moved" ? 1 : 0;
     },

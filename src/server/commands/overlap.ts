@@ -4,7 +4,7 @@
  */
 import type { Client } from "../client.ts";
 import { sha1 } from "../digests.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import type { Overlap } from "../pipeline.ts";
 import { keyOf, type Text, wordOf } from "../text.ts";
 import type { Command } from "./catalogue.ts";
@@ -29,7 +29,7 @@ function costOf(keys: number, words: readonly Text[]): number {
 }
 
 export function createOverlapOf(
-  host: Pick<Host, "scripts" | "cache" | "pipelineOrder" | "batches" | "replica">,
+  host: Pick<ServerHost, "scripts" | "cache" | "pipelineOrder" | "batches" | "replica">,
   commandOf: (words: readonly Text[]) => Command | undefined,
 ): (client: Client, words: readonly Text[], isAlone: boolean) => Overlap {
   const { scripts, cache, pipelineOrder, batches } = host;

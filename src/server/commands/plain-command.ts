@@ -1,5 +1,5 @@
 import type { Client } from "../client.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import type { Reply } from "../protocol/reply.ts";
 import type { Text } from "../text.ts";
 import type { Plan } from "./plan.ts";
@@ -18,14 +18,14 @@ export interface PlainCommand {
   readonly arity: number;
   /** Validates the arguments before the command runs or is queued in a transaction. @throws Failure */
   readonly check?: (words: readonly Text[]) => void;
-  readonly run: (host: Host, client: Client, words: readonly Text[]) => Reply | Promise<Reply>;
+  readonly run: (host: ServerHost, client: Client, words: readonly Text[]) => Reply | Promise<Reply>;
   /**
    * Plans the command as one atomic step in the client's database, for batches and transactions. Returns null if that is
    * impossible.
    * @throws Failure
    */
   readonly together?: (
-    host: Host,
+    host: ServerHost,
     client: Client,
     words: readonly Text[],
     nowMs: number,
@@ -40,9 +40,9 @@ export interface PlainCommand {
   /** Whether the command runs immediately inside MULTI, instead of being queued until EXEC. */
   readonly isImmediate?: boolean;
   /** Whether the command is allowed before authentication. */
-  readonly isOpen?: boolean;
+  readonly isAllowedBeforeAuth?: boolean;
   /** Whether a RESP2 client may send the command while it has subscriptions. */
-  readonly isForSubscribers?: boolean;
+  readonly isAllowedWhileSubscribed?: boolean;
 }
 
 export type PlainCommands = Readonly<Record<string, PlainCommand>>;

@@ -6,7 +6,7 @@ import { keyOf, type Text } from "../text.ts";
 import { failureOf } from "./failures.ts";
 import type { Slot } from "./slot.ts";
 
-export interface Use {
+export interface KeyUse {
   readonly key: string;
   /** See `KeyStep.kind`. An `overwrite` must happen regardless of the values of the other keys. */
   readonly kind: "read" | "time" | "write" | "overwrite";
@@ -22,7 +22,7 @@ export interface Slots {
 
 export interface Plan<Result = Reply> {
   /** The keys in the order in which they are used. A key may occur several times. */
-  readonly uses: readonly Use[];
+  readonly uses: readonly KeyUse[];
   /** Whether the plan compares the versions of watched keys, using `Slot.isAt`. */
   readonly isWatched?: boolean;
   /** Runs the command, possibly more than once. Call it through `attempt`, which undoes its changes if it throws. */
@@ -30,12 +30,12 @@ export interface Plan<Result = Reply> {
 }
 
 /** A key command, split into one independent step per key. */
-export interface Planned {
+export interface PerKeyPlan {
   readonly parts: readonly KeyStep<Reply>[];
   readonly join: (replies: readonly Reply[]) => Reply;
 }
 
-export function isChange({ kind }: Use): boolean {
+export function isChange({ kind }: KeyUse): boolean {
   return kind === "write" || kind === "overwrite";
 }
 
@@ -60,7 +60,7 @@ function runStep(step: KeyStep<Reply>, slots: Slots): Reply {
   return step.work(isChange(step) ? slots.of(step.key) : slots.read(step.key));
 }
 
-export function planFor({ parts, join }: Planned): Plan {
+export function planFor({ parts, join }: PerKeyPlan): Plan {
   return {
     uses: parts,
     run: (slots) => join(parts.map((part) => runStep(part, slots))),
@@ -68,7 +68,7 @@ export function planFor({ parts, join }: Planned): Plan {
 }
 
 export function reading(keys: readonly Text[], answer: (slots: readonly Slot[]) => Reply): Plan {
-  const uses = keys.map((key): Use => ({ key: keyOf(key), kind: "read" }));
+  const uses = keys.map((key): KeyUse => ({ key: keyOf(key), kind: "read" }));
   return { uses, run: (slots) => answer(uses.map(({ key }) => slots.read(key))) };
 }
 
@@ -79,7 +79,7 @@ export function storing(
   store: (slot: Slot, sources: readonly Slot[]) => Reply,
 ): Plan {
   const key = keyOf(target);
-  const read = sources.map((source): Use => ({ key: keyOf(source), kind: "read" }));
+  const read = sources.map((source): KeyUse => ({ key: keyOf(source), kind: "read" }));
   return {
     uses: [...read, { key, kind: "write" }],
     run: (slots) =>
@@ -134,7 +134,7 @@ export function inSequence(plans: readonly Plan[]): Plan<Reply[]> {
 }
 
 /** Merges one more use into a key's overall access kind. If the first use is an overwrite, the old value is never needed. */
-export function kindAfter(before: Access["kind"] | undefined, { kind }: Use): Access["kind"] {
+export function kindAfter(before: Access["kind"] | undefined, { kind }: KeyUse): Access["kind"] {
   const next = kind === "time" ? "read" : kind;
   if (before === undefined) return next;
   return before === "read" && next !== "read" ? "write" : before;

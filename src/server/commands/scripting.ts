@@ -4,13 +4,13 @@
  * have been read. A script that fails changes nothing.
  */
 import type { Client } from "../client.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import type { RunCommand, Script } from "../scripts/interpreter.ts";
 import { sha1 } from "../digests.ts";
 import { keyOf, optionOf, type Text, wordOf } from "../text.ts";
 import { keyPlanOf } from "./batched-command.ts";
-import { change, type Sources } from "./execute.ts";
+import { change, type CommandSources } from "./execute.ts";
 import { wrongArity } from "./failures.ts";
 import { hasArity, type KeyCommand } from "./key-command.ts";
 import { countOf } from "./numbers.ts";
@@ -106,11 +106,11 @@ function commandsOn(
   { keyCommandOf, isCommand }: CommandLookup,
   slots: Slots,
   keys: ReadonlySet<string>,
-  { expiryClock, random }: Sources,
+  { expiryClock, random }: CommandSources,
   isReader: boolean,
 ): RunCommand {
   const now = expiryClock.now();
-  const frozen: Sources = { expiryClock: { now: () => now }, random };
+  const frozen: CommandSources = { expiryClock: { now: () => now }, random };
   return (words) => {
     const name = optionOf(words[0] as Text);
     if (name === "TIME") return timeReply(now.wallMs);
@@ -136,7 +136,7 @@ function commandsOn(
 
 function planScript(
   lookup: CommandLookup,
-  host: Host,
+  host: ServerHost,
   words: readonly Text[],
   areAtomic: boolean,
 ): Plan | Promise<Plan> {
@@ -179,15 +179,15 @@ function planScript(
 }
 
 /** Runs a script's plan as one atomic update of its only key. */
-function runPlan(host: Host, client: Client, plan: Plan): Reply | Promise<Reply> {
+function runPlan(host: ServerHost, client: Client, plan: Plan): Reply | Promise<Reply> {
   const key = plan.uses[0]?.key;
   const runOn = (slot: Slot): Reply => plan.run({ of: () => slot, read: () => slot });
   if (key === undefined) return runOn(new Slot(undefined));
   const database = host.databaseOf(client);
   const { keyed } = database;
   const ran = change(database, key, runOn);
-  if (keyed.giveUp === undefined) return ran;
+  if (keyed.invalidateKey === undefined) return ran;
   return ran.finally(() => {
-    if (plan.uses[0]?.isSeen === true) keyed.giveUp?.(key);
+    if (plan.uses[0]?.isSeen === true) keyed.invalidateKey?.(key);
   });
 }

@@ -1,11 +1,11 @@
 /** MSETEX: sets several keys with the same TTL. */
 import { Failure, type Reply } from "../protocol/reply.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
 import { runTogether, planOf } from "./execute.ts";
 import { syntaxError, wrongArity } from "./failures.ts";
 import type { PlainCommands } from "./plain-command.ts";
-import { inSequence, planFor, type Planned } from "./plan.ts";
+import { inSequence, planFor, type PerKeyPlan } from "./plan.ts";
 import { set } from "./set.ts";
 import { failureAmong } from "./several-changes.ts";
 
@@ -13,11 +13,11 @@ const OPTION = /^(?:NX|XX|KEEPTTL|EX|PX|EXAT|PXAT)$/;
 
 /** Expands MSETEX into one SET per key. @throws Failure */
 function setsOf(
-  host: Host,
+  host: ServerHost,
   [, given = "", ...words]: readonly Text[],
   nowMs: number,
   areAtomic: boolean,
-): Planned[] {
+): PerKeyPlan[] {
   const count = /^\d{1,9}$/.test(wordOf(given)) ? Number(wordOf(given)) : 0;
   if (count === 0) throw new Failure("ERR invalid numkeys value");
   if (words.length < 2 * count) throw wrongArity("msetex");

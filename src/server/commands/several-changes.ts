@@ -5,7 +5,7 @@ import { failureOf, StoreFailure, UncertainFailure } from "./failures.ts";
 
 const NOTHING_HAPPENED = "CLUSTERDOWN ";
 
-const isUndone = (reply: Reply): boolean =>
+const hadNoEffect = (reply: Reply): boolean =>
   reply instanceof Failure && reply.message.startsWith(NOTHING_HAPPENED);
 
 const isRejected = (reply: Reply): boolean =>
@@ -14,8 +14,9 @@ const isRejected = (reply: Reply): boolean =>
 /** Returns the command's error reply if any change failed. It reports "nothing happened" only if that is true for every key. */
 export function failureAmong(replies: readonly Reply[]): Failure | undefined {
   const failure = replies.find((reply) => reply instanceof Failure);
-  if (!(failure instanceof StoreFailure) || replies.every(isUndone)) return failure;
-  if (!isUndone(failure)) return replies.every(isRejected) ? failure : new UncertainFailure(failure.message);
+  if (!(failure instanceof StoreFailure) || replies.every(hadNoEffect)) return failure;
+  if (!hadNoEffect(failure))
+    return replies.every(isRejected) ? failure : new UncertainFailure(failure.message);
   const reason = failure.message.slice(NOTHING_HAPPENED.length);
   return new UncertainFailure(`UNCERTAIN some of the keys may have changed, and others have not. ${reason}`);
 }

@@ -2,14 +2,14 @@
 import type { Backups } from "../../operations/backup/backups.ts";
 import type { ImportMode } from "../../operations/backup/import-entry.ts";
 import type { SnapshotEntry } from "../../storage/wal/snapshot-format.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { Failure } from "../protocol/reply.ts";
 import { type Text, wordOf } from "../text.ts";
 import { countOf } from "./numbers.ts";
 import type { PlainCommand, PlainCommands } from "./plain-command.ts";
 import { withSubcommands } from "./subcommands.ts";
 
-function backupsOf({ replica }: Host): Backups {
+function backupsOf({ replica }: ServerHost): Backups {
   if (replica === null) throw new Failure("ERR the cache behind this server does not support backups");
   return replica.backups;
 }

@@ -8,7 +8,7 @@ import { expiryOf, type ExpiryOption, expiryOptionAt } from "./expiry-options.ts
 import { wrongArity } from "./failures.ts";
 import type { KeyCommand, KeyCommands } from "./key-command.ts";
 import { countOf, decimalSumOf, integerOf, negated, sumOf } from "./numbers.ts";
-import { requireLength, withRoom } from "./room.ts";
+import { requireLength, paddedCopy } from "./string-length.ts";
 import { deleteIf, set } from "./set.ts";
 import type { Slot } from "./slot.ts";
 
@@ -192,7 +192,7 @@ export const STRINGS: KeyCommands = {
       return (slot): Reply => {
         const held = bytesOf(slot.text ?? "");
         if (bytes.length === 0) return held.length;
-        const next = withRoom(held, start, bytes.length);
+        const next = paddedCopy(held, start, bytes.length);
         next.set(bytes, start);
         slot.put("setrange", textOf(next));
         return next.length;

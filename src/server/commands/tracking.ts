@@ -1,14 +1,14 @@
 /** The CLIENT subcommands for client-side caching: TRACKING, CACHING, TRACKINGINFO and GETREDIR. */
 import type { Client, Tracker } from "../client.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { Failure, Members, OK, Pairs, type Reply } from "../protocol/reply.ts";
 import { optionOf, type Text, textOf } from "../text.ts";
-import { beginningOf } from "../tracking/tracking.ts";
+import { byteStringOf } from "../tracking/tracking.ts";
 import { syntaxError } from "./failures.ts";
 import { countOf } from "./numbers.ts";
 import type { Subcommands } from "./subcommands.ts";
 
-interface Wanted {
+interface TrackingOptions {
   redirect: number;
   readonly prefixes: Text[];
   readonly flags: Set<string>;
@@ -16,8 +16,8 @@ interface Wanted {
 
 const FLAGS: ReadonlySet<string> = new Set(["BCAST", "OPTIN", "OPTOUT", "NOLOOP"]);
 
-function wantedOf({ clients }: Host, options: readonly Text[]): Wanted {
-  const wanted: Wanted = { redirect: 0, prefixes: [], flags: new Set() };
+function wantedOf({ clients }: ServerHost, options: readonly Text[]): TrackingOptions {
+  const wanted: TrackingOptions = { redirect: 0, prefixes: [], flags: new Set() };
   for (let at = 0; at < options.length; at++) {
     const option = optionOf(options[at] as Text);
     const value = options[at + 1];
@@ -38,7 +38,7 @@ function wantedOf({ clients }: Host, options: readonly Text[]): Wanted {
 }
 
 /** @throws Failure if the options conflict with each other, or with the client's current tracking mode */
-function requireCompatible({ flags, prefixes }: Wanted, before: Tracker | null): void {
+function requireCompatible({ flags, prefixes }: TrackingOptions, before: Tracker | null): void {
   const isBroadcast = flags.has("BCAST");
   const other = "before disabling tracking for this client, and then re-enabling it with a different mode.";
   if (!isBroadcast && prefixes.length > 0) {
@@ -63,7 +63,7 @@ function requireCompatible({ flags, prefixes }: Wanted, before: Tracker | null):
 
 /** Returns the client's existing and new prefixes, sorted. @throws Failure if any of them overlap */
 function prefixesOf(given: readonly Text[], had: readonly string[]): readonly string[] {
-  const wanted = given.map(beginningOf);
+  const wanted = given.map(byteStringOf);
   const overlap = (one: string, other: string): boolean => one.startsWith(other) || other.startsWith(one);
   const refuse = (one: string, which: string, other: string): never => {
     const shown = [one, other].map((prefix) => Buffer.from(prefix, "latin1").toString());
@@ -81,7 +81,7 @@ function prefixesOf(given: readonly Text[], had: readonly string[]): readonly st
   return [...had, ...wanted].sort();
 }
 
-async function track(host: Host, client: Client, options: readonly Text[]): Promise<Reply> {
+async function track(host: ServerHost, client: Client, options: readonly Text[]): Promise<Reply> {
   const { tracker: before } = client;
   const wanted = wantedOf(host, options);
   requireCompatible(wanted, before);
@@ -90,23 +90,23 @@ async function track(host: Host, client: Client, options: readonly Text[]): Prom
     redirect,
     prefixes: flags.has("BCAST") ? prefixesOf(wanted.prefixes, before?.prefixes ?? []) : null,
     mode: flags.has("OPTIN") ? "optin" : flags.has("OPTOUT") ? "optout" : "all",
-    isDeafToItself: flags.has("NOLOOP"),
+    isNoLoop: flags.has("NOLOOP"),
     own: before?.own ?? new Map(),
-    isException: false,
-    isBroken: false,
+    hasCachingOverride: false,
+    isRedirectBroken: false,
   });
   return OK;
 }
 
 function flagsOf(tracker: Tracker | null): readonly string[] {
   if (tracker === null) return ["off"];
-  const { prefixes, mode, isException, isDeafToItself, isBroken } = tracker;
+  const { prefixes, mode, hasCachingOverride, isNoLoop, isRedirectBroken } = tracker;
   const flags = ["on"];
   if (prefixes !== null) flags.push("bcast");
   if (mode !== "all") flags.push(mode);
-  if (isException) flags.push(mode === "optin" ? "caching-yes" : "caching-no");
-  if (isDeafToItself) flags.push("noloop");
-  if (isBroken) flags.push("broken_redirect");
+  if (hasCachingOverride) flags.push(mode === "optin" ? "caching-yes" : "caching-no");
+  if (isNoLoop) flags.push("noloop");
+  if (isRedirectBroken) flags.push("broken_redirect");
   return flags;
 }
 
@@ -139,7 +139,7 @@ export const TRACKING: Subcommands = {
           `ERR CLIENT CACHING ${answer} is only valid when tracking is enabled in ${name} mode.`,
         );
       }
-      tracker.isException = true;
+      tracker.hasCachingOverride = true;
       return OK;
     },
   },

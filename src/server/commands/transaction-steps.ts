@@ -2,7 +2,7 @@
 import { WITH_END } from "../../operations/exact-end.ts";
 import type { Access } from "../../policies/transaction.ts";
 import type { Client } from "../client.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import type { Reply } from "../protocol/reply.ts";
 import type { Text } from "../text.ts";
 import { keyPlanOf, weightOf } from "./batched-command.ts";
@@ -19,7 +19,7 @@ import {
   kindAfter,
   type Plan,
   planFor,
-  type Planned,
+  type PerKeyPlan,
 } from "./plan.ts";
 import { Slot, storedFormOf, type Trail } from "./slot.ts";
 
@@ -27,16 +27,16 @@ export interface TransactionStep {
   readonly words: readonly Text[];
   readonly plan: Plan;
   /** How to run the command if the transaction has to be split. */
-  readonly apart: Planned | PlainCommand;
+  readonly apart: PerKeyPlan | PlainCommand;
 }
 
 export function keyStepOf(
-  host: Host,
+  host: ServerHost,
   command: KeyCommand,
   words: readonly Text[],
   nowMs: number,
 ): TransactionStep {
-  let apart: Planned;
+  let apart: PerKeyPlan;
   try {
     apart = planOf(command, words, nowMs, host);
   } catch (error) {
@@ -53,7 +53,7 @@ export function keyStepOf(
 }
 
 export function runAsOne<Result>(
-  host: Host,
+  host: ServerHost,
   client: Client,
   steps: readonly TransactionStep[],
   plan: Plan<Result>,
@@ -68,7 +68,11 @@ export function runAsOne<Result>(
 }
 
 /** Returns one reply per step. The promise rejects only if the steps fail as a whole. */
-export function runSteps(host: Host, client: Client, steps: readonly TransactionStep[]): Promise<Reply[]> {
+export function runSteps(
+  host: ServerHost,
+  client: Client,
+  steps: readonly TransactionStep[],
+): Promise<Reply[]> {
   const plan = inSequence(steps.map((step) => step.plan));
   return runAsOne(host, client, steps, plan, async () => {
     const key = host.replica?.canUpdate === false ? null : targetOf(steps);
@@ -103,9 +107,13 @@ function commonFailure(
 }
 
 /** Runs the steps key by key. Consecutive key commands are atomic per key, and any other command runs separately between them. */
-async function runApart(host: Host, client: Client, steps: readonly TransactionStep[]): Promise<Reply[]> {
+async function runApart(
+  host: ServerHost,
+  client: Client,
+  steps: readonly TransactionStep[],
+): Promise<Reply[]> {
   const replies: Reply[][] = [];
-  const planned: Planned[] = [];
+  const planned: PerKeyPlan[] = [];
   for (const { words, apart } of steps) {
     if ("parts" in apart) {
       planned.push(apart);
@@ -141,7 +149,7 @@ function targetOf(steps: readonly TransactionStep[]): string | null {
 
 /** Runs all commands within one atomic update of the target key, and then stores the final state of the other keys. */
 async function runAtTarget(
-  host: Host,
+  host: ServerHost,
   client: Client,
   plan: Plan<Reply[]>,
   target: string,
@@ -162,7 +170,7 @@ async function runAtTarget(
     },
     WITH_END,
   );
-  keyed.giveUp?.(target);
+  keyed.invalidateKey?.(target);
   try {
     for (const [key, { isEmpty, value, expiry }] of slots) {
       if (key === target) continue;

@@ -1,17 +1,17 @@
 /** MULTI, EXEC and WATCH. See `transaction-steps.ts` for when the commands of a transaction are atomic. */
-import type { Client, Transaction } from "../client.ts";
-import type { Host } from "../host.ts";
+import type { Client, QueuedTransaction } from "../client.ts";
+import type { ServerHost } from "../host.ts";
 import { Failure, NO_LIST, OK, type Reply } from "../protocol/reply.ts";
 import { keyOf, optionOf, type Text } from "../text.ts";
 import type { Command } from "./catalogue.ts";
 import { runTogether } from "./execute.ts";
 import { failureOf, StoreFailure } from "./failures.ts";
 import type { PlainCommands } from "./plain-command.ts";
-import { failing, inSequence, type Plan, planFor, type Use, type Planned } from "./plan.ts";
+import { failing, inSequence, type Plan, planFor, type KeyUse, type PerKeyPlan } from "./plan.ts";
 import { timeReply } from "./server-commands.ts";
 import { keyStepOf, runAsOne, runSteps, type TransactionStep } from "./transaction-steps.ts";
 
-export interface Runner {
+export interface CommandRunner {
   commandOf(words: readonly Text[]): Command | undefined;
   run(client: Client, words: readonly Text[]): Reply | Promise<Reply>;
 }
@@ -24,7 +24,7 @@ export function abortedBy(client: Client, problem: unknown): Failure {
   return new Failure(`EXECABORT Transaction discarded because of: ${reason}`);
 }
 
-function takeTransaction(client: Client, name: string): Transaction {
+function takeTransaction(client: Client, name: string): QueuedTransaction {
   const { transaction } = client;
   if (transaction === null) throw new Failure(`ERR ${name} without MULTI`);
   client.transaction = null;
@@ -33,7 +33,7 @@ function takeTransaction(client: Client, name: string): Transaction {
 
 /** Plans a queued command as a transaction step. Returns null if it cannot be planned as an operation on keys. */
 function stepOf(
-  host: Host,
+  host: ServerHost,
   client: Client,
   { name, key, plain }: Command,
   words: readonly Text[],
@@ -41,7 +41,7 @@ function stepOf(
 ): TransactionStep | Promise<TransactionStep> | null {
   if (key !== null) return keyStepOf(host, key, words, nowMs);
   if (name === "TIME") {
-    const apart: Planned = { parts: [], join: () => timeReply(host.expiryClock.now().wallMs) };
+    const apart: PerKeyPlan = { parts: [], join: () => timeReply(host.expiryClock.now().wallMs) };
     return { words, plan: planFor(apart), apart };
   }
   const stepFor = (plan: Plan): TransactionStep => ({ words, plan, apart: plain });
@@ -56,7 +56,7 @@ function stepOf(
 
 /** Adds each command of a transaction to the statistics. Calls of commands without keys were already counted when they ran. */
 function countEach(
-  { counts, uses }: Host,
+  { counts, commandStats }: ServerHost,
   commands: readonly (readonly Text[])[],
   replies: readonly Reply[],
   stepped: ReadonlySet<number>,
@@ -66,10 +66,10 @@ function countEach(
     const hasFailed = reply instanceof Failure;
     if (hasFailed) {
       counts.failures++;
-      uses.noteError(reply.message);
+      commandStats.noteError(reply.message);
     }
     if (!stepped.has(place)) continue;
-    const use = uses.of(optionOf(words[0] as Text));
+    const use = commandStats.of(optionOf(words[0] as Text));
     use.calls++;
     if (hasFailed) use.failures++;
   }
@@ -96,10 +96,10 @@ const isPostponed = ([name = ""]: readonly Text[]): boolean => POSTPONED.has(opt
  * @param runKeys runs the key commands. If it throws, the whole transaction fails, unless an earlier part has already run.
  */
 async function runAll(
-  host: Host,
+  host: ServerHost,
   client: Client,
   commands: readonly (readonly Text[])[],
-  runner: Runner,
+  runner: CommandRunner,
   isWatched = false,
   runKeys = (steps: readonly TransactionStep[]) => runSteps(host, client, steps),
 ): Promise<Reply> {
@@ -153,17 +153,17 @@ async function runAll(
 }
 
 /** Thrown when a watched key has changed, which aborts the transaction. */
-class Overtaken extends Error {}
+class WatchedKeyChanged extends Error {}
 
 const crossSlot = (): Failure =>
   new Failure("CROSSSLOT a transaction can watch one key, and then concerns that key alone");
 
 /** Runs the transaction only if no watched key has changed. */
 async function runWatched(
-  host: Host,
+  host: ServerHost,
   client: Client,
   commands: readonly (readonly Text[])[],
-  runner: Runner,
+  runner: CommandRunner,
 ): Promise<Reply> {
   const watched = [...client.watched.values()];
   client.watched.clear();
@@ -174,12 +174,12 @@ async function runWatched(
     const plan: Plan<Reply[]> = {
       // Overwrites become conditional writes, because the transaction may abort.
       uses: [
-        ...watched.map(({ key }): Use => ({ key, kind: "read" })),
-        ...uses.map((use): Use => (use.kind === "overwrite" ? { key: use.key, kind: "write" } : use)),
+        ...watched.map(({ key }): KeyUse => ({ key, kind: "read" })),
+        ...uses.map((use): KeyUse => (use.kind === "overwrite" ? { key: use.key, kind: "write" } : use)),
       ],
       isWatched: true,
       run(slots) {
-        if (!watched.every(({ key, version }) => slots.of(key).isAt(version))) throw new Overtaken();
+        if (!watched.every(({ key, version }) => slots.of(key).isAt(version))) throw new WatchedKeyChanged();
         return run(slots);
       },
     };
@@ -187,7 +187,7 @@ async function runWatched(
   }
 
   async function runOnOneKey(steps: readonly TransactionStep[]): Promise<Reply[]> {
-    const planned = steps.map(({ apart }): Planned => {
+    const planned = steps.map(({ apart }): PerKeyPlan => {
       if ("parts" in apart) return apart;
       throw crossSlot();
     });
@@ -195,22 +195,27 @@ async function runWatched(
     for (const { database, key, version } of watched) {
       if (keys.some((used) => used !== key || database !== client.database)) throw crossSlot();
       if (keys.length === 0 && (await versionOf(host, client, database, key)) !== version)
-        throw new Overtaken();
+        throw new WatchedKeyChanged();
     }
     return runTogether(host.databaseOf(client), planned, (slot) => {
-      if (!watched.every(({ version }) => slot.isAt(version))) throw new Overtaken();
+      if (!watched.every(({ version }) => slot.isAt(version))) throw new WatchedKeyChanged();
     });
   }
 
   try {
     return await runAll(host, client, commands, runner, true, runKeys);
   } catch (error) {
-    if (error instanceof Overtaken) return NO_LIST;
+    if (error instanceof WatchedKeyChanged) return NO_LIST;
     throw error;
   }
 }
 
-async function versionOf(host: Host, client: Client, database: number, key: string): Promise<string | null> {
+async function versionOf(
+  host: ServerHost,
+  client: Client,
+  database: number,
+  key: string,
+): Promise<string | null> {
   const keyed = host.keyedOf(database);
   await host.databaseOf(client, database).queues.drained(keyed, key);
   const found = await keyed.lookup(key);
@@ -218,7 +223,7 @@ async function versionOf(host: Host, client: Client, database: number, key: stri
   return found.status === "hit" ? found.version : null;
 }
 
-export function createTransactions(runner: Runner): PlainCommands {
+export function createTransactions(runner: CommandRunner): PlainCommands {
   return {
     WATCH: {
       arity: -2,

@@ -3,7 +3,7 @@ import { eachOf } from "../../operations/many.ts";
 import { createGlob } from "../glob.ts";
 import { typeOf } from "../collection.ts";
 import { namespaceOf } from "../databases.ts";
-import type { Host } from "../host.ts";
+import type { ServerHost } from "../host.ts";
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { clientKeyOf, optionOf, type Text, wordOf } from "../text.ts";
 import { failureOf, syntaxError } from "./failures.ts";
@@ -29,7 +29,7 @@ const SEARCHED_KEYS_MIN = 1000;
 
 /** Yields the database's keys page by page, in the cache's own key encoding. */
 async function* pagesOf(
-  { cache }: Host,
+  { cache }: ServerHost,
   database: number,
   start = 0,
   count = STEP_KEYS,
@@ -46,7 +46,7 @@ async function* pagesOf(
   }
 }
 
-async function scan(host: Host, database: number, words: readonly Text[]): Promise<Reply> {
+async function scan(host: ServerHost, database: number, words: readonly Text[]): Promise<Reply> {
   const [, cursor = "", ...options] = words;
   const from = /^\d{1,20}$/.test(wordOf(cursor)) ? BigInt(wordOf(cursor)) : CURSORS;
   if (from >= CURSORS) throw new Failure("ERR invalid cursor");
@@ -77,7 +77,7 @@ async function scan(host: Host, database: number, words: readonly Text[]): Promi
   return [String(next ?? 0), found.map(clientKeyOf)];
 }
 
-async function keysLike(host: Host, database: number, pattern: Text): Promise<Reply> {
+async function keysLike(host: ServerHost, database: number, pattern: Text): Promise<Reply> {
   const matches = createGlob(pattern);
   const found: Text[] = [];
   for await (const keys of pagesOf(host, database)) {
@@ -86,7 +86,7 @@ async function keysLike(host: Host, database: number, pattern: Text): Promise<Re
   return found;
 }
 
-async function randomKey(host: Host, database: number): Promise<Reply> {
+async function randomKey(host: ServerHost, database: number): Promise<Reply> {
   // Pick among several keys. Otherwise a key that follows a wide gap in the hash space would be chosen much too often.
   const found = new Set<string>();
   for (const start of [Math.floor(host.random() * HASHES), 0]) {
@@ -104,7 +104,7 @@ async function randomKey(host: Host, database: number): Promise<Reply> {
  * Empties a database. Database 0 has no namespace generation to advance, so its keys are deleted one by one if they are few or no
  * bulk flush is available.
  */
-async function flush(host: Host, database: number): Promise<void> {
+async function flush(host: ServerHost, database: number): Promise<void> {
   const namespace = namespaceOf(database);
   const named = namespace === undefined ? null : host.cache.namespace(namespace);
   // A small store keeps the values of old generations, so on a full disk they must be deleted explicitly to free space.
@@ -122,7 +122,11 @@ async function flush(host: Host, database: number): Promise<void> {
   await deleteEach(host, database, named ?? host.cache);
 }
 
-async function deleteEach(host: Host, database: number, keyed: Pick<Host["cache"], "delete">): Promise<void> {
+async function deleteEach(
+  host: ServerHost,
+  database: number,
+  keyed: Pick<ServerHost["cache"], "delete">,
+): Promise<void> {
   let hasDeleted = false;
   try {
     for await (const keys of pagesOf(host, database)) {
@@ -137,7 +141,7 @@ async function deleteEach(host: Host, database: number, keyed: Pick<Host["cache"
   }
 }
 
-async function dropAtOnce({ cache }: Host, databases: readonly number[]): Promise<boolean> {
+async function dropAtOnce({ cache }: ServerHost, databases: readonly number[]): Promise<boolean> {
   return (await dropAllOf(cache)?.(databases.map(namespaceOf))) ?? false;
 }
 

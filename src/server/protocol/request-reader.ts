@@ -22,7 +22,7 @@ export interface RequestLimits {
 }
 
 /** The stricter request limits for a client that has not authenticated yet. */
-const STRANGER = { wordsMax: 10, wordBytesMax: 16_384 };
+const UNAUTHENTICATED = { wordsMax: 10, wordBytesMax: 16_384 };
 const WORDS_MAX = 1_048_576;
 /** A declared argument length above this is a protocol error. */
 const ANNOUNCED_BYTES_MAX = 536_870_912;
@@ -149,7 +149,7 @@ export class RequestReader {
     } else if (first === STAR) {
       const count = numberIn(data, at + 1, end);
       if (Number.isNaN(count) || count > WORDS_MAX) throw new ProtocolError("invalid multibulk length");
-      if (!this.isTrusted && count > STRANGER.wordsMax) {
+      if (!this.isTrusted && count > UNAUTHENTICATED.wordsMax) {
         throw new ProtocolError("unauthenticated multibulk length");
       }
       this.wordsLeft = Math.max(0, count);
@@ -161,7 +161,7 @@ export class RequestReader {
 
   private beginWord(length: number): void {
     if (!(length >= 0 && length <= ANNOUNCED_BYTES_MAX)) throw new ProtocolError("invalid bulk length");
-    if (!this.isTrusted && length > STRANGER.wordBytesMax) {
+    if (!this.isTrusted && length > UNAUTHENTICATED.wordBytesMax) {
       throw new ProtocolError("unauthenticated bulk length");
     }
     const { wordBytesMax, commandBytesMax } = this.limits;

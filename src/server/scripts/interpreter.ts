@@ -14,7 +14,7 @@ import { setNumberFunctions } from "./numbers.ts";
 import { PRELUDE } from "./prelude.ts";
 import { writeNumber } from "./printf.ts";
 import { createScriptRandom, type ScriptRandom } from "./random.ts";
-import { type Access, readShebang } from "./shebang.ts";
+import { type ScriptAccess, readShebang } from "./shebang.ts";
 import { sha1 } from "../digests.ts";
 
 const { lua, lauxlib, lualib } = fengari;
@@ -23,7 +23,7 @@ const { lua, lauxlib, lualib } = fengari;
 export type RunCommand = (words: readonly Text[]) => Reply;
 
 export interface Script {
-  readonly access: Access;
+  readonly access: ScriptAccess;
   run(keys: readonly Text[], args: readonly Text[], command: RunCommand): Reply;
 }
 
@@ -60,7 +60,7 @@ function createState(): LuaState {
 }
 
 class LuaScript implements Script {
-  readonly access: Access;
+  readonly access: ScriptAccess;
   private readonly state = createState();
   /** The registry index of the compiled script. */
   private readonly compiled: number;
@@ -88,7 +88,7 @@ class LuaScript implements Script {
     this.seen = new WeakSet();
     this.setList("KEYS", keys);
     this.setList("ARGV", args);
-    lua["lua_sethook"](state, this.look, lua["LUA_MASKCOUNT"], STEPS);
+    lua["lua_sethook"](state, this.checkLimits, lua["LUA_MASKCOUNT"], STEPS);
     lua["lua_rawgeti"](state, lua["LUA_REGISTRYINDEX"], this.compiled);
     const end = lua["lua_pcall"](state, 0, 1, 0) as number;
     lua["lua_sethook"](state, null, 0, 0);
@@ -154,7 +154,7 @@ class LuaScript implements Script {
 
   private stop(problem: string): never {
     // Check at every instruction from now on, so that a script that catches the error is stopped again immediately.
-    lua["lua_sethook"](this.state, this.look, lua["LUA_MASKCOUNT"], 1);
+    lua["lua_sethook"](this.state, this.checkLimits, lua["LUA_MASKCOUNT"], 1);
     return lauxlib["luaL_error"](this.state, bytes(problem)) as never;
   }
 
@@ -164,7 +164,7 @@ class LuaScript implements Script {
   }
 
   /** The hook that the interpreter calls every `STEPS` instructions to enforce the limits. */
-  private readonly look = (): void => {
+  private readonly checkLimits = (): void => {
     this.steps += STEPS;
     if (this.steps > STEPS_MAX) this.stop(`the script takes more than ${STEPS_MAX} steps`);
     const { stack, top, ci } = this.state;

@@ -3,7 +3,7 @@ import { Failure } from "../protocol/reply.ts";
 import { bytesOf, type Text, textOf } from "../text.ts";
 
 /** Whether the script declares itself read-only or may write. Null if it has no shebang line. */
-export type Access = "reads" | "writes" | null;
+export type ScriptAccess = "reads" | "writes" | null;
 
 const LINE_FEED = 10;
 /** The accepted flags. Only `no-writes` has an effect, because the others permit things that are always allowed here. */
@@ -19,7 +19,7 @@ const FLAGS: ReadonlySet<string> = new Set([
  * @returns the declared access, and the script with its shebang line left blank
  * @throws Failure if the shebang is invalid
  */
-export function readShebang(source: Text): { readonly body: Text; readonly access: Access } {
+export function readShebang(source: Text): { readonly body: Text; readonly access: ScriptAccess } {
   const bytes = bytesOf(source);
   if (bytes.toString("latin1", 0, 2) !== "#!") return { body: source, access: null };
   const end = bytes.indexOf(LINE_FEED);

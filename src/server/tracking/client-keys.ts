@@ -14,7 +14,7 @@ export interface ClientKeys extends Pick<
   "peek" | "get" | "read" | "set" | "delete" | "touch" | "compareAndSet" | "updateEntry"
 > {
   /** Invalidates the client's copy of a key that it read inside a write, as a script can, because that version is unknown. */
-  readonly giveUp?: (key: string) => void;
+  readonly invalidateKey?: (key: string) => void;
   /** An untracked `read`, for values that the client does not see. Present only if `read` is tracked. */
   readonly readUntracked?: KeyedOperations["read"];
 }
@@ -35,8 +35,8 @@ export function noteOwnOperation({ own }: Tracker, operation: string): void {
   if (own.size > OWN_MAX) own.delete(own.keys().next().value as string);
 }
 
-function isTracked({ prefixes, mode, isException }: Tracker): boolean {
-  return prefixes === null && (mode === "all" || (mode === "optin") === isException);
+function isTracked({ prefixes, mode, hasCachingOverride }: Tracker): boolean {
+  return prefixes === null && (mode === "all" || (mode === "optin") === hasCachingOverride);
 }
 
 /** @param keyed the operations on the client's selected database */
@@ -100,7 +100,7 @@ export function trackedKeysOf(
   }
   return {
     ...writes,
-    giveUp: (key) => tracking.giveUp(client, key),
+    invalidateKey: (key) => tracking.invalidateKey(client, key),
     peek: () => undefined,
     get: async <T>(key: string) => (await read<T>(key)).value,
     read,

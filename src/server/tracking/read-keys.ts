@@ -17,7 +17,7 @@ export interface ReadKeysParts<Reader> {
   readonly ignores: (reader: Reader, change: KeyChange) => boolean;
 }
 
-interface Seen<Reader> {
+interface TrackedRead<Reader> {
   readonly reader: Reader;
   readonly name: string;
   /** The result of the first completed read, or undefined if there is none yet. */
@@ -43,10 +43,10 @@ export function createReadKeys<Reader>(clock: Clock, parts: ReadKeysParts<Reader
 export class ReadKeys<Reader> {
   private readonly clock: Clock;
   private readonly parts: ReadKeysParts<Reader>;
-  private readonly readers = new Map<string, Map<Reader, Seen<Reader>>>();
+  private readonly readers = new Map<string, Map<Reader, TrackedRead<Reader>>>();
   private readonly names = new Map<Reader, Set<string>>();
   /** The tracked reads whose values expire in each tick, by tick number. */
-  private readonly ends = new Map<number, Set<Seen<Reader>>>();
+  private readonly ends = new Map<number, Set<TrackedRead<Reader>>>();
   private keysMax = TUNABLES["tracking-table-max-keys"];
   private lastTick = 0;
   private ticking: TimerHandle | null = null;
@@ -73,7 +73,7 @@ export class ReadKeys<Reader> {
   /** Registers a read that is about to start. Call the returned function with the entry read, or with null after a failure. */
   begin(reader: Reader, database: number, key: string): (read: Entry | null) => void {
     const name = nameOf(database, key);
-    const all = this.readers.get(name) ?? new Map<Reader, Seen<Reader>>();
+    const all = this.readers.get(name) ?? new Map<Reader, TrackedRead<Reader>>();
     this.readers.set(name, all);
     const known = all.get(reader);
     const seen = known ?? { reader, name, first: undefined, reading: 0, changes: [], endTick: 0 };
@@ -90,7 +90,7 @@ export class ReadKeys<Reader> {
     for (const [reader, seen] of this.readers.get(name) ?? []) {
       if (this.parts.ignores(reader, change)) continue;
       if (seen.reading > 0) seen.changes.push(change);
-      if (seen.first !== undefined && isNews(change, seen.first)) this.outdate(reader, name);
+      if (seen.first !== undefined && makesStale(change, seen.first)) this.invalidate(reader, name);
     }
   }
 
@@ -124,7 +124,7 @@ export class ReadKeys<Reader> {
     this.trim();
   }
 
-  private endRead(seen: Seen<Reader>, read: Entry | null): void {
+  private endRead(seen: TrackedRead<Reader>, read: Entry | null): void {
     seen.reading--;
     const { reader, name, changes, first } = seen;
     if (seen.reading === 0) seen.changes = [];
@@ -137,8 +137,8 @@ export class ReadKeys<Reader> {
     seen.first ??= read;
     const isOutdated =
       (first !== undefined && first.version !== read.version) ||
-      changes.some((change) => change === null || isNews(change, read));
-    if (isOutdated) this.outdate(reader, name);
+      changes.some((change) => change === null || makesStale(change, read));
+    if (isOutdated) this.invalidate(reader, name);
     else if (first === undefined && read.value !== undefined) this.endLater(seen, read.remainingMs);
     this.trim();
   }
@@ -161,7 +161,7 @@ export class ReadKeys<Reader> {
     if (own?.size === 0) this.names.delete(reader);
   }
 
-  private outdate(reader: Reader, name: string): void {
+  private invalidate(reader: Reader, name: string): void {
     this.forget(reader, name);
     this.parts.notify(reader, keyOf(name));
   }
@@ -169,7 +169,7 @@ export class ReadKeys<Reader> {
   private trim(): void {
     if (this.keysMax === 0 || this.readers.size <= this.keysMax) return;
     for (const [oldest, its] of this.readers) {
-      for (const [reader, { first }] of its) if (first !== undefined) this.outdate(reader, oldest);
+      for (const [reader, { first }] of its) if (first !== undefined) this.invalidate(reader, oldest);
       if (this.readers.size <= this.keysMax) return;
     }
   }
@@ -178,14 +178,14 @@ export class ReadKeys<Reader> {
     for (const now = this.lastOver(); this.lastTick < now;) {
       const ended = this.ends.get(++this.lastTick) ?? [];
       this.ends.delete(this.lastTick);
-      for (const { reader, name } of ended) this.outdate(reader, name);
+      for (const { reader, name } of ended) this.invalidate(reader, name);
     }
     if (this.ends.size > 0) return;
     this.ticking?.cancel();
     this.ticking = null;
   }
 
-  private endLater(seen: Seen<Reader>, remainingMs: number): void {
+  private endLater(seen: TrackedRead<Reader>, remainingMs: number): void {
     if (!Number.isFinite(remainingMs)) return;
     seen.endTick = tickOf(this.clock.now().monoMs + remainingMs);
     const others = this.ends.get(seen.endTick) ?? new Set();
@@ -201,7 +201,7 @@ export class ReadKeys<Reader> {
 }
 
 /** Whether a change makes the entry stale. Replicas may report old changes late, so this compares the version counters. */
-function isNews({ version, hasValue }: KeyChange, { version: known, value }: Entry): boolean {
+function makesStale({ version, hasValue }: KeyChange, { version: known, value }: Entry): boolean {
   if (!hasValue && value === undefined) return false;
   if (known === null) return true;
   if (version === known) return !hasValue;

@@ -17,12 +17,12 @@ import { createReadKeys, type ReadKeys } from "./read-keys.ts";
 const CHANNEL = "__redis__:invalidate";
 const FLUSHED = "flushed";
 /** Changes are collected for this long, so that one invalidation message can carry many keys. */
-const TOGETHER_MS = 5;
+const COALESCE_MS = 5;
 /** The most keys that are invalidated by name before a notice that everything has changed. */
 const RECENT_KEYS_MAX = 1024;
 
 /** Encodes a text with one character per byte, so that `startsWith` compares byte prefixes. */
-export function beginningOf(text: Text): string {
+export function byteStringOf(text: Text): string {
   return bytesOf(text).toString("latin1");
 }
 
@@ -66,7 +66,7 @@ export class Tracking {
     this.clock = clock;
     this.connected = clients;
     this.keys = createReadKeys<Client>(clock, {
-      notify: (client, key) => this.giveUp(client, key),
+      notify: (client, key) => this.invalidateKey(client, key),
       ignores: isOwn,
     });
     this.endFlushed = cache.onAsk(FLUSHED, () => {
@@ -102,7 +102,7 @@ export class Tracking {
   }
 
   /** Sends the client an invalidation for the key, after its pending replies. */
-  giveUp(client: Client, key: string): void {
+  invalidateKey(client: Client, key: string): void {
     this.invalidate(client, [clientKeyOf(key)]);
   }
 
@@ -111,7 +111,7 @@ export class Tracking {
     const { tracker } = client;
     if (tracker === null) return;
     const text = clientKeyOf(key);
-    const wantsIt = !(isCertain && tracker.isDeafToItself);
+    const wantsIt = !(isCertain && tracker.isNoLoop);
     if (tracker.prefixes === null) {
       if (this.keys.drop(client, database, key) && wantsIt) this.invalidate(client, [text]);
     } else if (wantsIt) {
@@ -127,7 +127,7 @@ export class Tracking {
     if (texts === undefined) return;
     this.written.delete(client);
     for (const prefix of client.tracker?.prefixes ?? []) {
-      const ofPrefix = texts.filter((text) => beginningOf(text).startsWith(prefix));
+      const ofPrefix = texts.filter((text) => byteStringOf(text).startsWith(prefix));
       if (ofPrefix.length > 0) this.invalidate(client, ofPrefix);
     }
   }
@@ -155,7 +155,7 @@ export class Tracking {
     const { redirect } = tracker;
     const target = redirect === 0 ? client : this.connected.get(redirect);
     if (target === undefined || (target !== client && target.hasEnded)) {
-      tracker.isBroken = true;
+      tracker.isRedirectBroken = true;
       if (writer.protocol === 3) client.pushAfterReplies(new Push(["tracking-redir-broken", redirect]));
     } else if (target.writer.protocol === 3) target.pushAfterReplies(new Push(["invalidate", keys]));
     else if (target !== client && isSubscriber(target)) target.push(new Push(["message", CHANNEL, keys]));
@@ -173,7 +173,7 @@ export class Tracking {
       this.flushed.set(client, isCertain || this.flushed.get(client) === true);
     if (isWaiting || this.flushed.size === 0) return;
     // Delay the notice so that repeated ones are merged: FLUSHALL causes one for each database.
-    void this.clock.sleep(ms(TOGETHER_MS)).then(() => {
+    void this.clock.sleep(ms(COALESCE_MS)).then(() => {
       if ([...this.listeners].every((client) => this.flushed.has(client))) this.changed = [];
       for (const [client, wasCertain] of this.flushed) {
         // On this notice, node-redis does not discard a reply that it is still processing, and would then keep that value
@@ -189,7 +189,7 @@ export class Tracking {
   private invalidateChanged(): void {
     const reported = this.changed.map((change) => {
       const text = clientKeyOf(change.key);
-      return { ...change, text, beginning: beginningOf(text) };
+      return { ...change, text, beginning: byteStringOf(text) };
     });
     this.changed = [];
     reported.sort((a, b) => (a.beginning < b.beginning ? -1 : 1));
@@ -216,6 +216,6 @@ export class Tracking {
     if (this.listeners.size === 0) return;
     this.changed.push(change);
     if (this.changed.length === 1)
-      void this.clock.sleep(ms(TOGETHER_MS)).then(() => this.invalidateChanged());
+      void this.clock.sleep(ms(COALESCE_MS)).then(() => this.invalidateChanged());
   }
 }

@@ -54,10 +54,10 @@ async function startClient(cluster: Cluster): Promise<{
     redirect: 0,
     prefixes: null,
     mode: "all",
-    isDeafToItself: false,
+    isNoLoop: false,
     own: new Map(),
-    isException: false,
-    isBroken: false,
+    hasCachingOverride: false,
+    isRedirectBroken: false,
   };
   await cluster.await(tracking.begin(client, tracker));
   const keys = trackedKeysOf(cache, tracking, client, tracker, cache);

@@ -34,7 +34,7 @@ test.runIf(isFull)(
         output: new OutputBuffers(clock, 0, () => 0),
         replica: null,
         endpoint: ENDPOINT,
-        isGuarded: false,
+        requiresPassword: false,
         counts: { commands: 0, failures: 0, readBytes: 0, writtenBytes: 0 },
       },
       commands: {

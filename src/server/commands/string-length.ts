@@ -11,7 +11,7 @@ export function requireLength(bytes: number): void {
 }
 
 /** Returns a copy of the value, padded with zeros so that `bytes` bytes fit at offset `start`. @throws Failure if it is too long */
-export function withRoom(held: Uint8Array, start: number, bytes: number): Buffer {
+export function paddedCopy(held: Uint8Array, start: number, bytes: number): Buffer {
   requireLength(start + bytes);
   if (start - held.length > ZEROS_MAX) {
     throw new Failure(
