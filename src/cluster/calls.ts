@@ -26,7 +26,7 @@ export function hasSuccessor(node: string, call: CallStatus | undefined): boolea
   return call?.outcome.status === "node" && call.outcome.node !== node;
 }
 
-export interface CallsOptions extends Omit<CallHost, "onVain"> {
+export interface CallsOptions extends Omit<CallHost, "onGiveUp"> {
   /** The host names or addresses from the `members` option. */
   readonly given: readonly Endpoint[];
 }
