@@ -21,7 +21,6 @@ export interface FoundingView {
   readonly linked: ReadonlyMap<string, { readonly life: number; readonly notice: Notice | null }>;
   /** The reasons why founding must wait, such as addresses where a node may be running, or nodes not known to be gone. */
   readonly open: readonly string[];
-  /** Whether the given incarnation of a node is known to have ended. */
   readonly isOver: (incarnation: NodeIncarnation) => boolean;
 }
 

@@ -56,7 +56,6 @@ export class Calls {
     if (this.isOpen) void this.lookUpAll();
   }
 
-  /** Returns the current status of every address. */
   report(): readonly CallStatus[] {
     const called = [...this.calls].map(([address, { outcome, given: from, isWithdrawn }]) => ({
       address,

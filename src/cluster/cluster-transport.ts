@@ -2,7 +2,6 @@ import type { Transport } from "../wire/transport/transport.ts";
 
 /** The cache's transport over the links of a cluster. Frames that arrive before a receiver is registered are dropped. */
 export interface ClusterTransport extends Transport {
-  /** Delivers a received frame to the cache node. */
   readonly receive: (from: string, frame: Uint8Array) => void;
   /** Records whether the peer's incarnation has ended. If so, a connection reset is reported now and after each send to it. */
   readonly noteGone: (peer: string, isGone: boolean) => void;

@@ -39,7 +39,6 @@ export interface SeekingOptions {
   readonly neighbours: Neighbours;
   readonly recovery: RecoveryState;
   readonly onProblem: (problem: Problem) => void;
-  /** Aborts the search. */
   readonly signal?: AbortSignal | undefined;
 }
 

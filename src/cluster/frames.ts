@@ -64,7 +64,6 @@ export class FrameBatch {
   }
 }
 
-/** Splits an incoming byte stream into frames. */
 export class FrameParser {
   /** A frame with a longer body is rejected as soon as its header arrives. */
   bodyBytesMax: number;

@@ -44,7 +44,6 @@ export function createHandingOver(
   neighbours: Neighbours,
   onTaken: () => void,
 ): HandingOver {
-  /** The leaving peers, by name. */
   const leavers = new Map<string, Leaver>();
 
   function take(name: string, life: number): void {

@@ -29,7 +29,6 @@ export const GREETING_BYTES_MAX = 4096;
 export interface GreetingOptions {
   readonly clock: Clock;
   readonly secret: Secret;
-  /** Returns a fresh nonce. */
   readonly drawNonce: () => string;
   readonly self: () => Identity;
 }

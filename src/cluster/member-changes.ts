@@ -54,7 +54,6 @@ export function createMemberChanges(options: MemberChangesOptions): MemberChange
     return absent.length <= terms.replication - majorityOf(terms.replication);
   }
 
-  /** @returns whether the change succeeded */
   async function attempt(wanted: MemberChange): Promise<boolean> {
     if (!isPossible()) return false;
     try {

@@ -44,7 +44,6 @@ const REPORTED_WHILE_STARTING: ReadonlySet<Problem["code"]> = new Set([
   "outdated-log",
 ]);
 
-/** The options that are passed through to the cache. */
 export type MemberCacheOptions = Omit<
   CacheOptions,
   "transport" | "clock" | "members" | "start" | "incarnation" | "replication"
@@ -75,7 +74,6 @@ export interface MemberOptions {
   readonly clockSkewMsMax: number;
   readonly cache: MemberCacheOptions;
   readonly onProblem: (problem: Problem) => void;
-  /** Aborts the start. */
   readonly signal?: AbortSignal | undefined;
   /** Wraps the transport, so that a simulation can observe the messages between the cache and its peers. */
   readonly watch?: ((transport: Transport) => Transport) | undefined;

@@ -102,7 +102,6 @@ export class Mesh {
     });
   }
 
-  /** Handles an incoming connection from a peer. */
   accept(connection: Connection): void {
     this.meetings.accept(connection);
   }

@@ -108,7 +108,6 @@ export class Neighbours {
     this.notify([]);
   }
 
-  /** Changes part of this node's last notice. */
   amend(part: Pick<Notice, "logPosition">): void {
     this.own &&= { ...this.own, ...part };
     this.notify([]);
@@ -125,7 +124,6 @@ export class Neighbours {
       if (notice !== null && this.isLinked(node)) this.learn(node, notice);
   }
 
-  /** Whether it is certain that the incarnation has ended. */
   isOver({ name, life }: NodeIncarnation): boolean {
     const peer = this.mesh.peers().find((known) => known.name === name);
     return peer === undefined || peer.life !== life || peer.isGone;

@@ -71,7 +71,6 @@ export interface RecoveryStart {
 
 export const NO_RECOVERY: RecoveryStart = { own: null, marked: null, mark: async () => {} };
 
-/** Tracks whether this node's cluster is still being recovered. */
 export class RecoveryState {
   /** The recovery that this node started as the survivor, until it has imported its values. Null on other nodes. */
   own: Recovery | null;

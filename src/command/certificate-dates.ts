@@ -4,7 +4,6 @@ import { rootCertificates } from "node:tls";
 
 /** The validity period of one certificate, in wall-clock time. */
 export interface Validity {
-  /** Names the certificate in messages. */
   readonly name: string;
   readonly fromMs: number;
   readonly untilMs: number;

@@ -9,7 +9,6 @@ const NODES = 3;
 const POLICY = "multi-paxos";
 const RESTART_MS = 3000;
 
-/** Finds ports that are currently free. */
 async function freePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(
     Array.from({ length: count }, async () => {

@@ -1,4 +1,3 @@
-/** The server's Prometheus metrics. */
 import { collectDefaultMetrics, Counter, Gauge, type Metric, Registry } from "prom-client";
 import type { Cache } from "../node/cache.ts";
 import type { CacheServer } from "../server/server.ts";

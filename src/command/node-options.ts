@@ -18,7 +18,6 @@ export const LIMITS: Partial<Limits> = {
   journalEntriesMax: 0,
 };
 
-/** Whether the node belongs to no cluster. */
 export function isAlone({ members, listen }: Settings): boolean {
   return members === undefined && listen === undefined;
 }

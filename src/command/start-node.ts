@@ -48,7 +48,6 @@ export type FurtherOptions = Pick<
   | "onEvent"
 > &
   Pick<ClusterOptions, "signal"> & {
-    /** Options that only a node of a cluster uses. */
     readonly peers?: Pick<ClusterOptions, "tls" | "onListening">;
   };
 

@@ -55,7 +55,6 @@ export interface Tracker {
 export interface Client {
   readonly id: number;
   readonly remote: Endpoint;
-  /** The local address on which the client connected. */
   readonly local: Endpoint;
   readonly sinceMs: number;
   readonly writer: ReplyWriter;
@@ -76,7 +75,6 @@ export interface Client {
   lastMs: number;
   /** The number of upcoming replies to suppress (CLIENT REPLY). `Infinity` suppresses all of them. */
   repliesToSkip: number;
-  /** Null if CLIENT TRACKING is off. */
   tracker: Tracker | null;
   /** Sends an unsolicited message, such as a published message or an invalidation. */
   push(reply: Reply): void;

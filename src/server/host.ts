@@ -36,7 +36,6 @@ export interface ServerCounts {
   misses: number;
 }
 
-/** The process id, memory use and CPU time, for INFO. */
 export interface ProcessInfo {
   readonly id: number;
   readonly usedBytes: number;
@@ -54,9 +53,7 @@ export interface ServerHost {
   readonly turns: Turns;
   readonly batches: Batches;
   readonly splitGuard: SplitGuard;
-  /** This node's name. */
   readonly self: string;
-  /** The address on which the server listens. */
   readonly endpoint: Endpoint;
   readonly startedMs: number;
   readonly databases: number;
@@ -78,10 +75,8 @@ export interface ServerHost {
   readonly counts: ServerCounts;
   readonly rates: Rates;
   readonly commandStats: CommandStatistics;
-  /** Whether clients must authenticate before they can run commands. */
   readonly requiresPassword: boolean;
   isPassword(user: Text, password: Text): boolean;
-  /** Returns the cache operations for a database's namespace. */
   keyedOf(database: number): KeyedOperations;
   /** Returns the client's view of a database, by default the one that it has selected. */
   databaseOf(client: Client, index?: number): Database;

@@ -84,7 +84,6 @@ export class InputBuffers {
     else if (this.bytes > this.ceilingBytes) this.evict(this.largestFirst(), this.ceilingBytes);
   }
 
-  /** Whether the server must not read from the client now. */
   isThrottled(client: InputClient): boolean {
     return this.queue.has(client) && (client !== this.first || client.isBeingServed);
   }

@@ -13,7 +13,6 @@ export function sizeOfWords(words: readonly Text[]): number {
   return bytes;
 }
 
-/** The channels or patterns to which a client subscribes. */
 export class Subscriptions extends Set<string> {
   bytes = 0;
   private readonly bytesPerCharacter: number;

@@ -1,6 +1,5 @@
 /** The events of keyspace notifications, and the setting `notify-keyspace-events` that selects them. */
 
-/** The flag that enables each event. */
 export const EVENT_FLAGS = {
   del: "g",
   expire: "g",

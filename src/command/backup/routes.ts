@@ -1,4 +1,3 @@
-/** Flags and help of `backup`, `restore` and `recover`. */
 import { buildCommand, type Command } from "@stricli/core";
 import { config, type Flags, flagsOf, type ServerContext, settingsOf } from "../flags.ts";
 import { parsePath } from "../setting-values.ts";

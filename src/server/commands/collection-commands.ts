@@ -1,4 +1,3 @@
-/** Helpers shared by the hash commands and the set commands. */
 import {
   type Collection,
   type CollectionType,

@@ -1,4 +1,3 @@
-/** Commands about the connection itself. */
 import { type Client, isSubscriber, resetClient } from "../client.ts";
 import type { ServerHost } from "../host.ts";
 import { Failure, OK, Pairs, type Reply, type Status } from "../protocol/reply.ts";

@@ -11,13 +11,11 @@ import { isChange, type PerKeyPlan } from "./plan.ts";
 import { changeEach, failureAmong } from "./several-changes.ts";
 import type { Slot } from "./slot.ts";
 
-/** One client's view of a database. */
 export interface Database {
   readonly keyed: ClientKeys;
   readonly queues: KeyQueues;
 }
 
-/** The clock and the random number source that commands use. */
 export interface CommandSources {
   readonly expiryClock: Pick<Clock, "now">;
   readonly random: () => number;

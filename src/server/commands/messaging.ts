@@ -1,4 +1,3 @@
-/** The publish/subscribe commands. */
 import type { Client } from "../client.ts";
 import { createGlob } from "../glob.ts";
 import type { Topic } from "../messages.ts";

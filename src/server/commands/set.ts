@@ -83,7 +83,6 @@ export const set: KeyCommand = {
   },
 };
 
-/** Whether two texts have the same bytes. */
 export function isSame(one: Text, other: Text): boolean {
   if (typeof one === "string" || typeof other === "string") return one === other;
   return bytesOf(one).equals(bytesOf(other));

@@ -1,4 +1,3 @@
-/** Commands on a single set. */
 import { namesOf, valueOf, valuesOf, withMembers } from "../collection.ts";
 import { Failure, Members } from "../protocol/reply.ts";
 import type { Text } from "../text.ts";

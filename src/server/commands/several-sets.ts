@@ -104,7 +104,6 @@ async function move(database: Database, from: string, to: string, member: Text):
   }
 }
 
-/** Parses the arguments of SINTERCARD. @throws Failure */
 function intersectionCountOf([, given = "", ...words]: readonly Text[]) {
   const count = isInteger(given) ? countOf(given) : 0;
   if (count < 1) throw new Failure("ERR numkeys should be greater than 0");

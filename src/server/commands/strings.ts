@@ -1,4 +1,3 @@
-/** Commands on string values. */
 import { isCollection } from "../collection.ts";
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { bytesOf, keyOf, type Text, textOf, wordOf } from "../text.ts";

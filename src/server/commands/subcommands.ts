@@ -1,4 +1,3 @@
-/** Dispatch for commands with subcommands, such as CLIENT and CONFIG. */
 import { Failure, type Reply } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
 import { wrongArity } from "./failures.ts";

@@ -34,7 +34,6 @@ export class ReplyWriter {
     this.flush = flush;
   }
 
-  /** The number of buffered bytes. */
   get size(): number {
     return this.partBytes + this.text.length;
   }

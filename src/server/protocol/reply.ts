@@ -1,4 +1,3 @@
-/** The types of replies to clients. */
 import type { Text } from "../text.ts";
 
 /**

@@ -4,7 +4,6 @@ export interface NumberFormat {
   /** Any of `-`, `+`, `#`, `0` and the space. */
   readonly flags: string;
   readonly width: number;
-  /** Null if the format specifies no precision. */
   readonly precision: number | null;
   /** One of `d`, `i`, `u`, `o`, `x`, `X`, `e`, `E`, `f`, `g` and `G`. */
   readonly kind: string;

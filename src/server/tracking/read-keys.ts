@@ -22,7 +22,6 @@ interface TrackedRead<Reader> {
   readonly name: string;
   /** The result of the first completed read, or undefined if there is none yet. */
   first: Entry | undefined;
-  /** The number of reads in progress. */
   reading: number;
   /** The changes reported while reads were in progress. Null means that everything may have changed. */
   changes: (KeyChange | null)[];
@@ -113,7 +112,6 @@ export class ReadKeys<Reader> {
     return own.length > 0;
   }
 
-  /** The most recently tracked keys of the reader. */
   lastRead(reader: Reader, countMax: number): readonly string[] {
     return [...(this.names.get(reader) ?? [])].slice(-countMax).map(keyOf);
   }
