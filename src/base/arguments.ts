@@ -25,7 +25,6 @@ export function requireKey(key: unknown, limits: Limits, what = "key"): asserts 
   }
 }
 
-/** Requires a version string as `lookup` returns it, or null. */
 export function requireVersion(version: unknown): asserts version is string | null {
   if (version === null || (typeof version === "string" && version.length > 0)) return;
   throw new InvalidArgumentError(
@@ -83,7 +82,6 @@ export function requireDeadline(deadlineMs: unknown): asserts deadlineMs is numb
   throw new InvalidArgumentError("invalid-deadline", problem);
 }
 
-/** Requires an option to be one of the given words. */
 export function requireChoice(name: string, word: unknown, words: readonly string[]): void {
   if (words.some((each) => each === word)) return;
   const expected = words.map((each) => `"${each}"`).join(" or ");

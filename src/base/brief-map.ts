@@ -1,6 +1,7 @@
 /**
- * A map for entries that live as long as one operation. V8 links each discarded table of a `Map` to the next one. Once one of them is in
- * the old generation, all later ones survive scavenges, with the entries that they had. A new `Map` now and then cuts that chain.
+ * A map for entries that live as long as one operation. V8 links each discarded hash table of a `Map` to its successor. Once one
+ * table is in the old generation, all later tables and their entries survive minor garbage collections. Replacing the `Map` now
+ * and then breaks that chain.
  */
 const DELETIONS_MIN = 256;
 
@@ -31,7 +32,6 @@ export class BriefMap<Key, Value> {
     this.map = new Map(this.map);
   }
 
-  /** Returns a copy of the values. */
   values(): Value[] {
     return [...this.map.values()];
   }

@@ -39,18 +39,21 @@ export function jointOf({ epoch, members }: Configuration, next: readonly Member
   return { epoch: epoch + 1, members: sorted(next), previous: members };
 }
 
-/** Returns the configuration that completes a change. It follows from the joint one alone, so all nodes derive the same. */
+/**
+ * Returns the configuration that completes a change. It depends only on the joint configuration, so all nodes compute the same
+ * one.
+ */
 export function finalOf({ epoch, members }: Configuration): Configuration {
   return { epoch: epoch + 1, members, previous: null };
 }
 
 /**
- * A flush is a change to the same members that takes this many epochs instead of two. The number is odd, so no series of other
- * changes looks like one flush. It is part of the wire and log formats: see `docs/decisions/0032-flush.md`.
+ * A flush (deleting all keys) is a membership change that keeps the members, and takes this many epochs instead of two. The
+ * number is odd, so no series of other changes looks like one flush. It is part of the wire and log formats: see
+ * `docs/decisions/0032-flush.md`.
  */
 export const FLUSH_EPOCHS = 1001;
 
-/** Returns the joint configuration that starts a flush. */
 export function flushOf({ epoch, members }: Configuration): Configuration {
   return { epoch: epoch + FLUSH_EPOCHS - 1, members, previous: members };
 }

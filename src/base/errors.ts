@@ -140,7 +140,10 @@ export class LoadError extends CacheError {
 /** The node already runs `limits.loadsMax` loaders, and did not call this one. */
 export class LoadShedError extends LoadError {
   override readonly code: CacheErrorCode = "load-shed";
-  /** Callers only receive `queue-full`. Events also report `no-callers`: a background refresh, or a load whose callers left. */
+  /**
+   * Why the load was rejected. Callers only see `queue-full`. Events also report `no-callers`, for a background refresh or a load
+   * whose callers have left.
+   */
   readonly reason: "queue-full" | "no-callers";
 
   constructor(key: string, reason: LoadShedError["reason"]) {
@@ -188,7 +191,6 @@ export class ConflictingChangeError extends CacheError {
   }
 }
 
-/** The message of anything that was thrown. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

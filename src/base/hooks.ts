@@ -58,7 +58,6 @@ export function sizeOf({ sizes }: Pick<Hooks, "sizes">, name: keyof Sizes): numb
   return sizes?.[name] ?? SIZES[name];
 }
 
-/** The no-op hooks that are used outside a simulation. */
 export const NO_HOOKS: Hooks = {
   maybe: () => false,
   sometimes() {},

@@ -1,6 +1,6 @@
 /**
- * Shared generators, to avoid declaring one inside a function. V8 gives each such generator its own hidden class, which keeps its
- * whole scope alive until the next full garbage collection.
+ * Generator functions, kept at module level. V8 gives a generator that is declared inside a function its own hidden class, which
+ * keeps the whole scope alive until the next full garbage collection.
  */
 
 /** Yields the items unchanged, calling `visit` with each as it is consumed. */

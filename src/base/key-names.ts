@@ -15,29 +15,35 @@ export function prefixOf(name: string, generation: string): string {
 }
 
 /**
- * The key of the last entry of a policy's log: see `src/policies/multi-paxos/entries.ts`. No lock has an empty name, and all releases
- * leave the keys of locks out of listings, snapshots and notifications.
+ * The key that stores the last entry of a policy's log: see `src/policies/multi-paxos/entries.ts`. It is a lock key with an empty
+ * name, which no real lock has. All releases omit lock keys from listings, snapshots and notifications.
  */
 export const LOG_KEY = lockKeyOf("");
-/** The values of a log entry's `operation` field. A full store accepts a repeated entry, or it could never be finished. */
+/**
+ * The values of a log entry's `operation` field. A full store still accepts an entry that a new leader repeats, or the entry
+ * could never be finished.
+ */
 export const ENTRY = { new: 1, repeated: 2 } as const;
 
-/** Whether a flush deletes the key: it is in no namespace, and is no lock or generation. */
+/** Whether a flush deletes the key. A flush keeps the keys of namespaces, locks and generations. */
 export function isFlushable(full: string): boolean {
   return !full.startsWith(RESERVED);
 }
 
-/** The key whose versions are the generations of a namespace. */
+/** Returns the internal key whose version is the namespace's generation. Clearing the namespace writes this key. */
 export function generationKeyOf(name: string): string {
   return RESERVED + name + GENERATION;
 }
 
-/** The key whose versions are the generations of a tag. It cannot collide, because no namespace has an empty name. */
+/**
+ * Returns the internal key whose version is the tag's generation. It cannot collide with a namespace's key, because no namespace
+ * has an empty name.
+ */
 export function tagKeyOf(tag: string): string {
   return RESERVED + GENERATION + tag;
 }
 
-/** Whether the versions of the key are the generations of a namespace or a tag. */
+/** Whether this is the internal key that holds the generation of a namespace or a tag. */
 export function isGenerationKey(full: string): boolean {
   return namedKeyOf(full) === null && !isLockKey(full);
 }

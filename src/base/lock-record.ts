@@ -1,6 +1,4 @@
-/** The state of a held lock. It is stored as text. */
 export interface LockRecord {
-  /** The token that identifies the lock's holder. */
   readonly token: number;
   /** How long the lock is held after each renewal. */
   readonly ttlMs: number;

@@ -40,7 +40,10 @@ export interface ReadRequest extends Request {
 
 export interface ReadReply extends Reply {
   readonly type: "read-reply";
-  /** The record's version. Without a record, the highest forgotten version or null. A writer receives the higher of the two. */
+  /**
+   * The record's version. If there is no record, it is the highest version that the replica has garbage collected, or null. A
+   * request made for a write gets the higher of the two.
+   */
   readonly version: Version | null;
   /** The record, if it was requested. `abd` also sends it when the replica is too full for a larger one. */
   readonly record: CacheRecord | null;
@@ -100,18 +103,21 @@ export interface PullRequest extends Request {
 export interface PullReply extends Reply {
   readonly type: "pull-reply";
   readonly records: readonly CacheRecord[];
-  /** The last key that this page covers; null when it covers all that was asked for. */
+  /** The last key that this page covers, or null if it covers the whole requested range. */
   readonly coveredTo: string | null;
   /**
-   * The peers that this replica, after its own restart, still has to catch up with. While it may vote on no key, the list has all
-   * nodes, including itself.
+   * The peers from which this replica still has to copy records after its own restart. Until it may vote on some key, the list
+   * has all nodes, including itself.
    */
   readonly missing: readonly string[];
   /** The replica's votes on the next configuration. */
   readonly votes: Votes;
-  /** If the replica has dropped any record: the highest counter that it has dropped or promised. */
+  /**
+   * The highest version counter that the replica has garbage collected or promised in Paxos. Present only if it has collected a
+   * record.
+   */
   readonly forgotten?: number | undefined;
-  /** If it has dropped none: the highest counter that it has promised, if any. */
+  /** The highest counter that the replica has promised in Paxos. Present only if it has made a promise and `forgotten` is absent. */
   readonly promised?: number | undefined;
 }
 
@@ -148,7 +154,7 @@ export interface ConfigurationReply extends Reply {
   readonly configuration: Configuration;
 }
 
-/** Asks a replica to send an invalidation when this version is replaced, because the sender keeps a near copy of it. */
+/** Asks a replica to send an invalidation when this version is replaced, because the sender caches it locally as a near copy. */
 export interface WatchRequest extends Request {
   readonly type: "watch";
   readonly key: string;
@@ -171,7 +177,7 @@ export interface WatchReply extends Reply, Channelled {
   readonly remainingMs: number | null;
 }
 
-/** Renews the near copy leases by requesting the replica's invalidation count. */
+/** Renews the sender's leases on its near copies, by asking how many invalidations the replica has sent. */
 export interface RenewRequest extends Request {
   readonly type: "renew";
 }
@@ -234,8 +240,8 @@ export interface SettleReply extends Reply {
 }
 
 /**
- * A one-way notice that every replica has held these versions or newer ones, so that records of exactly these versions may be
- * dropped.
+ * A one-way notice that every replica has stored these versions or newer ones. The receiver may drop its records of exactly these
+ * versions.
  */
 export interface ForgetMessage extends Request {
   readonly type: "forget";

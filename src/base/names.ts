@@ -1,4 +1,3 @@
-/** Validates option names, and suggests corrections for misspelled ones. */
 import { InvalidArgumentError } from "./errors.ts";
 
 /**
@@ -55,7 +54,6 @@ function editsBetween(a: string, b: string): number {
   return at(a.length, b.length);
 }
 
-/** Describes a value briefly, for an error message. */
 export function describe(value: unknown): string {
   if (typeof value === "number" || value === null || value === undefined) return String(value);
   if (typeof value === "object") return Array.isArray(value) ? "a list" : "an object";

@@ -1,7 +1,7 @@
 /**
- * Encodes the touch of a loaded value as an ordinary revision, for releases that do not know nested touches. The details are
- * packed into the node name, so that those releases also sort it after its load and before newer ones. The exception is a load by
- * a later incarnation of the same node, which they sort first. The name consists of:
+ * Encodes a touch (a TTL extension) of a loaded value as an ordinary revision, for releases that do not know nested touches. The
+ * details are packed into the node name, so that those releases also sort the touch after its load and before newer loads. The
+ * exception is a load by a later incarnation of the same node, which they sort first. The name consists of:
  *
  *     loader's node, 0, loader's incarnation, touch number, toucher's node, 0, length of the loader's node
  */
@@ -11,7 +11,7 @@ const END = "\0";
 /** Numbers are padded to this many hexadecimal digits, enough for 2^53, so that they sort correctly as text. */
 const DIGITS = 14;
 
-/** Encodes a revision as one without a nested touch. Distinct revisions stay distinct. */
+/** Encodes a revision without its nested `touch` field, for earlier releases. Distinct revisions stay distinct. */
 export function plainRevision(revision: Revision): Revision {
   const { number, node, incarnation, touch } = revision;
   if (touch === undefined) return revision;
@@ -19,7 +19,6 @@ export function plainRevision(revision: Revision): Revision {
   return { number, node: parts.join(""), incarnation: touch.incarnation };
 }
 
-/** Decodes the result of `plainRevision`. */
 export function wholeRevision(plain: Revision): Revision {
   const { number, node: name, incarnation } = plain;
   if (!name.includes(END)) return plain;

@@ -9,7 +9,7 @@ export interface PolicyParameter {
   /** Names for the values 0, 1 and so on, as in `multi-paxos(reads=lease)`. */
   readonly names?: readonly string[] | undefined;
   readonly min: number;
-  /** Returns the maximum value for a replication factor. `usualFor` returns the default. */
+  /** Returns the parameter's maximum value for a replication factor. */
   readonly maxFor: (replication: number) => number;
   readonly usualFor: (replication: number) => number;
 }

@@ -14,8 +14,8 @@ import { compareVersions, type Version } from "./version.ts";
 type Changed = Pick<CacheRecord, "version" | "changes">;
 
 /**
- * A record lists the changes of at most this many nodes. If more nodes change a key, one may not learn whether its change was
- * applied, so simulations may not shrink this limit.
+ * A record lists the changes of at most this many nodes. If more nodes change a key, one of them may not learn whether its change
+ * was applied. So simulations must not lower this limit.
  */
 export const CHANGES_MAX = 8;
 
@@ -36,7 +36,7 @@ export function sameChanges({ version, changes }: Changed): readonly Version[] {
   return changes ?? [version];
 }
 
-/** Returns the `changes` entry for a touch: its ballot, with the write whose value it keeps as the revision. */
+/** Returns the `changes` entry for a touch (a TTL change): its ballot, with a revision that names the write whose value is kept. */
 export function touchOf(before: Changed, ballot: Version): Version {
   const { counter: number, node, incarnation } = writeIn(lastChange(before));
   return { ...ballot, revision: { number, node, incarnation } };
@@ -48,7 +48,7 @@ export function ballotOf(record: Changed): Version {
   return { counter, node, incarnation };
 }
 
-/** For a touch, returns the write whose value it kept. Otherwise returns the change itself. */
+/** Returns the write that produced a change's value. That is the change itself, unless it is a touch, which only changes the TTL. */
 export function writeIn(change: Version): Version {
   const { revision } = change;
   if (revision === undefined) return change;
@@ -64,8 +64,8 @@ export function changesWith(change: Version, before: Changed | null): readonly V
 }
 
 /**
- * Returns the attempt, among one node's attempts at a change, that the record contains, or null if it contains none. Returns
- * `unknown` if so many other nodes have changed the key since that the record no longer shows it.
+ * A node may try one change several times. Returns the attempt that took effect in the record, or null if none did. Returns
+ * `unknown` if so many other nodes have changed the key since that the record no longer shows this.
  */
 export function attemptIn<Attempt extends { readonly version: Version }>(
   record: Changed | null,

@@ -14,7 +14,7 @@ export interface CacheRecord {
    * time: see `TtlClock`. Copying a record never extends it.
    */
   readonly expireAtMs: number;
-  /** The number of the operation that wrote the record, on the node and incarnation named by the version or its revision. */
+  /** The number of the operation that wrote the record. The version, or its revision, names the node and incarnation that ran it. */
   readonly operation: number;
   /**
    * The last change of each node that the record contains, newest first. Absent if the version is the only one. Used by policies
@@ -36,7 +36,6 @@ export function isForgotten(record: CacheRecord, nowMs: number, graceMs: number)
   return record.expireAtMs + graceMs <= nowMs;
 }
 
-/** True when `candidate` must replace what is held. */
 export function isNewer(candidate: CacheRecord, held: CacheRecord): boolean {
   return compareVersions(candidate.version, held.version) > 0;
 }

@@ -39,10 +39,10 @@ export const SIZES = {
   bytesPerKeyPage: 262_144,
   locksSeen: 1024,
   journalBytesPerRead: 262_144,
-  /** A write takes about ten turns of the event loop, and during a compaction each of them encodes one part. */
+  /** The size of one step of a log compaction. Each event loop turn encodes one part, and a client's write takes about ten turns. */
   journalBytesPerPart: 65_536,
   snapshotBytesPerPart: 65_536,
-  /** Capacity counts as short when less than this percentage is free. */
+  /** A store counts as short of capacity when less than this percentage is free. */
   shortPercent: 50,
   // These sizes are no longer used, but saved plans still name them.
   changesPerView: 10_000,

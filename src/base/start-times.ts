@@ -1,6 +1,6 @@
 /**
- * The start times of unfinished work. It holds only numbers, because a `Set` with heavy churn leaves old tables behind that keep
- * their objects alive for seconds.
+ * The start times of unfinished work. It stores only numbers, because a `Set` of objects with many deletions leaves old hash
+ * tables behind, which keep the objects alive for seconds.
  */
 export class StartTimes {
   /** The start time in each slot, or Infinity if the slot is free. */
@@ -19,7 +19,6 @@ export class StartTimes {
     this.freePlaces.push(place);
   }
 
-  /** Counts the unfinished items that began before `beforeMs`. */
   countBefore(beforeMs: number): number {
     return this.sinceMs.filter((sinceMs) => sinceMs < beforeMs).length;
   }

@@ -25,7 +25,7 @@ export interface NodeInfo {
   readonly lastErrorMs: number | null;
 }
 
-/** The result of a completed pull of all keys shared with one peer. */
+/** The result of copying (pulling) from one peer all keys that both nodes replicate. */
 export interface Pulled {
   /** The peer's incarnation during the pull. */
   readonly incarnation: number;
@@ -57,7 +57,7 @@ export interface CacheState {
   readonly records: Map<string, CacheRecord>;
   /** The highest version counter of any record that was garbage collected, or 0. */
   readonly forgotten: number;
-  /** An upper bound for the promises and votes that the node no longer tracks per key, or 0. */
+  /** An upper bound on the Paxos promises and votes that the node no longer tracks per key, or 0. */
   readonly promisedUpTo: number;
   /** The peers, in the transport's order. */
   readonly nodes: OrderedMap<string, NodeInfo>;
@@ -97,7 +97,6 @@ export function recordsOf(state: Atom<CacheState>): RecordMap {
   return records;
 }
 
-/** What the initial state depends on, besides the names of the nodes. */
 export interface InitialStateOptions {
   readonly incarnation: number;
   /** True if an earlier incarnation of this node may have acknowledged writes that it no longer has. */
@@ -114,7 +113,7 @@ export interface Recovered {
   readonly promisedUpTo: number;
   /** The restarts that the earlier incarnation knew of. */
   readonly known: readonly KnownIncarnation[];
-  /** Null if the membership is still the initial one from the options. */
+  /** The recovered membership, or null if it is still the initial one from the options. */
   readonly membership: MembershipState | null;
 }
 
@@ -126,7 +125,6 @@ const NOTHING_RECOVERED: Recovered = {
   membership: null,
 };
 
-/** Returns the health entry for a peer that has not been contacted yet. */
 export function newNode(id: string): NodeInfo {
   return {
     id,

@@ -12,7 +12,10 @@ const LONG_ENTRY = 8 * LONG_VALUE;
 /** The parts of the new text in order. Each is literal text or a range of the base. */
 export type Patch = readonly (string | readonly [from: number, length: number])[];
 
-/** The number of matching characters that resynchronize the texts after a change. V8 finds patterns this long in linear time. */
+/**
+ * After a difference, the texts count as matching again once this many characters agree. V8 finds patterns of this length in
+ * linear time.
+ */
 const ANCHOR = 250;
 /** The approximate length of a range as JSON. */
 const RANGE_CHARACTERS = 20;
@@ -24,7 +27,10 @@ export function isLong(value: string | null): value is string {
   return value !== null && value.length >= LONG_VALUE;
 }
 
-/** Log entries need a higher threshold, because one resembles its predecessor only if both contain a long value. */
+/**
+ * Whether a value is long enough to send as a patch. A log entry must be longer, because it resembles the previous entry only if
+ * both contain a long value.
+ */
 export function isWorthPatching(key: string, value: string | null): value is string {
   return isLong(value) && (key !== LOG_KEY || value.length >= LONG_ENTRY);
 }
@@ -106,7 +112,8 @@ function nextMatch(
   at: number,
   end: number,
 ): { readonly from: number; readonly at: number } | null {
-  // The first anchor spans the mismatch, so it can correct a previous match on the wrong copy of repeated text.
+  // The first search pattern overlaps the mismatch. If the text repeats itself, this can correct an earlier match with the wrong
+  // repetition.
   for (
     let skip = -Math.min(at, ANCHOR / 2);
     at + skip + ANCHOR <= end;
@@ -136,7 +143,7 @@ function commonBefore(one: string, i: number, other: string, j: number, max: num
   );
 }
 
-/** Blocks double while they match, and then halve to find the mismatch. */
+/** Returns the length of the matching run. The compared blocks double while they match, and then halve to find the mismatch. */
 function commonLength(max: number, matches: (done: number, block: number) => boolean): number {
   let done = 0;
   let block = BLOCK_MIN;

@@ -5,19 +5,22 @@
  * memory. So a version also includes the node and its incarnation.
  */
 export interface Version {
-  /** One more than the highest that the coordinator knew of. 0 only in policies that do not order writes. */
+  /** One more than the highest counter that the coordinator knew of. It is 0 only in policies that do not order writes. */
   readonly counter: number;
   /** The coordinator of the write. */
   readonly node: string;
   /** The incarnation of the coordinator. It grows with each restart, and may be derived from the time. */
   readonly incarnation: number;
-  /** Present if the record comes from a load or touch of the write that the other fields name, rather than from a set or delete. */
+  /**
+   * Present if the record was made by a load or a touch (a TTL change), not by a set or delete. The other fields then name the
+   * write that it follows.
+   */
   readonly revision?: Revision | undefined;
 }
 
 /**
- * Identifies a value that was loaded in place of a write, or a touch of its value. It sorts after that write and before every
- * later one, so a delayed load or touch overwrites nothing.
+ * Identifies a load, or a touch (a TTL change), that follows a write. It sorts after that write and before every later write, so
+ * a delayed load or touch overwrites nothing.
  */
 export interface Revision {
   /** At least 1, and higher than every other revision of the same write that its author knew of. */
@@ -25,7 +28,7 @@ export interface Revision {
   /** The revision's author. With `incarnation`, this makes the revision unique. */
   readonly node: string;
   readonly incarnation: number;
-  /** Present when a loaded value was touched since: it is newer than that load, and older than every later load. */
+  /** Present if the loaded value's TTL was changed afterwards. That touch sorts after this load, and before every later load. */
   readonly touch?: Revision | undefined;
 }
 
@@ -47,8 +50,8 @@ function compareRevisions(a: Revision, b: Revision): number {
 }
 
 /**
- * Whether a new counter exceeds an earlier one, for assertions. A peer or a wrong clock can drive a counter beyond the exact integers,
- * where adding 1 changes nothing. That must not stop a node, so it passes.
+ * Whether a new counter exceeds an earlier one, for assertions. A peer or a wrong clock can push a counter beyond the safe
+ * integers, where adding 1 changes nothing. That must not stop a node, so such a counter always passes.
  */
 export function rises(counter: number, earlier: number): boolean {
   return counter > earlier || !Number.isSafeInteger(counter);

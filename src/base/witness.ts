@@ -53,12 +53,10 @@ export interface Insight {
   readonly watchOf?: (peer: string, key: string) => ReportedWatch | null;
 }
 
-/** A node's incarnation and membership epoch. */
 export interface Standing {
   /** The node's current incarnation. A node starts a new one when others have declared it over. */
   readonly incarnation: number;
   readonly epoch: number;
-  /** Whether a membership change is in progress. */
   readonly isChanging: boolean;
 }
 
@@ -69,7 +67,7 @@ export interface BackedCopy {
 }
 
 export interface ReportedWatch {
-  /** The replica's incarnation. `channel` is the channel's id within it. */
+  /** The replica's incarnation. */
   readonly life: number;
   readonly channel: number;
   /** The number of invalidations sent to the peer. */
@@ -83,8 +81,8 @@ export interface Vote {
   readonly epoch: number;
   readonly owners: Owners;
   readonly record: CacheRecord | null;
-  /** If there is no record: the highest counter that the replica may have forgotten. */
+  /** If there is no record: the highest version counter that the replica may have garbage collected. */
   readonly forgotten: number;
-  /** The highest counter that any incarnation may have forgotten, which is what a writer receives. */
+  /** Like `forgotten`, but across all incarnations of the replica. This is the counter that it reports for a write. */
   readonly forgottenEver?: number;
 }

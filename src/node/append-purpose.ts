@@ -5,7 +5,7 @@ import type { RecordMap } from "../base/records/record-map.ts";
 import { onlyDeletes } from "../policies/multi-paxos/entries.ts";
 import type { AppendPurpose } from "../storage/wal/disk.ts";
 
-/** Returns why appending these records may use the reserve of a full disk, or null if they add data and so may not. */
+/** A full disk keeps a reserve of space. Returns the reason why these records may use it, or null if they add data and may not. */
 export function purposeOf(records: readonly CacheRecord[], held: RecordMap): AppendPurpose | null {
   // An unfinished `multi-paxos` transaction blocks all later deletions, so its records get the priority of a deletion.
   const entry = held.get(LOG_KEY);

@@ -25,7 +25,10 @@ export function attachLog(
   clusterStamp?: () => ClusterStamp | undefined,
 ): () => void {
   let promisedUpTo = 0;
-  /** The highest Paxos promise to persist, including those inherited from peers unless `forgotten` covers them. Never decreases. */
+  /**
+   * Returns the highest Paxos promise to persist, which never decreases. It includes promises inherited from peers if they exceed
+   * the `forgotten` counter.
+   */
   function promised(): number | undefined {
     const current = state.deref();
     const takenOver = current.promisedUpTo > current.forgotten ? current.promisedUpTo : 0;

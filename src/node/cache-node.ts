@@ -33,7 +33,10 @@ export interface CacheNode extends OperationHost {
   readonly subscriptions: Subscriptions;
   /** How many records peers have fetched from this node so far. */
   readonly fetched: () => number;
-  /** Prepares for shutdown: the node still serves its records to peers but stops voting, so it acknowledges nothing that they miss. */
+  /**
+   * Prepares for shutdown. The node still serves its records to peers, but stops voting, so it acknowledges no write that they
+   * could miss.
+   */
   readonly retire: () => void;
   /** Copies all newer records from a peer, and calls back when they are stored. Returns a function that cancels the transfer. */
   readonly takeFrom: (peer: string, onTaken: () => void) => () => void;

@@ -57,7 +57,7 @@ const CHANGE_DEADLINE_MS = 60_000;
 /** The node's counters, together with the latencies of its operations. */
 export interface CacheStatistics extends StatisticsReport {
   readonly latencies: LatencyReports;
-  /** Present only if near copies are enabled. */
+  /** The statistics of near copies. Present only if they are enabled. */
   readonly near?: NearReport | undefined;
   /** How many requests to other nodes are waiting for a response. */
   readonly unanswered: number;
@@ -192,7 +192,6 @@ export function createCacheOf(parts: NodeParts, options: CacheOptions): Cache {
   return cacheOf(parts, createNode(options, resolved, null, parts), resolved);
 }
 
-/** Wraps a node in the public API. */
 export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOptions): Cache {
   const { limits, timing } = resolved;
   const latencies = createLatencies();
@@ -243,7 +242,6 @@ function createLifecycle(node: CacheNode): { requireRunning: () => void; stop: (
   };
 }
 
-/** Creates the parts that operations on keys share, in all namespaces. */
 function createKeyedParts(
   parts: NodeParts,
   node: CacheNode,

@@ -38,7 +38,6 @@ export interface NodeContext {
   readonly cycles: Cycles;
 }
 
-/** Called when the store adds, replaces or removes the record of a key. */
 export type RecordListener = (before: CacheRecord | undefined, after: CacheRecord | undefined) => void;
 
 /** Late bindings for the parts that are called by a part created before them. `createNode` binds them all. */

@@ -53,7 +53,6 @@ const SERVED_WHEN_RETIRED: ReadonlySet<RequestMessage["type"]> = new Set([
 /** Handles one request, and returns its response, or null if there is no immediate response. */
 export type RequestDispatcher = (from: string, request: RequestMessage) => ReplyMessage | null;
 
-/** Routes each type of request to the part of the node that handles it. */
 export function createAnswers(options: DispatcherOptions): RequestDispatcher {
   const { self, incarnation, incarnations, membership, hasFixedOwners } = options;
   const { policy, loadTurns, onBarrier, questions, repair, watches, near, onForget } = options;

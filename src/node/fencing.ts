@@ -1,4 +1,7 @@
-/** Decides when to fence off absent nodes, and coordinates the reachable nodes in doing so. `Fence` explains why that is safe. */
+/**
+ * Decides when to fence absent nodes: to exclude them, so that tombstones can be dropped without them. It also coordinates the
+ * reachable nodes in doing so. `Fence` explains why that is safe.
+ */
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { type Configuration, epochsBetween, FLUSH_EPOCHS } from "../base/configuration.ts";
 import { CacheError } from "../base/errors.ts";
@@ -22,17 +25,23 @@ interface FencingParts extends Pick<OperationHost, "operations" | "questions"> {
 
 const TOPIC = "cache.fence";
 const STATUS_TOPIC = "cache.fence.status";
-/** A fenced node has to copy all data again, so fencing waits until stubs and tombstones use this share of their capacity. */
+/**
+ * Excluding (fencing) an absent node forces it to copy all data again. So wait until tombstones and the records of evicted values
+ * fill this share of their capacity.
+ */
 const STUB_SHARE = 2 / 3;
 /**
- * How long a node may be absent before it is fenced, in units of `healthMs`. Without eviction, a few tombstones in a nearly full
- * store already reach `STUB_SHARE`, and a node should have time to restart.
+ * How long a node may be absent before it is fenced (excluded), in units of `healthMs`. A node needs this time to restart,
+ * because without eviction a few tombstones in a nearly full store already reach `STUB_SHARE`.
  */
 const ABSENT_HEALTH_ROUNDS = 5;
-/** The time limit for a fence's membership change. After it, the change watchdog completes the change. */
+/** The time limit for each membership change that excludes absent nodes. After that, the change watchdog completes the change. */
 const CHANGE_MS = 10_000;
 
-/** How many members may be fenced. They discard their records, which must not cost a write that the policy guarantees to keep. */
+/**
+ * Returns how many absent members may be fenced (excluded). They discard their records, so the limit is what the policy can lose
+ * without losing a guaranteed write.
+ */
 function absentMaxOf(policy: Policy, replication: number, parameters: PolicyParameters): number {
   const failsOver = policy.handover?.(replication, parameters).isBestEffort === true;
   const mayLoseWrites =
@@ -50,7 +59,7 @@ function reportIfDiscarding(kit: BackgroundKit, next: Configuration): void {
   reportDiscard(kit, { reason: "fenced", records, detail });
 }
 
-/** Returns a function that raises or lifts the fence as needed. Call it in every repair round. */
+/** Returns a function that starts or stops excluding absent nodes, as needed. Call it in every repair round. */
 export function createFencing(kit: BackgroundKit, parts: FencingParts): () => void {
   const fencing = new Fencing(kit, parts);
   return () => fencing.tend();
@@ -73,15 +82,16 @@ class Fencing {
     this.absentMax = absentMaxOf(policy, membership.replication, kit.parameters);
     this.patienceMs = store.evicts ? 0 : ABSENT_HEALTH_ROUNDS * timing.healthMs;
 
-    // A returning node stays suspected until a full health round has seen it, so do not fence it again before then.
+    // A returning node stays suspected until a full round of health checks has seen it, so do not exclude it again before then.
     fence.onLift(() => (this.notBeforeMs = clock.now().monoMs + 2 * timing.healthMs));
     membership.onLeave((next) => {
       if (!membership.mayBeFencedIn(next)) return;
-      // Drop all hints, because the other nodes may have dropped the records that superseded them.
+      // Drop all writes that are kept for unreachable replicas (hints), because other nodes may have dropped the records that
+      // superseded them.
       hints.keepFor(() => false);
       reportIfDiscarding(kit, next);
     });
-    // Nodes need to agree only on which of them are present, because only the proposer may remember an absent non-member.
+    // The nodes agree on who is present, not on who is absent, because an absent non-member may be known only to the proposer.
     questions.onAsk(TOPIC, (proposed): Json => {
       const group = this.presentGroup();
       if (group === null || JSON.stringify(group) !== JSON.stringify(proposed)) return "declined";
@@ -136,7 +146,7 @@ class Fencing {
       const proposed = group;
       const responses = await Promise.all(group.map((node) => questions.askAside(node, TOPIC, proposed)));
       if (responses.includes("declined") || !responses.includes("raised")) return;
-      // Another node is already making the membership change for this fence.
+      // Another node is already making the membership change that excludes the absent nodes.
       if (membership.epoch !== epoch || reconfiguration.isPending()) return;
       await operations.aside(CHANGE_MS, (context) =>
         reconfiguration.change(context, { from: members, to: members, drained: [] }),
@@ -146,8 +156,8 @@ class Fencing {
   }
 
   /**
-   * Called when all nodes respond to this one. Lifts the fence unless another node of the group still needs it. Otherwise this
-   * node's barriers could wait for a fence that restarted nodes have no reason to raise.
+   * Called when all nodes respond again. Stops excluding nodes (lifts the fence), unless another node of the group still needs
+   * the fence. Otherwise this node's tombstone collection could wait for a fence that restarted nodes have no reason to set up.
    */
   private async liftUnlessNeeded(group: readonly string[]): Promise<void> {
     const { fence, questions } = this.parts;
@@ -167,7 +177,8 @@ class Fencing {
     this.absentSinceMs ??= monoMs;
     if (monoMs < this.absentSinceMs + this.patienceMs) return false;
     if (store.stubShare() >= STUB_SHARE) return true;
-    // If only non-members are absent, fence them as soon as a barrier waits, since they have no data to copy again.
+    // If only non-members are absent, exclude them as soon as tombstone collection waits for them, since they have no data to
+    // copy again.
     return this.parts.fence.hasWaitingBarrier && membership.others.every((node) => this.responds(node));
   }
 

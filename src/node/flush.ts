@@ -91,7 +91,7 @@ export class Flusher {
           reconfiguration.flush(context, {
             prepare: async () => {
               const isReady = await this.prepare();
-              // After a timeout this pause never resolves, so nothing is proposed once the caller has been told that nothing
+              // After a timeout this pause never resolves. So the flush is not proposed after the caller was told that nothing
               // happened.
               await pause(this.kit.clock, context, 0);
               return isReady;

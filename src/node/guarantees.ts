@@ -27,7 +27,7 @@ const LOST_BY_NEAR_COPIES: readonly PolicyPromise[] = [
   "monotonic-reads",
   "writes-follow-reads",
   "no-resurrection",
-  // The write does survive, but a client cannot verify that, because a read right after it may return an older value.
+  // The write does survive with near copies, but a client cannot verify that, because its next read may return an older value.
   "acknowledged-writes-survive",
 ];
 

@@ -31,7 +31,6 @@ export interface NodeKit extends BackgroundKit {
   readonly timers: NodeTimers;
 }
 
-/** Collects everything that the policy and the background processes may use. */
 export function createKit(
   { options, resolved, parts, policy, clock, ttl, hooks, audit, counters }: NodeContext,
   knowledge: Knowledge,

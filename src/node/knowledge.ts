@@ -27,7 +27,10 @@ export interface Knowledge {
   readonly incarnation: number;
   readonly state: Atom<CacheState>;
   readonly membership: Membership;
-  /** The fence against absent nodes. It exists only under policies that can drop tombstones early. */
+  /**
+   * Excludes absent nodes, so that tombstones can be dropped without them. It exists only under policies that can drop tombstones
+   * early.
+   */
   readonly fence: Fence | undefined;
   readonly steps: Steps;
   readonly trees: SharedTrees;
@@ -39,7 +42,6 @@ export interface Knowledge {
   readonly handover: HandoverWatch;
 }
 
-/** The factories for the parts of `Knowledge`. */
 export interface KnowledgeParts {
   readonly createMembership: typeof createMembership;
   readonly createSharedTrees: typeof createSharedTrees;

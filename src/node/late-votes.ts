@@ -50,7 +50,7 @@ export function createLateVotes(options: LateVotesOptions): LateVotes {
   const openUntilMs = options.isOpen ? clock.now().monoMs + patienceMs : Number.NEGATIVE_INFINITY;
 
   function wait(from: string, request: RequestMessage): ReplyMessage | null {
-    // Questions are never retried, so if the queue is full they are handled at once instead of dropped.
+    // Senders never retry an `ask` request (a question). So if the queue is full, handle it at once instead of dropping it.
     const isOnce = request.type === "policy" && isQuestion(request);
     if (isOnce && waiting.length >= waitingMax) return answer(from, request);
     const untilMs = clock.now().monoMs + patienceMs;

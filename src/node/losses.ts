@@ -49,16 +49,22 @@ interface Claim extends Loss {
   attempts: number;
 }
 
-/** The delay of a claim for each replica that precedes this node, and the delay before a retry. */
+/**
+ * Before it confirms that a value is gone, a node waits this long for each replica that ranks before it. This is also the retry
+ * delay.
+ */
 const CLAIM_DELAY_MS = 500;
 /**
- * Delays a claim until other replicas have evicted the value too. Otherwise it would count as a use there, and displace a newer
- * value.
+ * The delay before an eviction is confirmed, so that other replicas have evicted the value too. Otherwise the check would count
+ * as a use there, and displace a newer value.
  */
 const EVICTION_DELAY_MS = 100;
 const ATTEMPTS_MAX = 20;
 const RUNNING_MAX = 64;
-/** A claim takes about 200 bytes, so all of them take up to a tenth of the heap. */
+/**
+ * The limit on lost values that wait for confirmation. Each takes about 200 bytes, so together they take up to a tenth of the
+ * heap.
+ */
 const CLAIMS_MAX = HEAP_BYTES / 2048;
 /** The tolerance for clock skew: a peer may consider a value expired this much earlier. */
 const SKEW_TOLERANCE_MS = 1000;
@@ -81,7 +87,10 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     return parts.eviction === "lru" ? "evicted" : null;
   }
 
-  /** Whether the write that replaces an expired value began after the expiry, and so is not a renewal. Only known without peers. */
+  /**
+   * Whether the write that replaces this expired value began after the expiry, and so is not a renewal. Only a node without peers
+   * can know this.
+   */
   function beganAfter(held: CacheRecord): boolean {
     const longestMs = Math.max(0, clock.now().monoMs - node.underWay.oldestMs());
     return membership.others.length === 0 && longestMs + 1 < -ttl.remainingMs(held);
@@ -115,7 +124,7 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     );
   }
 
-  /** The fallback for a policy without `bury`: the first replica confirms the loss with a read. */
+  /** For a policy without `bury`, which would write a tombstone: the first replica confirms with a read that the value is gone. */
   async function isMissing(operation: Operation): Promise<boolean> {
     return replicaRank(node, operation.key) === 0 && (await policy.get(operation)) === null;
   }
@@ -136,7 +145,10 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
   return end;
 }
 
-/** Delays claims, limits how many run at a time, and retries those that fail. */
+/**
+ * Schedules claims, the checks that a value is gone everywhere. It delays them, limits how many run at a time, and retries failed
+ * ones.
+ */
 class ClaimQueue {
   isOver = false;
   private readonly node: CacheNode;

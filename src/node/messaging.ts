@@ -23,9 +23,8 @@ export interface Messaging {
   readonly failStop: FailStop;
   /** Delays requests until their state is durable. Null for a node that keeps everything in memory. */
   readonly writeAhead: WriteAhead | null;
-  /** Undefined unless the node has both eviction and a write-ahead log. */
+  /** Persists evictions. Undefined unless the node has both eviction and a write-ahead log. */
   readonly evictions: EvictionLog | undefined;
-  /** Sends a delayed response, to a peer or to this node itself. */
   readonly reply: (to: string, response: ReplyMessage) => void;
   readonly answerLocally: QuorumCallHost["answerLocally"];
 }
@@ -92,7 +91,6 @@ function stopOnFailure({ audit, cycles }: NodeContext, error: string): void {
   void cycles.stop.get()();
 }
 
-/** Creates the RPC endpoint on the node's transport. */
 function connect(
   { options, resolved, parts, clock, hooks, state, audit, cycles }: NodeContext,
   { incarnation, incarnations, membership, fence }: Knowledge,
@@ -118,7 +116,7 @@ function connect(
       clock,
       charactersMax: LONG_VALUES_CHARACTERS,
       retryMs: timing.retryMs / 2,
-      // Hold a long value for only a small part of the time that a message may be in flight: see `IN_FLIGHT`.
+      // A message with a long value may be held back for only a small part of its allowed time in flight: see `IN_FLIGHT`.
       heldMsMax: Math.min(timing.deadlineMs, timing.graceMs / 32),
     },
     slotsMax: sizeOf(hooks, "callSlots"),

@@ -74,7 +74,8 @@ export function createNode(
   recovered: RecoveredNode | null = null,
   parts: NodeParts = PARTS,
 ): CacheNode {
-  // Local state. `context` has the atom and the audit log, and `knowledge` the store and the view of the cluster.
+  // Create the local state. `context` holds the state atom and the audit log. `knowledge` holds the store and the view of the
+  // cluster.
   const cycles = new Cycles();
   const context = createContext(options, resolved, recovered, parts, cycles);
   const recoveredValueCount = recordsOf(context.state).valueCount;
@@ -321,7 +322,6 @@ interface RunningParts extends Pick<CacheNode, "operations" | "background" | "st
   readonly dispatcher: Dispatcher;
 }
 
-/** Selects the parts and methods that the public API and the cluster layer use. */
 function toCacheNode(
   context: NodeContext,
   knowledge: Knowledge,

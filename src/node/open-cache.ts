@@ -62,7 +62,6 @@ export async function openCacheOf(parts: NodeParts, options: CacheOptions): Prom
   return cacheOf(parts, node, resolved);
 }
 
-/** Reads and replays the write-ahead log that earlier incarnations left on the disk. */
 export async function readJournal(
   disk: Disk,
   replication: number,
@@ -121,7 +120,6 @@ function constantStamp(stamp: ClusterStamp | undefined): () => ClusterStamp | un
   return () => stamp;
 }
 
-/** Starts a node from the replayed contents of its write-ahead log. */
 export async function openNode(
   parts: NodeParts,
   options: CacheOptions,
@@ -226,7 +224,8 @@ function nextIncarnation(
       `no value, or more than ${last} (the last incarnation in the write-ahead log)`,
     );
   }
-  // A rejoining node gets a time-based number from `resolveOptions`, which exceeds any counted one.
+  // For a rejoining node, `resolveOptions` derives the incarnation number from the time. That exceeds any number counted up from
+  // 1.
   if (status === "none" && start === "rejoin") return { incarnation, start };
   if (status === "none") return { incarnation: incarnation ?? 1, start: "new" };
   const isWhole = status === "whole" && nodeState?.isWhole === true;

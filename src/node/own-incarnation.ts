@@ -19,14 +19,15 @@ const DISCARDS = {
 };
 
 /**
- * How many repair rounds to wait before starting over after too many replicas lost their data. `blank` outlasts the operations
- * that began before the loss. `partial` gives an operator time to start a node with `start: "new"`, and keep the remaining data.
+ * How many repair rounds to wait before starting over when too many replicas have lost their data. `blank` applies if this node
+ * may vote on no key, and outlasts the operations that began before the loss. `partial` applies otherwise, and gives an operator
+ * time to start a node with `start: "new"`, which keeps the remaining data.
  */
 const START_OVER_ROUNDS = { blank: 3, partial: 30 };
 
 /**
- * How long a starting cluster waits (twice) for an unresponsive node, as a share of `deadlineMs`, so that early requests still
- * succeed.
+ * How long a starting cluster waits for an unresponsive node, as a share of `deadlineMs`. It waits twice, and early requests must
+ * still meet their deadline.
  */
 const SILENCE_SHARE = 1 / 4;
 
@@ -73,7 +74,8 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     );
     store.applyAll(
       left.map(({ key, version: { counter }, expireAtMs: endMs }) => {
-        // Deleting a generation begins the next one. The replicas must keep it, or they lose all values that clients write in it.
+        // The tombstone of a generation key starts a new generation of its namespace or tag. It must not expire early, or all
+        // values written in that generation are lost.
         const expireAtMs = isGenerationKey(key) ? endMs : nowMs;
         const version = { counter: counter + 1, node: self, incarnation: rpc.incarnation };
         return { key, version, value: null, expireAtMs, operation: 0 };

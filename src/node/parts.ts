@@ -62,7 +62,6 @@ export interface NodeParts extends KnowledgeParts {
   readonly createHints: typeof createHints;
   readonly createInFlight: typeof createInFlight;
   readonly createPolicyNode: typeof createGuarded;
-  /** The implementation of each kind of background work. */
   readonly processes: BackgroundProcesses;
   readonly createClientOperations: typeof createClientOperations;
   readonly createLoading: typeof createLoading;
@@ -74,7 +73,6 @@ export interface NodeParts extends KnowledgeParts {
   readonly watchLosses: typeof watchLosses;
 }
 
-/** The production implementations of all parts. */
 export const PARTS: NodeParts = {
   createEmit,
   createMembership,

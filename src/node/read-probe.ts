@@ -39,8 +39,8 @@ export function startReadProbe(node: CacheNode, timing: OperationSettings["timin
   }
 
   /**
-   * Returns one key per replica set. One readable key is enough: a partial outage affects all nodes, and must not make all
-   * unready.
+   * Returns one key for each set of replicas. The probe passes if any of them is readable, because a partial outage affects all
+   * nodes and must not make them all unready.
    */
   function oneKeyPerPlacement(): readonly string[] {
     return [...new Map(keys.map((key) => [membership.ownersOf(key).join(), key])).values()];

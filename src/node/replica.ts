@@ -35,7 +35,7 @@ export interface Replica extends Pick<Operations, "atOnce"> {
   readonly canUpdate: boolean;
   /** Publishes the writes batched by `atOnce`. Call it before any command that reads more than single keys: see `Store.together`. */
   commit(): void;
-  /** Null if the policy or the options do not support transactions. */
+  /** Runs transactions. Null if the policy or the options do not support them. */
   readonly transactions: Transactions | null;
   readonly backups: Backups;
   /** Returns the key prefix of a namespace's current generation. @throws UnavailableError */
@@ -96,7 +96,7 @@ export function createReplica(
     policy: node.policyName,
     clock: node.clock,
     canUpdate: node.policy.update !== undefined,
-    // With peers, no batching is needed here, because the writes of one tick are stored together with their replicated append.
+    // With peers, the writes need no batching here, because replication already stores the writes of one tick together.
     atOnce: (start) =>
       node.operations.atOnce(node.membership.others.length > 0 ? start : () => store.together(start)),
     commit: () => store.commit(),

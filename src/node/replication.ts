@@ -12,7 +12,6 @@ export interface Replication {
   readonly pullHost: PullHost;
   /** Copies records from peers, after a restart or a membership change. */
   readonly pulls: Pulls;
-  /** How many records peers have fetched from this node. */
   readonly fetched: () => number;
   readonly quorumCallHost: QuorumCallHost;
   readonly reconfiguration: Reconfiguration;

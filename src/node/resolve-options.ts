@@ -1,4 +1,3 @@
-/** Checks the options of a cache node, and fills in the defaults. */
 import { InvalidArgumentError } from "../base/errors.ts";
 import { hashText, mix32 } from "../base/hash.ts";
 import {
@@ -138,7 +137,7 @@ export function resolveOptions(options: CacheOptions): ResolvedOptions {
   };
 }
 
-/** A cache with the default limits leaves most of the heap to its program. */
+/** Returns how much of the heap the store may use. With the default limits, most of the heap is left to the program. */
 function heapBytesMaxOf(limits: CacheOptions["limits"]): number {
   return Math.floor(HEAP_BYTES * ((limits?.recordsMax ?? limits?.bytesMax) === undefined ? 0.25 : 0.4));
 }
@@ -209,7 +208,6 @@ function withDefaults<T extends { readonly [name in keyof T]: number }>(
   const resolved = { ...defaults };
   for (const name of Object.keys(given ?? {}) as (keyof T & string)[]) {
     const value = given?.[name];
-    // The default itself may be `Infinity`.
     if (value === undefined || value === defaults[name]) continue;
     requireWhole(`${group}.${name}`, value, name === "journalEntriesMax" ? 0 : 1, max);
     resolved[name] = value;

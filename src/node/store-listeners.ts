@@ -1,4 +1,3 @@
-/** The parts of a node that must be notified when a record in its store changes. */
 import { isFlushable } from "../base/key-names.ts";
 import { isNewer } from "../base/record.ts";
 import type { NearCopies } from "../replication/near/near-copies.ts";
@@ -35,7 +34,7 @@ export function createStoreListeners(
     hooks.witness?.changed(before, after);
     if (changes.isFollowed) changes.note(before, after);
     if (after === undefined) {
-      // Near copies expire with their value, so they need no invalidation any more.
+      // Near copies expire together with the value, so peers need no invalidation for an expired record.
       if (before !== undefined && ttl.remainingMs(before) <= 0) watches.forget(before.key, before.version);
       return;
     }

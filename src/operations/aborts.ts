@@ -1,11 +1,9 @@
 /** Notifies waiting calls when their `AbortSignal` fires. Each signal gets one listener, however many calls wait on it. */
 import { AbortedError } from "../base/errors.ts";
 
-/** One caller's subscription to an `AbortSignal`. */
 export interface AbortWatch {
   /** Rejects with an `AbortedError` when the signal fires, and otherwise never settles. */
   readonly raised: Promise<never>;
-  /** Unsubscribes from the signal. */
   end(): void;
 }
 

@@ -25,7 +25,10 @@ export function createClearableReads(
   const { latest, mayBeOutdated, unknown, check } = views;
   const inPresent = createReadLoop(parts, views);
 
-  /** Validates the arguments first. After a `clear`, reads that return a version reject too late for the read loop to notice. */
+  /**
+   * Validates the arguments before the read starts. After a `clear`, a read that returns a version would reject them too late for
+   * the retry loop to notice.
+   */
   function requireRead(key: string, options: OperationOptions | undefined): void {
     const { deadlineMs = usualMs } = options ?? {};
     check(key, options, deadlineMs);
@@ -117,7 +120,8 @@ function createReadLoop({ clock, resolved }: KeyedParts, { latest, present }: Ge
         found.atMs = clock.now().monoMs;
         found.remainingMs = remainingMs;
       });
-      // Let invalid arguments reject before the generation lookup starts. Later errors are returned below, or no longer matter.
+      // Wait one microtask, so that invalid arguments reject before the generation lookup starts. Later errors are returned
+      // below, or no longer matter.
       await Promise.race([attempt, Promise.resolve()]);
       attempt.catch(() => {});
       let now: GenerationView;

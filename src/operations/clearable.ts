@@ -121,14 +121,12 @@ function createClearableWrites(parts: KeyedParts, { present }: GenerationViews, 
   };
 }
 
-/** Creates the loads and the multi-key read, which choose their generation before they start. */
 function createClearableLoads(parts: KeyedParts, views: GenerationViews, name: string): Loads {
   const { resolved } = parts;
   const { deadlineMs: usualMs } = resolved.timing;
   const { latest, present, mayBeOutdated, unknown } = views;
   const aborts = createAborts();
 
-  /** Returns the operations of the current generation, for multi-key reads and loads, which look it up before they start. */
   async function viewFor(waitsForGone: boolean, deadlineMs?: number): Promise<KeyedOperations> {
     return (mayBeOutdated() ? latest() : await present(deadlineMs, waitsForGone)).keyed;
   }

@@ -25,7 +25,7 @@ export interface ClearedNamespaces {
 
 interface Cleared {
   readonly latest: Version | null;
-  /** How many lookups had started when `latest` was seen. */
+  /** How many generation lookups had started when this node saw `latest`. */
   readonly askedThen: number;
   readonly ends: number;
 }

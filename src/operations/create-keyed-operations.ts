@@ -1,4 +1,3 @@
-/** Assembles `KeyedOperations` from the reads, writes, updates and loads. */
 import { type CountEnd, createKeyCalls, type KeyedParts } from "./key-calls.ts";
 import { createLoadOne } from "./load-one.ts";
 import type { LoadOptions } from "./load-options.ts";

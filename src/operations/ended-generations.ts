@@ -12,7 +12,6 @@ import { prefixIn } from "../replication/key-counts.ts";
 import type { Generations } from "./generations.ts";
 import type { OperationHost } from "./host.ts";
 
-/** The maximum number of generations to look up in one round. */
 const LOOKUPS_MAX = 16;
 
 export function freeEndedGenerations(

@@ -1,13 +1,13 @@
 /**
- * The time at which a value expires, for the Redis server. A time to live counts from the start of an operation, so it cannot carry
- * a point in time from one operation to another. The public API has only times to live, so options and entries hold this under a symbol.
+ * Absolute expiry times, for the Redis server. A TTL counts from the start of an operation, so it cannot carry an exact time from
+ * one operation to the next. The public API has only TTLs, so options and entries hold the absolute time under a symbol.
  */
 import type { OperationOptions } from "./operation-options.ts";
 
 /**
- * The property that holds an absolute expiry time, in wall milliseconds. In write options and in an update's `next`, the value
- * expires at that time, unless its TTL ends earlier (the clock may have been set back). With it, a touch can also shorten the
- * TTL: see `PolicyNode.expire`.
+ * The property that holds an absolute expiry time, in wall clock milliseconds. In write options and in an update's `next`, it
+ * makes the value expire at that time, or earlier if the TTL ends first because the clock was set back. With this property, a
+ * touch can also shorten the TTL: see `PolicyNode.expire`.
  */
 export const END = Symbol.for("cache-sim.end");
 

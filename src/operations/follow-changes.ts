@@ -69,7 +69,6 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
   });
 
   return async (listener) => {
-    /** Passes a change to the listener, unless it has unsubscribed. */
     const notify: ChangeListener = (change) => {
       try {
         if (followers.has(move)) listener(change);
@@ -111,8 +110,8 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
           pauseMs = RETRY_MS;
         }
         onBegun();
-        // Each pause gets its own task, because this endless task would accumulate their cleanup callbacks. The short pause after
-        // a change keeps the process alive, but the pause before retrying an unresponsive node does not.
+        // Each pause runs as its own task, because this endless task would accumulate cleanup callbacks. The short pause after a
+        // change keeps the process alive, but the pause before retrying an unresponsive node does not.
         const waiting = pauseMs === POLL_PAUSE_MS ? parts.clock : clock;
         if (pauseMs > 0) await operations.task((context) => pause(waiting, context, pauseMs), null);
       }

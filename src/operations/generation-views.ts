@@ -9,7 +9,6 @@ import type { Reads } from "./reads.ts";
 
 export const TOO_LATE = "the call has no time left after it was asked whether the namespace was cleared";
 
-/** The operations on the keys of one generation of a namespace. */
 export interface GenerationView {
   readonly generation: Version | null;
   readonly keyed: KeyedOperations;

@@ -1,4 +1,3 @@
-/** The parts of a node that client operations use. */
 import type { Atom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
 import type { InFlight } from "../base/in-flight.ts";
@@ -29,7 +28,7 @@ export interface OperationHost {
   readonly policyName: string;
   /** How many replicas hold a write once it is acknowledged. Null if the policy does not say. */
   readonly acknowledgedBy: number | null;
-  /** Null unless the `nearCopies` option is set. */
+  /** This node's local copies of values that other nodes own. Null unless the `nearCopies` option is set. */
   readonly near: NearCopies | null;
   /** Reports a hit to the key's replicas. Null unless eviction is on. */
   readonly noteHit: NoteHit | null;
@@ -57,7 +56,7 @@ export interface OperationHost {
 /** The validated options that operations depend on, with defaults applied. */
 export interface OperationSettings {
   readonly limits: Limits;
-  /** The grace period in `timing` includes the possible clock skew, so that it is never too short in real time. */
+  /** The timing options. `graceMs` includes the possible clock skew, so that the grace period is never too short in real time. */
   readonly timing: Timing;
   readonly clockDriftPpm: number;
   readonly random: () => number;

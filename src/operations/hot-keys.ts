@@ -63,7 +63,6 @@ export function createHotKeys(kit: PolicyKit, parts: HotKeysParts): NoteHit {
   return (key) => hits.note(key);
 }
 
-/** Sends the hits of this node's clients to the replicas, and applies the hits that this node receives. */
 class HitReports {
   private readonly kit: PolicyKit;
   private readonly parts: HotKeysParts;

@@ -16,7 +16,6 @@ import type { Generations } from "./generations.ts";
 import type { Loading } from "./loading.ts";
 import type { OperationSettings } from "./host.ts";
 
-/** Counts the outcome of an operation, under the name of its statistics counter. */
 export type CountEnd = (what: "hits" | "misses" | "getErrors" | "writes" | "writeErrors") => void;
 
 export interface KeyedParts {
@@ -43,13 +42,11 @@ export interface KeyCalls {
   ) => string;
   /** Shortens a TTL by a random share of up to `ttlJitter`, so that values written together do not expire together. */
   readonly jittered: (ttlMs: number) => number;
-  /** Runs a write, and counts its outcome. */
   readonly write: <A>(write: Write<A>) => Written<A>;
   /** Like `write`, for a write that only extends a TTL, and so does not invalidate running loads. */
   readonly prolong: KeyCalls["write"];
   /** Counts a write that failed while it looked up tag generations, and rethrows the error. */
   readonly failWrite: (error: unknown) => never;
-  /** Returns the key's near copy, if there is one, and counts it as a hit. */
   readonly near: <T>(full: string) => Hit<T> | undefined;
   readonly count: CountEnd;
 }

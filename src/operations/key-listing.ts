@@ -67,7 +67,6 @@ export function createKeyListing(
   };
 }
 
-/** @throws InvalidArgumentError if the namespace is not a string */
 function namespaceIn(options: Pick<ListOptions, "namespace"> | undefined): string | null {
   const namespace: unknown = options?.namespace ?? null;
   if (namespace === null || typeof namespace === "string") return namespace;

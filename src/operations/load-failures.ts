@@ -5,7 +5,6 @@ import { SIZES } from "../base/sizes.ts";
 import { lastingKeyOf } from "../base/key-names.ts";
 
 export interface LoadFailures {
-  /** Records a failed load. @param keepMs how long to remember the failure */
   note(key: string, error: Error, keepMs: number): void;
   /** Returns the key's last failure, if it happened less than `pauseMs` ago. */
   recent(key: string, pauseMs: number): Failure | null;

@@ -1,4 +1,3 @@
-/** Runs a single load: calls the loader, and stores its value in the cache. */
 import { sizeOf } from "../base/hooks.ts";
 import { type RunLoader, createRunLoader, type LoaderResult } from "./run-loader.ts";
 import type { ClientOperations } from "./client-operations.ts";
@@ -19,8 +18,8 @@ import type { OperationHost } from "./host.ts";
 /** The default pause before a failed loader is called again, while a stale value can be served. */
 export const STALE_PAUSE_MS = 1000;
 /**
- * If a refresh yields nothing to cache, the stale value must disappear at once. A negative entry with this minimal TTL replaces
- * it.
+ * The TTL of the "no value" entry that replaces a stale value when its refresh yields nothing to cache. It makes the stale value
+ * disappear at once.
  */
 const STALE_END_MS = 1;
 
@@ -33,7 +32,6 @@ export interface FlightEnd extends LoaderResult {
 /** The version that a caller's cache read saw. It is null if the key had none, and undefined if the read failed. */
 export type SeenVersion = Version | null | undefined;
 
-/** The outcome of the cache read that precedes a load. */
 export interface ReadOutcome {
   readonly seenVersion: SeenVersion;
   /** The read's `Operation.forgotten`: the highest version counter that the responding replicas have dropped. */
@@ -56,7 +54,7 @@ export interface Flight {
   readonly tags: readonly string[];
   /** The generations of the tags before the loader was called, or null if they could not be read. */
   generations: Tags | null;
-  /** The number of the last caller that arrived before the load ended, or null while the load runs. */
+  /** The sequence number of the last caller that arrived before the load ended. Null while the load runs. */
   lastCaller: number | null;
 }
 
@@ -69,7 +67,7 @@ export interface FlightsOptions {
 export class Flights {
   readonly waits: LoadWaits;
   readonly failures: LoadFailures;
-  /** Null unless `limits.loadsMax` is set. */
+  /** Limits how many loaders run at once. Null unless `limits.loadsMax` is set. */
   readonly limiter: LoadLimiter | null;
   private readonly node: OperationHost;
   private readonly client: ClientOperations;
@@ -130,7 +128,7 @@ export class Flights {
       limiter?.release(flight);
     }
     const { json, ttlMs } = given;
-    // A policy without `fill` does not report expiry times, so it cannot serve stale values.
+    // A policy without the `fill` method does not report expiry times, so it cannot serve stale values.
     const spareMs = json === null || policy.fill === undefined ? 0 : staleMs;
     const endsStale = ttlMs === 0 && isStale;
     const lifetimeMs = endsStale ? STALE_END_MS : ttlMs === 0 ? 0 : ttlMs + spareMs;
@@ -165,7 +163,7 @@ export class Flights {
       emit({ type: "cache.load.shed", operation: id, key, reason: error.reason });
       return;
     }
-    // Otherwise the freed slot would start a loader on a node that is stopping.
+    // The node is stopping, so reject the queued loads. Otherwise the slot that this load frees would start one of them.
     if (error instanceof StoppedError) this.limiter?.rejectQueued(error);
     if (error instanceof LoadError) this.failures.note(key, error, pauseMs ?? STALE_PAUSE_MS);
     const code = failureKind(error);

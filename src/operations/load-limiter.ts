@@ -25,7 +25,6 @@ export interface LoadLimiter {
   size(): number;
 }
 
-/** One call of a loader, running or queued. */
 interface LoaderCall {
   readonly id: object | number;
   readonly loads: Set<number>;
@@ -37,7 +36,10 @@ interface LoaderCall {
   slot: Slot | null;
 }
 
-/** A concurrency slot: the call that took it, followed by the calls that borrowed it. Only the last one may lend it further. */
+/**
+ * A concurrency slot: the loader call that took it, followed by the nested calls that borrowed it. Only the last call may lend it
+ * again.
+ */
 type Slot = LoaderCall[];
 
 interface Demand {
@@ -150,7 +152,7 @@ class SlotLimiter implements LoadLimiter {
     call.starts.clear();
   }
 
-  /** Starts the queued load of the key in the lender's slot, if there is such a load and the slot is not lent already. */
+  /** Starts the key's queued load in the slot of `lender`, a loader that waits for it. Does nothing if the slot is already lent. */
   private lend(lender: LoaderCall, key: string): boolean {
     const [load] = this.demands.get(key)?.queued.keys() ?? [];
     const borrower = load === undefined ? undefined : this.callsByLoad.get(load);
@@ -162,7 +164,8 @@ class SlotLimiter implements LoadLimiter {
   private enqueue(call: LoaderCall, load: number, key: string): Promise<void> {
     const demand = this.demands.get(key);
     if (demand === undefined) throw new LoadShedError(key, "no-callers");
-    // Shedding a nested load would waste the work of a loader that was admitted.
+    // A load that another loader waits for is queued even if the queue is full, because rejecting it would waste that loader's
+    // work.
     if (
       this.queue.size >= this.limits.queuedLoadsMax &&
       !this.queue.has(call) &&

@@ -5,7 +5,6 @@ export type Loader<T> = (key: string) => Promise<T | undefined> | T | undefined;
 export interface LoadRequest {
   readonly key: string;
   readonly loader: Loader<unknown>;
-  /** The TTL, or a function that computes it from the loaded value. */
   readonly ttlMs: number | ((value: unknown) => number);
   readonly staleMs: number;
   readonly negativeTtlMs: number;
@@ -13,7 +12,6 @@ export interface LoadRequest {
   readonly loadMs: number;
   /** How long the loader is not called after a failure. Undefined selects the default. */
   readonly pauseMs: number | undefined;
-  /** How long this caller waits. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
   readonly tags: readonly string[];

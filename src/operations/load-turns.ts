@@ -21,7 +21,6 @@ export interface LoadTurns {
   answer(from: string, request: PolicyRequest): PolicyReply | null;
 }
 
-/** The message kinds that request a turn and that end one. */
 const TAKE = "load-turn";
 const END = "load-over";
 

@@ -114,7 +114,7 @@ export class AtomCell<T> {
     let place = this.newest + 1;
     if (place === this.ringSize) place = 0;
     this.newest = place;
-    // Until the ring is full this adds to the arrays, from then on it overwrites the oldest state.
+    // Until the history ring is full, this appends to the arrays. After that, it overwrites the oldest state.
     this.values[place] = value;
     this.ats[place] = at;
   }

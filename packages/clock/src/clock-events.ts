@@ -5,7 +5,7 @@ export type ClockEvent =
   | { type: "time:sleep:start"; durationMs: number; at: Instant }
   | { type: "time:sleep:end"; durationMs: number; actualMs: number; at: Instant }
   | { type: "time:deadline:start"; targetMs: number; delayMs: number; at: Instant }
-  /** The type is `err` if the wall clock was already past the target, by `driftMs`. */
+  /** Emitted when a deadline is reached. The type is `err` if the wall clock was already `driftMs` past the target. */
   | {
       type: "time:deadline:ok" | "time:deadline:err";
       targetMs: number;

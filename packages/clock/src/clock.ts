@@ -33,7 +33,10 @@ export interface Clock {
   deadline(target: DeadlineTarget): Promise<void>;
   /** Calls back every `period` until cancelled. Throws when `period` is not positive. */
   interval(period: Millis, callback: () => void | Promise<void>): TimerHandle;
-  /** A view of this clock whose timers do not keep the process alive, for background work. Omitted if no timer does anyway. */
+  /**
+   * A view of this clock whose timers do not keep the process alive, for background work. Omitted if none of the clock's timers
+   * keep the process alive.
+   */
   readonly background?: Clock | undefined;
   /**
    * Lets long-running work yield to the event loop. Returns null if the work can continue, and otherwise a promise to await.

@@ -5,7 +5,6 @@ import type { TimerHost } from "./timer-host.ts";
 export interface IntervalOptions<Timer> {
   readonly host: TimerHost<Timer>;
   readonly emit: EmitFn<ClockEvent> | undefined;
-  /** Whether to skip a tick that is late, or that comes while the last callback is unfinished. */
   readonly skipsLate: boolean;
 }
 
@@ -18,7 +17,10 @@ export class Interval<Timer> implements TimerHandle {
   declare private readonly callback: () => void | Promise<void>;
   declare private readonly originMs: number;
   declare private readonly timer: Timer;
-  /** The multiple of the period that the timer waits for. Multiplying rather than accumulating avoids drift. */
+  /**
+   * The number of the period at whose end the timer fires next. Multiplying it by the period, instead of adding up delays, avoids
+   * drift.
+   */
   declare private beat: number;
   declare private ticks: number;
   declare private isLive: boolean;

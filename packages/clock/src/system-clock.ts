@@ -48,7 +48,7 @@ export function createSystemClock(options: SystemClockOptions = {}): Clock {
   function now(): Instant {
     let systemMs = time.monoMs();
     let wallMs = time.wallMs();
-    // A pause between the two readings looks like a sleep, so repeat them a few times before believing it.
+    // A pause between reading the two clocks looks like a machine sleep, so read both again a few times to be sure.
     for (let looks = 0; looks < LOOKS_AGAIN && wallMs - systemMs - aheadMs >= SLEEP_MS_MIN; looks++) {
       systemMs = time.monoMs();
       wallMs = time.wallMs();

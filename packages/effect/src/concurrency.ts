@@ -7,7 +7,6 @@ import { type Exit, type Program, wait } from "./program.ts";
 import { report } from "./report.ts";
 import { ok } from "./result.ts";
 
-/** A program with its event hook. */
 export interface Branch {
   readonly program: Program;
   readonly emit: EmitFn | undefined;

@@ -1,4 +1,3 @@
-/** The errors of this package, and conversions between an `Err` and a thrown error. */
 import { type Err, type Result, defect, err, isDefect } from "./result.ts";
 
 /** The failure of `Effect.timeout`. */
@@ -33,7 +32,7 @@ export class EffectInterruptedError extends Error {
   }
 }
 
-/** Thrown by `run` for a failure that is not an `Error`; `failure` is what it was. */
+/** Thrown by `run` when an effect fails with a value that is not an `Error`. `failure` holds that value. */
 export class EffectFailureError extends Error {
   readonly failure: unknown;
 
@@ -58,7 +57,6 @@ export function interruptedFailure(): Interrupted {
 /** The errors that `run` threw for a failure. They do not count as defects when an enclosing effect catches them. */
 const thrownFailures = new WeakSet<Error>();
 
-/** The error that `run` throws for an `Err`. */
 export function toThrown(result: Err<unknown>): Error {
   const error = toError(result.error);
   if (!isDefect(result)) thrownFailures.add(error);

@@ -4,8 +4,8 @@
  * It runs synchronously until it reaches a promise or a wait. So it adds no promise jobs to the user's own, and recursion of any
  * depth uses no stack.
  *
- * `interrupt` only requests an interruption. Once no shield is active, the loop abandons its wait, cancels the token, ends the
- * children, and unwinds the frames with `INTERRUPTED`.
+ * `interrupt` only requests an interruption. Once no uninterruptible section is running, the loop abandons its wait, cancels the
+ * token, ends the children, and unwinds the frames with `INTERRUPTED`.
  */
 import type { Clock } from "@phyxius/clock";
 import type { Context } from "./context.ts";
@@ -53,7 +53,6 @@ export interface FiberOptions {
 
 export class FiberRuntime extends Operation {
   readonly context: OperationContext;
-  /** The fiber's exit, or undefined until it has ended. */
   exit: Exit | undefined;
   private current: OperationContext;
   private nextProgram: Program | undefined;
@@ -61,7 +60,7 @@ export class FiberRuntime extends Operation {
   private readonly frames: Frame[] = [];
   private observers: Set<(exit: Exit) => void> | undefined;
   private isLooping = false;
-  /** Counts the waits, so that a late resume of an abandoned one is recognised. */
+  /** Numbers the fiber's waits, so that a late `resume` call from an abandoned wait can be ignored. */
   private waitNumber = 0;
   private abandonWait: (() => void) | undefined;
   private shields = 0;

@@ -1,4 +1,3 @@
-/** Fiber handles, for a forked effect or for any cancellable promise. */
 import { caught } from "./errors.ts";
 import type { EmitFn } from "./events.ts";
 import { FiberRuntime } from "./fiber-runtime.ts";

@@ -1,4 +1,7 @@
-/** A running fiber belongs to the operation that receives its handle, so a returned fiber outlives the operation that forked it. */
+/**
+ * Tracks who owns a running fiber. When an operation returns a fiber's handle, its owner takes the fiber over, so the fiber
+ * outlives the operation that forked it.
+ */
 import type { Operation } from "./operation.ts";
 
 /** Maps each handle to its operation, without keeping the handle alive. */

@@ -6,7 +6,6 @@
  */
 export type IdGenerator = () => string;
 
-/** Makes an identifier for a thing of the given kind. */
 export type IdSource = (kind: string) => string;
 
 let standaloneCount = 0;

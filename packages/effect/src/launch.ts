@@ -25,7 +25,6 @@ export function createFiberIn(parent: RunOptions | Context | undefined): FiberRu
   return fiber;
 }
 
-/** Starts the fiber, and emits its start and end events. */
 export function launch(fiber: FiberRuntime, program: Program, emit: EmitFn | undefined): void {
   if (emit !== undefined) {
     report(emit, fiber.context, { type: "effect:start" });

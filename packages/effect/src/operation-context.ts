@@ -49,7 +49,7 @@ interface Shield {
 }
 
 interface NestingOperation extends Operation {
-  /** Runs a function as a part of this operation that has no longer than `timeoutMs`. */
+  /** Runs a function as a child of this operation, with a time limit of `timeoutMs`. */
   runWithin<A>(
     context: OperationContext,
     timeoutMs: number,
@@ -139,7 +139,7 @@ export class OperationContext implements RunContext {
     this.own = setOwn(this.own, key, value);
   }
 
-  /** Not `async`: that would wrap the promise of the nested run in one whose interruption is an unhandled rejection. */
+  /** This method is not `async`, because the wrapper promise would cause an unhandled rejection if the nested run is interrupted. */
   private runWithin<A>(ms: number, work: Work<A>): Promise<A> {
     try {
       // Avoid an unhandled rejection if the operation ends without having awaited the promise.
@@ -153,7 +153,6 @@ export class OperationContext implements RunContext {
     }
   }
 
-  /** Returns a context for the same operation with a separate finalizer scope. */
   withScope(scope: FinalizerScope): OperationContext {
     const derived = this.derive();
     derived.shield = { token: this.shield?.token, scope };

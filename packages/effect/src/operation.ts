@@ -12,11 +12,9 @@ import type { IdGenerator } from "./ids.ts";
 import type { Cause } from "./result.ts";
 import { SharedTimer } from "./shared-timer.ts";
 
-/** The lazily allocated state of an operation. */
 class LazyState {
   /** The head of a list that runs through `olderSibling`. */
   declare youngestChild: Operation | undefined;
-  /** The callback for when the last child has ended. */
   declare whenChildless: (() => void) | undefined;
   /** The interrupted children that have not ended yet. Children started since then are not included. */
   declare ending: Set<Operation> | undefined;
@@ -50,7 +48,7 @@ interface Deadline {
   readonly monoMs: number;
   readonly timeoutMs: number;
   readonly onExpire: (() => void) | undefined;
-  /** Undefined for a zero timeout. */
+  /** The timer that enforces the deadline. Undefined for a zero timeout. */
   readonly timer: SharedTimer | undefined;
   readonly place: number;
 }
@@ -59,21 +57,21 @@ function cancel(deadline: Deadline | undefined): void {
   deadline?.timer?.leave(deadline.place);
 }
 
-/** What all operations of one run share. */
 class Shared {
   idCount = 0;
   systemClock: Clock | undefined;
 }
 
 export abstract class Operation implements Waiter {
-  // `declare` and assignment: V8 initialises class fields of derived classes much slower than it assigns.
+  // The fields use `declare` and assignment, because V8 initializes the class fields of derived classes much more slowly.
   declare private owner: Operation | undefined;
   declare private lazyState: LazyState | undefined;
   /** The operation's phase or, once it has ended, the cause. */
   declare private phase: "running" | "ending" | Cause;
   /** Once the operation is interrupted, its own code may start no more children. */
   declare private isInterrupted: boolean;
-  // Children form an intrusive linked list. A `Set` in a long-lived parent would leave old tables that keep ended children alive.
+  // Children form an intrusive linked list. A `Set` in a long-lived parent would keep ended children alive through V8's discarded
+  // hash tables.
   declare private olderSibling: Operation | undefined;
   declare private youngerSibling: Operation | undefined;
 
@@ -96,7 +94,6 @@ export abstract class Operation implements Waiter {
     return this.isRunning;
   }
 
-  /** Ends the operation because its deadline has passed. */
   protected abstract expire(timeoutMs: number): void;
 
   get isRunning(): boolean {
@@ -107,7 +104,6 @@ export abstract class Operation implements Waiter {
     return this.phase !== "running" && this.phase !== "ending";
   }
 
-  /** True while code that holds this operation's context may start children. */
   get admitsChildren(): boolean {
     return !this.isEnded && !this.isInterrupted;
   }
@@ -178,7 +174,8 @@ export abstract class Operation implements Waiter {
   }
 
   private timerFor(clock: Clock, nowMs: number, timeoutMs: number): SharedTimer {
-    // A simulator's clock has no event loop. It attributes each timer to one cause, and saved plans rely on that.
+    // A simulator's clock has no event loop, and gets no shared timers. The simulator attributes each timer to one cause, and
+    // saved plans rely on that.
     if (clock.nextTurn === undefined) return new SharedTimer(clock, nowMs, timeoutMs);
     const family = (this.owner ?? this).own;
     if (family.childTimer?.fits(clock, nowMs, timeoutMs) !== true)
@@ -212,8 +209,8 @@ export abstract class Operation implements Waiter {
     this.removeChild(child);
     child.owner = successor;
     successor?.addChild(child);
-    // Interrupt the child only if the new owner is interrupting this operation. An operation started since is part of its
-    // cleanup.
+    // Interrupt the moved child only if its new owner is already interrupting this operation. If this operation started later, it
+    // is part of the owner's cleanup and must finish.
     if (successor?.isInterrupted === true && successor.own.ending?.has(this) === true) child.interrupt();
   }
 
@@ -230,7 +227,10 @@ export abstract class Operation implements Waiter {
     this.interruptChildren(reason, done);
   }
 
-  /** Ends the operation now if it has no children or finalizers. If this returns true, deliver the result and call `leaveOwner`. */
+  /**
+   * Ends the operation now if it has no children or finalizers. If it returns true, the caller must deliver the result and call
+   * `leaveOwner`.
+   */
   protected endAtOnce(cause: Cause): boolean {
     const { lazyState } = this;
     if (lazyState !== undefined) {
@@ -241,7 +241,10 @@ export abstract class Operation implements Waiter {
     return true;
   }
 
-  /** Call this after delivering the result, because an owner that waits for its last child ends within this call. */
+  /**
+   * Removes this operation from its owner. Call it after delivering the result, because an owner that waits for its last child
+   * ends during this call.
+   */
   protected leaveOwner(): void {
     this.owner?.removeChild(this);
   }

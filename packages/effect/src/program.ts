@@ -39,7 +39,7 @@ export type Program =
   | { readonly kind: "scoped"; readonly source: Program }
   /** Runs the clean-up if the source is interrupted. */
   | { readonly kind: "onInterrupt"; readonly source: Program; readonly cleanup: () => Program }
-  /** Acquire and release cannot be interrupted, and there is a release for every acquire that succeeded. */
+  /** Acquires, uses and releases a resource. Acquire and release cannot be interrupted, and every successful acquire is released. */
   | {
       readonly kind: "bracket";
       readonly acquire: Program;

@@ -1,8 +1,6 @@
-/** Delivers events to an `emit` hook. */
 import type { EffectEvent, EmitFn } from "./events.ts";
 import type { OperationContext } from "./operation-context.ts";
 
-/** An event without the fields that `report` adds. */
 export type Unstamped<Event> = Event extends unknown ? Omit<Event, "effectId" | "timestamp"> : never;
 
 /** Adds the id of the operation and the time, and swallows what `emit` throws. */

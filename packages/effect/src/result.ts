@@ -35,7 +35,7 @@ export function isDefect(result: Result<unknown, unknown>): boolean {
   return DEFECT in result;
 }
 
-/** A function may return a `Result` or simply a value; only the exact shape counts as a `Result`. */
+/** A function may return a `Result` or a plain value. Only an object with exactly the fields of a `Result` counts as one. */
 export function isResult(value: unknown): value is Result<unknown, unknown> {
   if (typeof value !== "object" || value === null || !("_tag" in value)) return false;
   return (value._tag === "Ok" && "value" in value) || (value._tag === "Err" && "error" in value);

@@ -1,4 +1,4 @@
-/** `retry`: attempts with growing waits between them, each attempt with finalizers of its own. */
+/** Implements `retry`. The delay between attempts grows, and each attempt has its own finalizers. */
 import { InvalidArgumentError } from "@phyxius/clock";
 import { requireDuration } from "@phyxius/clock/argument-checks";
 import { startTimer } from "@phyxius/clock/one-shot-timer";

@@ -1,4 +1,3 @@
-/** `runEffect` runs an ordinary async function as an operation with its own context. */
 import { InvalidArgumentError, type Clock } from "@phyxius/clock";
 import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks";
 import type { Context } from "./context.ts";

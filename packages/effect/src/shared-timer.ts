@@ -1,4 +1,7 @@
-/** One timer for operations that get the same deadline at the same instant, as the requests of one turn of the event loop do. */
+/**
+ * One timer for all operations that get the same deadline at the same instant, such as requests that arrive in one event loop
+ * turn.
+ */
 import type { Clock, TimerHandle } from "@phyxius/clock";
 import { startTimer, type Waiter } from "@phyxius/clock/one-shot-timer";
 
@@ -27,7 +30,6 @@ export class SharedTimer implements Waiter {
     );
   }
 
-  /** Adds a waiter, and returns the slot to pass to `leave`. */
   join(waiter: Waiter): number {
     this.waiting++;
     return this.waiters.push(waiter) - 1;

@@ -1,4 +1,3 @@
-/** The public types of effects. */
 import type { Clock } from "@phyxius/clock";
 import type { Context } from "./context.ts";
 import type { CancelToken } from "./cancel-token.ts";

@@ -29,7 +29,6 @@ export class EntryRing<T> {
     this.entries.push(entry);
   }
 
-  /** Appends the next entry by overwriting the oldest. */
   replaceOldest(entry: JournalEntry<T>): void {
     const { entries, oldestPlace } = this;
     entries[oldestPlace] = entry;
@@ -46,7 +45,6 @@ export class EntryRing<T> {
     return entry?.sequence === sequence ? entry : undefined;
   }
 
-  /** Drops all entries and frees their memory. */
   clear(): void {
     this.firstSequence = this.nextSequence;
     this.entries = [];

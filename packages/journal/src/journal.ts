@@ -26,7 +26,7 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
   readonly #idGenerator: IdGenerator | undefined;
   readonly #emit: EmitFn | undefined;
   readonly #overflow: OverflowPolicy;
-  /** Infinity if the journal is unbounded. */
+  /** The maximum number of entries, or Infinity if the journal is unbounded. */
   readonly #maxEntries: number;
   readonly #serializer: Serializer<T> | undefined;
   readonly #subscribers: ListenerList<JournalEntry<T>>;

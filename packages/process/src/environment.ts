@@ -1,4 +1,3 @@
-/** The clock, hooks and id generator of a process, which its children inherit. */
 import { type Clock, createSystemClock } from "@phyxius/clock";
 import { requireFunction } from "@phyxius/clock/argument-checks";
 import { type GenerateProcessId, type ProcessId, createProcessId } from "./process-id.ts";
@@ -8,7 +7,6 @@ export class ProcessEnvironment {
   declare readonly emit: EmitFn | undefined;
   declare readonly journal: ProcessJournal | undefined;
   declare readonly random: (() => number) | undefined;
-  /** The clock that was given, if one was. */
   declare readonly givenClock: Clock | undefined;
   declare private readonly generateId: GenerateProcessId;
   declare private systemClock: Clock | undefined;

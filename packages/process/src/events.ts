@@ -1,4 +1,3 @@
-/** The events that processes pass to their `emit` hook. */
 import type { ProcessId } from "./process-id.ts";
 import type { EmitFn, MailboxPolicy, StopReason } from "./types.ts";
 

@@ -1,6 +1,5 @@
 import { Mailbox, type Queued } from "./mailbox.ts";
 
-/** A queued item with its arrival number. */
 export interface Numbered<Item> extends Queued<Item> {
   readonly seq: number;
 }
@@ -39,7 +38,6 @@ export class Inbox<Item extends Numbered<Item>> extends Mailbox<Item> {
       : this.take();
   }
 
-  /** Removes and returns all items, oldest first. */
   override drain(): Item[] {
     const items: Item[] = [];
     for (let item = this.takeNext(); item !== undefined; item = this.takeNext()) items.push(item);

@@ -18,7 +18,6 @@ export interface Child extends Linked<Child> {
   stop(reason: StopReason): Promise<void>;
 }
 
-/** The part of `Process` that an incarnation uses. */
 interface Owner<TMsg, TCtx> {
   readonly id: ProcessId;
   readonly behavior: { readonly ctx: TCtx };
@@ -33,7 +32,8 @@ interface Owner<TMsg, TCtx> {
 }
 
 export class Incarnation<TMsg, TState, TCtx> {
-  // The fields use `declare` and assignment, which V8 runs faster than class fields. Short simulations mostly start processes.
+  // The fields use `declare` and assignment, which V8 runs faster than class fields. Starting processes is most of a short
+  // simulation's work.
   declare readonly tools: Tools<TMsg, TCtx>;
   /** Set when `init` has succeeded. */
   declare state: { value: TState } | undefined;
@@ -66,7 +66,7 @@ export class Incarnation<TMsg, TState, TCtx> {
   schedule(after: number, msg: TMsg): () => void {
     requireDuration("after", after);
     if (this.isOver) return ignore;
-    // `init` restarts periodic messages, so drop any left over from the previous incarnation, or they would double.
+    // `init` starts its periodic messages again, so drop those left from the previous incarnation, or each would arrive twice.
     if (!this.hasScheduled && this.state === undefined) this.process.dropScheduled();
     this.hasScheduled = true;
     if (after === 0) {
@@ -93,7 +93,6 @@ export class Incarnation<TMsg, TState, TCtx> {
     );
   }
 
-  /** Cancels all scheduled messages. */
   cancelTimers(): void {
     if (this.timers.isEmpty) return;
     for (const scheduled of this.timers.items()) scheduled.callOff();
@@ -137,7 +136,6 @@ export class Incarnation<TMsg, TState, TCtx> {
   }
 }
 
-/** A message that a process will send itself. */
 class ScheduledMessage<TMsg> implements Linked<ScheduledMessage<TMsg>>, Waiter {
   declare older: ScheduledMessage<TMsg> | undefined;
   declare newer: ScheduledMessage<TMsg> | undefined;

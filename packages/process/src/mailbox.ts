@@ -1,7 +1,6 @@
 /** A bounded queue, implemented as an intrusive linked list. Every operation takes O(1), and an empty mailbox needs no storage. */
 import type { MailboxPolicy } from "./types.ts";
 
-/** An item that can be queued in a mailbox, which manages `next`. */
 export interface Queued<Item> {
   next: Item | undefined;
 }
@@ -25,7 +24,6 @@ export class Mailbox<Item extends Queued<Item>> {
     return this.size >= this.sizeMax;
   }
 
-  /** The oldest item, without removing it. */
   get first(): Item | undefined {
     return this.oldest;
   }
@@ -52,7 +50,6 @@ export class Mailbox<Item extends Queued<Item>> {
     return item;
   }
 
-  /** Removes and returns all items, oldest first. */
   drain(): Item[] {
     const items: Item[] = [];
     for (let item = this.take(); item !== undefined; item = this.take()) items.push(item);

@@ -68,7 +68,6 @@ export class PendingAsks {
     });
   }
 
-  /** Rejects all open requests, oldest first. */
   rejectAll(makeError: () => unknown): void {
     if (this.open === undefined) return;
     for (const ask of this.open.items()) ask.rejectWith(makeError);

@@ -25,7 +25,6 @@ import type { ProcessRef, ProcessSpec, ProcessStatus, StopReason } from "./types
 const ASK_TIMEOUT_MS = 5_000;
 const RESOLVED = Promise.resolve();
 
-/** A message on its way through the mailbox. */
 class Item<TMsg> implements Numbered<Item<TMsg>> {
   declare next: Item<TMsg> | undefined;
   declare readonly msg: TMsg;
@@ -55,13 +54,11 @@ export class Process<TMsg, TState, TCtx> implements Child {
   declare readonly id: ProcessId;
   declare readonly behavior: Behavior<TMsg, TState, TCtx>;
   declare readonly environment: ProcessEnvironment;
-  /** The list of processes that are stopped together with this one. It leaves the list once it has ended for good. */
+  /** The processes that are stopped together with this one. This process leaves the list when it has ended permanently. */
   declare private readonly siblings: LinkedList<Child> | undefined;
   declare private readonly mailbox: Inbox<Item<TMsg>>;
   declare private readonly asks: PendingAsks;
-  /** Undefined unless there is an `emit` hook. */
   declare private readonly reporter: Reporter | undefined;
-  /** Created on the first failure. */
   declare private restarts: RestartPolicy | undefined;
   declare private status: ProcessStatus;
   declare private incarnation: Incarnation<TMsg, TState, TCtx> | undefined;
@@ -79,7 +76,6 @@ export class Process<TMsg, TState, TCtx> implements Child {
   declare private turnJob: (() => void) | undefined;
   declare private handle: ProcessRef<TMsg> | undefined;
 
-  /** Makes a process that has not started. */
   constructor(
     behavior: Behavior<TMsg, TState, TCtx>,
     environment: ProcessEnvironment,
@@ -109,23 +105,19 @@ export class Process<TMsg, TState, TCtx> implements Child {
     this.handle = undefined;
   }
 
-  /** The public reference to this process. */
   get ref(): ProcessRef<TMsg> {
     return (this.handle ??= this.createRef());
   }
 
-  /** Starts the first incarnation. */
   start(): void {
     this.siblings?.add(this);
     this.begin();
   }
 
-  /** Removes the self-scheduled messages from the mailbox. */
   dropScheduled(): void {
     this.mailbox.dropScheduled();
   }
 
-  /** Enqueues a message that the process has scheduled for itself. */
   deliver(msg: TMsg): void {
     if (this.isDown || this.stopping !== undefined) return;
     this.mailbox.putScheduled(new Item(msg, ++this.sequence, undefined));
@@ -209,7 +201,6 @@ export class Process<TMsg, TState, TCtx> implements Child {
     void RESOLVED.then(this.turnJob ?? this.createTurnJob());
   }
 
-  /** Creates the callback that all turns share. */
   private createTurnJob(): () => void {
     // Assign through a constant, so that V8 does not allocate the function in the old generation (see the clock's `Interval`).
     const turnJob = () => this.takeTurn();

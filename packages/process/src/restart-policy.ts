@@ -15,7 +15,7 @@ export interface RestartPolicy {
 
 export function createRestartPolicy(strategy: SupervisionStrategy, random?: () => number): RestartPolicy {
   const { backoff, maxRestarts } = strategy;
-  /** When the restarts of the current window were decided, oldest first; never more than `maxRestarts.count`. */
+  /** The times of the restart decisions in the current window, oldest first. There are at most `maxRestarts.count`. */
   const restartTimesMs: number[] = [];
   let attempt = 0;
   /** When the latest incarnation started or was due to start. Undefined for the first one. */

@@ -1,4 +1,3 @@
-/** The ways to start a process: alone, under a root supervisor, or under the handler-style supervisor. */
 import type { Clock } from "@phyxius/clock";
 import { requireClock } from "@phyxius/clock/argument-checks";
 import { type Behavior, behaviorOfHandler, behaviorOfSpec } from "./behavior.ts";
@@ -44,7 +43,6 @@ export type MessageOf<TSpec> = TSpec extends { handle(message: infer TMsg, ...re
   ? TMsg
   : never;
 
-/** The default supervision strategy of `createSupervisor`. */
 const RESTART: SupervisionStrategy = {
   type: "one-for-one",
   backoff: { initial: 100, max: 30_000, factor: 2 },

@@ -1,4 +1,3 @@
-/** The public types of processes. */
 import type { Clock, Millis } from "@phyxius/clock";
 import type { Journal } from "@phyxius/journal";
 import type { ProcessId } from "./process-id.ts";
@@ -32,7 +31,7 @@ export interface Backoff {
 export interface SupervisionStrategy {
   /** `one-for-one` restarts the failed process and no other. */
   readonly type: "none" | "one-for-one";
-  /** How long to wait before a restart. At once by default, though never twice in one millisecond. */
+  /** The delay before a restart. By default a process restarts at once, but never twice in one millisecond. */
   readonly backoff?: Backoff | undefined;
   /** The supervisor gives up on a failure that follows `count` restarts within `within` ms. By default it never does. */
   readonly maxRestarts?: { readonly count: number; readonly within: number } | undefined;
@@ -92,7 +91,7 @@ export interface ProcessRef<TMsg> {
   readonly name: string;
   /** Puts a message into the mailbox. Returns false if the mailbox is full, or the process has stopped or failed for good. */
   send(msg: TMsg): boolean;
-  /** Sends a question and waits for `reply` to be called; `TimeoutError` after `timeout` ms, 5000 by default. */
+  /** Sends a request and waits for `reply` to be called. Rejects with a `TimeoutError` after `timeout` ms, 5000 by default. */
   ask<R>(build: (reply: (answer: R) => void) => TMsg, timeout?: number): Promise<R>;
   /** Finishes the current message, drops the queued ones, stops the children, and resolves when the process has stopped. */
   stop(reason?: StopReason): Promise<void>;

@@ -13,7 +13,7 @@ export interface Position {
 /** The bytes are not a readable text. The message names the cause and what to do. */
 export class TextError extends Error {
   override readonly name = "TextError";
-  /** Null if the problem concerns the whole file. */
+  /** Where the problem is, or null if it concerns the whole file. */
   readonly position: Position | null;
 
   private readonly withoutContent: string;
@@ -48,7 +48,6 @@ export interface TextReader {
   end(): string;
 }
 
-/** The bytes of a file in pieces. */
 export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 type Encoding = "utf-8" | "utf-16le" | "utf-16be";
@@ -62,7 +61,7 @@ export function createTextReader(): TextReader {
   let beginning: Uint8Array = new Uint8Array();
   let decoding: { readonly encoding: Encoding; readonly decoder: InstanceType<typeof TextDecoder> } | null =
     null;
-  /** A carriage return at the end of the previous piece. The rest of its line end may follow. */
+  /** A carriage return that ended the previous chunk. It is held back because a line feed may follow. */
   let held: "" | "\r" = "";
   let before: Uint8Array = new Uint8Array();
   let position: Position = { line: 1, column: 1 };
@@ -134,7 +133,6 @@ export function plainText(text: string, isLineStart = true): string {
   return (isLineStart && lines.startsWith(MARK) ? lines.slice(1) : lines).replaceAll(`\n${MARK}`, "\n");
 }
 
-/** Whether the bytes begin like a gzip file. */
 export function isGzip(bytes: Uint8Array): boolean {
   return bytes[0] === 0x1f && bytes[1] === 0x8b;
 }
@@ -173,7 +171,7 @@ function encodingOf(beginning: Uint8Array): Encoding {
 /** Returns the part that is valid UTF-8, and a message about the first invalid byte. */
 function notUtf8(bytes: Uint8Array): { readonly sound: string; readonly message: string } {
   const lossy = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
-  // The text may have a U+FFFD of its own before that byte, so the bytes are compared.
+  // The text may contain a real U+FFFD before the invalid byte, so find that byte by re-encoding and comparing.
   const again = Buffer.from(lossy);
   let end = again.findIndex((byte, at) => byte !== bytes[at]);
   while (((again[end] ?? 0) & 0xc0) === 0x80) end--;
@@ -184,7 +182,7 @@ function notUtf8(bytes: Uint8Array): { readonly sound: string; readonly message:
   return { sound, message };
 }
 
-/** The bytes at the end that begin a UTF-8 character and do not complete it. */
+/** Returns the trailing bytes that form an incomplete UTF-8 character. */
 function unfinished(bytes: Uint8Array): Uint8Array {
   for (let length = 1; length < 4; length++) {
     const byte = bytes[bytes.length - length] ?? 0;
@@ -196,7 +194,6 @@ function unfinished(bytes: Uint8Array): Uint8Array {
   return new Uint8Array();
 }
 
-/** The position after a text that begins at another position. */
 function after({ line, column }: Position, text: string): Position {
   let lineStart = 0;
   let lineCount = 0;

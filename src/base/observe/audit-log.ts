@@ -19,7 +19,6 @@ const AUDIT_FILTERS: readonly string[] = Object.keys({
   since: true,
 } satisfies Record<keyof AuditFilters, true>);
 
-/** @throws InvalidArgumentError if the filters are malformed */
 export function requireFilters(filters: AuditFilters | undefined): void {
   requireOptions("", filters, AUDIT_FILTERS);
   const type = filters?.type;

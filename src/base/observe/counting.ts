@@ -66,7 +66,7 @@ export function countExpirations(state: CacheState, dropped: number): CacheState
   return withStats(state, stats);
 }
 
-/** Counts a call that was rejected before it became an operation. */
+/** Counts a call that was rejected before it started, for example because of an invalid argument. */
 export function countRefusal(state: CacheState, kind: FailureKind): CacheState {
   const stats = copyOfStatistics(state.stats);
   stats.failures = oneMore(stats.failures, kind);

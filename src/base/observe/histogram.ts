@@ -59,7 +59,7 @@ const HALF = 1 << (KEPT_BITS - 1);
 const MICROS_MAX = 2_147_483_647;
 const BUCKET_COUNT = bucketOf(MICROS_MAX) + 1;
 
-/** Below 64 µs each microsecond has its bucket; from there on, each power of two has 32. */
+/** Below 64 µs, there is one bucket per microsecond. Above that, each power of two has 32 buckets. */
 function bucketOf(micros: number): number {
   const shift = Math.max(0, 32 - Math.clz32(micros) - KEPT_BITS);
   return shift * HALF + (micros >> shift);

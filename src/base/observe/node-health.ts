@@ -9,7 +9,10 @@ export interface HealthThresholds {
   readonly unhealthyAfter: number;
   /** The number of failed pings after which a node is suspected to be down, so that another node takes over its keys. */
   readonly suspectedAfter: number;
-  /** The number of successful pings after which a node is healthy again. Above 1, a node that loses every other ping never is. */
+  /**
+   * The number of successful pings after which a node is healthy again. With a value above 1, a node that loses every other ping
+   * stays unhealthy.
+   */
   readonly healthyAfter: number;
 }
 

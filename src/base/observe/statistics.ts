@@ -82,11 +82,11 @@ export interface Statistics {
   readonly rejectedFrames: Readonly<Partial<Record<RejectedFrameKind, number>>>;
   /** Entries that the audit log rejected. */
   readonly journalErrors: number;
-  /** Absent until a loader has been used. */
+  /** The counters of `getOrLoad`. Absent until a loader has been used. */
   readonly loading?: LoadingCounts | undefined;
   /** Writes rejected because their timestamps were ahead of this node's clock. Absent until there is one. */
   readonly stampsAhead?: number | undefined;
-  /** Absent unless the node has a write-ahead log. */
+  /** The counters of the write-ahead log. Absent if the node has none. */
   readonly disk?: DiskCounts | undefined;
   /** How often this node has discarded data, and the latest occasion. Absent until it has. */
   readonly discards?: number | undefined;
@@ -95,7 +95,7 @@ export interface Statistics {
   readonly conflicts?: number | undefined;
   /** Unexpected exceptions from the policy, in a request handler or an operation. Absent until there is one. */
   readonly policyErrors?: number | undefined;
-  /** Absent until a key has been taken over. */
+  /** The failover counters. Absent until a key has been taken over. */
   readonly failover?: FailoverCounts | undefined;
 }
 

@@ -1,4 +1,3 @@
-/** Computes the size of a record. */
 import { isGenerationKey } from "../key-names.ts";
 import type { CacheRecord } from "../record.ts";
 
@@ -16,7 +15,6 @@ export function bytesOf(record: Content | undefined): number {
     : utf8Length(record.key) + utf8Length(record.value);
 }
 
-/** Whether the record would take more bytes than the other one does. */
 export function isLarger(record: Content, before: Content | undefined): boolean {
   return bytesOf(record) > bytesOf(before);
 }

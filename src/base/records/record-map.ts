@@ -35,7 +35,7 @@ interface Lineage {
 
 /** Describes the records that readers no longer see, but that `sweep` has not freed yet. */
 interface Hidden {
-  /** A key that is written after a rule was made is exempt from it. */
+  /** The filters of pending `keepOnly` calls. A key that is written after such a call is exempt from its filter. */
   readonly rules: readonly { readonly isKept: (key: string) => boolean; readonly exempt: Set<string> }[];
   /** No hidden record has a key hash below this. */
   readonly from: number;
@@ -43,14 +43,14 @@ interface Hidden {
 
 /** Maps of this size or more pack their records. Smaller ones keep objects, which are faster to read, and copy on write. */
 const PACKED_FROM = 1024;
-/** The undo log that an old map keeps alive is limited to this share of its records' bytes. */
+/** An old version of the map keeps an undo log alive. The log is limited to this share of the records' bytes. */
 const UNDO_SHARE = 0.5;
 /** An absolute limit on the undo log, which also bounds the time for the first read of an old map. */
 const UNDO_BYTES_MAX = 16_777_216;
 const NO_ENTRIES = new TrieVersion();
 const SWEPT_TOGETHER = 1024;
 const ITERATED_TOGETHER = 128;
-/** The lowest bit of a mark. The other bits hold the eviction slot. */
+/** Each key has a numeric mark. Its lowest bit says that the node voted for the record, and the other bits hold the eviction slot. */
 const VOTED = 1;
 
 /**
@@ -63,7 +63,7 @@ export type RecordMap = TrieMap & Map<string, CacheRecord>;
 const asRecordMap = (map: unknown): RecordMap => map as RecordMap;
 
 class TrieMap extends ImmutableMap {
-  /** The number of records. This and the other totals include hidden records. */
+  /** The number of records. Like the other totals, it includes records that `keepOnly` has hidden and `sweep` has not freed yet. */
   size = 0;
   #valueCount = 0;
   #bytes = 0;
@@ -139,17 +139,16 @@ class TrieMap extends ImmutableMap {
     return this.#hidden !== null;
   }
 
-  /** Reports from now on how many records are looked up or walked over, in this map and all that are derived from it. */
+  /** Sets a callback that is told how many records are looked up or scanned, in this map and in all maps derived from it. */
   meter(onWork: Lineage["onWork"]): void {
     this.#lineage.onWork = onWork;
   }
 
-  /** Returns an empty map with the same meter. */
   emptied(): RecordMap {
     return asRecordMap(new TrieMap({ packer: null, onWork: this.#lineage.onWork }));
   }
 
-  /** The same records for an observer, whose reads are not metered. */
+  /** Returns the same records as a map whose reads are not reported to the `meter` callback. */
   observed(): this {
     const { packer, onWork } = this.#lineage;
     return onWork === undefined ? this : this.#with(this.#trie, { packer, onWork: undefined });
@@ -190,7 +189,7 @@ class TrieMap extends ImmutableMap {
     if (before !== undefined) next.#count(before, -1);
     next.#count(record, 1);
     next.#counterMax = Math.max(this.#counterMax, version.counter);
-    // Exempt the key even if the sweep has passed it, since another rule would restart the sweep.
+    // Exempt the key from the `keepOnly` filters even if the sweep has passed it, because a new filter would restart the sweep.
     if (this.#isHidden(key, HASH_MAX)) {
       const { rules, from } = this.#hidden as Hidden;
       next.#hidden = {
@@ -264,7 +263,7 @@ class TrieMap extends ImmutableMap {
     }
   }
 
-  /** Frees the hidden records among the next `countMax`. */
+  /** Scans the next `countMax` records, and frees those that `keepOnly` has hidden. */
   sweep(countMax: number): { readonly swept: RecordMap; readonly dropped: readonly CacheRecord[] } {
     if (this.#hidden === null) return { swept: asRecordMap(this), dropped: [] };
     const { rules, from } = this.#hidden;
@@ -285,7 +284,7 @@ class TrieMap extends ImmutableMap {
     this.#mark(key, (this.#markOf(key) & ~VOTED) | (isVoted ? VOTED : 0));
   }
 
-  /** The same as `hashText`, but free for the key that was last read or written. */
+  /** Returns `hashText(key)`, using the cached hash if this key was the last one read or written. */
   hashOf(key: string): number {
     return key === this.#key ? this.#hash : hashText(key);
   }
@@ -332,7 +331,7 @@ class TrieMap extends ImmutableMap {
     return { records, next: isLast ? null : last };
   }
 
-  /** Looks up the key's record, even if it is hidden. */
+  /** Looks up the key's record, even if `keepOnly` has hidden it. */
   #find(key: string): CacheRecord | undefined {
     if (key === this.#key && this.#record !== undefined) return this.#record;
     this.#seek(key);

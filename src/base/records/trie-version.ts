@@ -6,23 +6,26 @@
 import { type Entry, keyOf, lengthOf } from "./packing.ts";
 import { changed, EMPTY, ENTRY, leafAt, MARK, placeIn, type TrieNode } from "./trie.ts";
 
-/** A run of versions that share their nodes. Holding one keeps all later undo lists alive, so their total size is limited. */
+/**
+ * Consecutive trie versions that share their nodes. Holding one version keeps all later undo lists alive, so their total size is
+ * limited.
+ */
 interface Series {
   undoBytesLeft: number;
 }
 
-/** Heap bytes of a version with an empty undo list, and of each change in that list besides its text. */
+/** The heap size of a trie version with an empty undo list, and of each change in that list, excluding the record's text. */
 const OVERHEAD_BYTES = { version: 104, change: 48 };
-/** A mark value in an undo list that means that the change added the entry. */
+/** In an undo list, this value in place of a mark means that the change added the entry. */
 const ADDED = -1;
 const UNDO_STRIDE = 3;
 
 export class TrieVersion {
-  /** Null while the nodes belong to `next`. */
+  /** The root node, or null if the `next` version has taken the nodes over and changes them in place. */
   private nodes: TrieNode | null;
   private readonly series: Series;
   private next: TrieVersion | null = null;
-  /** `hash, entry, mark` of each cell that `next` has replaced, the earliest first. */
+  /** The undo list: the `hash, entry, mark` triple of each cell that the `next` version has replaced, earliest first. */
   private undo: (number | Entry)[] | null = null;
 
   constructor(nodes: TrieNode = EMPTY, series: Series = { undoBytesLeft: 0 }) {
@@ -76,7 +79,7 @@ export class TrieVersion {
     const undone: TrieVersion[] = [this];
     let later = this.next as TrieVersion;
     for (; later.nodes === null; later = later.next as TrieVersion) undone.push(later);
-    // Both tries share nodes from now on, so stop changing them in place.
+    // The two tries share nodes from now on, so neither may change nodes in place.
     this.series.undoBytesLeft = 0;
     const owner = {};
     let root = later.nodes;

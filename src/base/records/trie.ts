@@ -8,7 +8,7 @@ import { BRANCHES, DEPTH_MAX } from "../tree-path.ts";
 import { endOf, type Entry, hasKey, hasValue } from "./packing.ts";
 
 export interface TrieNode {
-  /** Null for a leaf. */
+  /** The child nodes, or null for a leaf. */
   readonly children: TrieNode[] | null;
   /** A leaf's `hash, entry, mark` triples, in ascending hash order. Hashes are stored signed, so that V8 does not box them. */
   cells: Cell[];
@@ -46,7 +46,7 @@ export function leafAt(root: TrieNode, hash: number): TrieNode {
 
 /** Returns the key's offset in the leaf or, if it is absent, the complement (`~`) of its insertion point. */
 export function placeIn({ cells, depth }: TrieNode, hash: number, key: string): number {
-  // Hashes are spread evenly, so the search starts next to its goal, and touches one or two cache lines of a leaf.
+  // Hashes are evenly distributed, so start the search at the expected position. It then reads only one or two CPU cache lines.
   const share = ((hash << (4 * depth)) >>> 16) / 65_536;
   let place = STRIDE * Math.floor((share * cells.length) / STRIDE);
   while (place > 0 && (cells[place - STRIDE] as number) >>> 0 >= hash) place -= STRIDE;

@@ -21,7 +21,6 @@ export type ImportResult = ImportOutcome | { readonly error: string };
 export interface Backups {
   /** @param cursor 0, or `next` of the previous page */
   readPage(cursor: number): Promise<ValuePage>;
-  /** Returns a result for each entry, in order. */
   importBatch(entries: readonly SnapshotEntry[], mode: ImportMode): Promise<ImportResult[]>;
 }
 

@@ -56,7 +56,7 @@ export function answerListings(node: OperationHost, generations: Generations, de
         typeof namespace === "string" ? namespace : null,
       );
       const found = await find(held, question);
-      // A key that is left out because it was evicted must stay absent after a crash.
+      // Persist the evictions first, so that a key that this response omits does not reappear after a crash.
       if (evictions !== undefined) await new Promise<void>((resolve) => evictions.flush(resolve));
       if (membership.epoch === epoch) return { ...found, epoch, prefix: held.prefix, isBehind };
     }

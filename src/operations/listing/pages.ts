@@ -8,11 +8,11 @@ import { possiblyPresent } from "./evicted-keys.ts";
 import { jsonBytesOf, type KeyPage } from "./held-keys.ts";
 import type { Survey } from "./survey.ts";
 
-/** Added to a cursor to mark a listing that uses the key order of earlier releases, because such a node is in the cluster. */
+/** An offset that is added to a cursor if the listing uses the key order of earlier releases, because a node runs such a release. */
 const EARLIER_ORDER = 4_294_967_296;
 /** The maximum size of one key's version in a response. */
 const VERSION_BYTES = 256;
-/** Each evicted key costs a write, so a page covers only this many from each node. */
+/** Checking an evicted key costs a write, so a page covers at most this many evicted keys from each node. */
 const EVICTED_MAX = 500;
 
 /** @param checksEvicted whether to read keys that an unresponsive replica may still hold: see `evicted-keys.ts` */
@@ -80,7 +80,7 @@ async function deletedAmong(survey: Survey, keys: readonly string[]): Promise<st
   const answers = [...(await survey.ask<VersionsAnswer>(LIST, { keys })).values()];
   return keys.filter((_, place) => {
     const held = answers.map(({ versions }) => versions?.[place] ?? null).filter((each) => each !== null);
-    // Among records of the same version, prefer the live one, because the other may be an eviction stub.
+    // If two replicas report the same version, prefer the one with a value, because the other may have evicted it.
     const [newest] = held.sort(
       (one, other) => compareVersions(other[0], one[0]) || Number(other[1]) - Number(one[1]),
     );

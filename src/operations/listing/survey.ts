@@ -27,7 +27,6 @@ export class Survey {
     this.renew();
   }
 
-  /** Restarts the time limit from now. */
   renew(): void {
     this.untilMs = this.node.clock.now().monoMs + this.limitMs;
   }
@@ -45,7 +44,8 @@ export class Survey {
     const { membership } = this.node;
     const all = this.members();
     const suspects = all.filter((name) => this.isSuspected(name));
-    // The suspects may include all replicas of a key. Also, a node that suspects most members may be partitioned itself.
+    // Skip nobody if the suspects could include all replicas of a key, or if this node suspects most members and so may be cut
+    // off itself.
     if (suspects.length >= membership.replication || all.length - suspects.length < majorityOf(all.length))
       return;
     for (const name of suspects) this.silent.add(name);
