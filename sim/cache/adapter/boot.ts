@@ -26,6 +26,7 @@ import { notingWrites, ownCopiesOf } from "./own-copies.ts";
 import { withProcessClock } from "./process-clock.ts";
 import { serializerOf } from "./serializer.ts";
 import type { Starts } from "./other-release.ts";
+import { watchIsolation } from "./isolation.ts";
 import { join } from "./joined.ts";
 import { sharedFiles } from "./shared-files.ts";
 import { consensusHooks } from "./consensus-hooks.ts";
@@ -41,6 +42,7 @@ import {
   LOG_SLACK_BYTES,
 } from "./incarnation.ts";
 import { withLargeStore } from "./large-store.ts";
+import { knownFaults } from "./uses.ts";
 import { unmetered } from "./work-meter.ts";
 
 /** A plan's keys have up to 1024 characters, each of up to three bytes. */
@@ -52,16 +54,17 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const holdings = createHoldings(plan.network.duplicate > 0 ? 2 : 1);
   const machine = withProcessClock(env, plan, holdings);
   const incarnation = incarnationOf(machine, plan, policy);
-  const watches = watchIncarnation(incarnation, holdings);
+  let policyNode: PolicyNode | undefined;
+  const watches = watchIncarnation(incarnation, holdings, () => policyNode?.fill !== undefined);
   const { monitor, journal } = watches;
   const ending = createEnding(machine, plan.cluster.transport === "connections");
   const files = sharedFiles(plan, machine);
-  let policyNode: PolicyNode | undefined;
   const observed: Policy = {
     ...watches.policy,
     create: (kit) => (policyNode = notingWrites(watches.policy.create(kit), plan)),
   };
-  const given = optionsOf(incarnation, observed, watches, ending, files);
+  const { network, mustSuspectAll } = watchIsolation(incarnation, ending.network);
+  const given = optionsOf(incarnation, observed, watches, network, files);
   const { options, contents, metered } = withLargeStore(
     incarnation,
     given,
@@ -71,6 +74,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     // Other releases may support only the real file system, so they get no simulated files.
     files: machine.release === PRESENT ? files : null,
     look: (key) => monitor?.look?.(key),
+    mustSuspectAll,
   });
   const listen = announces(plan) ? watchAnnouncements(machine, plan, policy) : null;
   const performerOf = (cache: Cache): SystemNode["perform"] => {
@@ -113,21 +117,23 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   return nodeOf(plan, contents, () => cache, performerOf(cache));
 }
 
-function hasRotted({ faults }: Plan, machine: MachineEnv): boolean {
-  return faults.some(({ kind, startMs }) => kind === "bit-rot" && startMs * 1000 <= machine.trueUs());
+function hasRotted(plan: Plan, machine: MachineEnv): boolean {
+  return knownFaults(plan).some(
+    ({ kind, startMs }) => kind === "bit-rot" && startMs * 1000 <= machine.trueUs(),
+  );
 }
 
 function optionsOf(
   incarnation: Incarnation,
   policy: Policy,
   watches: Watches,
-  ending: Ending,
+  port: NetworkPort,
   files: ReturnType<typeof sharedFiles>,
 ): CacheOptions {
   const { machine, plan, timing, ttlMode, hasNear } = incarnation;
   const { health, sizes, limits, eviction, parameters } = incarnation.settings;
   const { clockSkewMs = 0, clockDriftPpm = 0 } = plan;
-  const network = watches.monitor?.listenTo?.(ending.network) ?? ending.network;
+  const network = watches.monitor?.listenTo?.(port) ?? port;
   return {
     transport: plan.monitors === "basic" ? network : withInnerFrames(network),
     clock: machine.clock,
@@ -170,7 +176,7 @@ function contentsOf(
   policyNode: Contents["policyNode"],
 ): Contents {
   const { plan, policy, ttlMode, graceMs, nowMs } = incarnation;
-  const { changes, gauges, leftovers, cutOff, status = () => null } = watches;
+  const { changes, gauges, leftovers, cutOff, mayStartOver, status = () => null } = watches;
   const fingerprintOf = policy.hasFixedOwners
     ? (record: CacheRecord) => fingerprint(record, ttlMode)
     : ({ value }: CacheRecord) => String(value);
@@ -195,6 +201,7 @@ function contentsOf(
     leftovers,
     end: (cache) => ending.end(cache),
     cutOff,
+    mayStartOver,
     status,
     policyNode,
   };

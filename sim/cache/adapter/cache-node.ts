@@ -27,6 +27,8 @@ const MISTAKES = [CacheError, ProblemError, TypeError, RangeError, ReferenceErro
 export interface Contents {
   readonly members: (cache: Cache) => KnownMembers | null;
   readonly hasRecovered: (cache: Cache) => boolean;
+  /** Whether the run has given this node a cause to continue in another incarnation. */
+  readonly mayStartOver: () => boolean;
   readonly changes: ChangeWatch;
   readonly replicas: (cache: Cache) => ReplicaEntry[];
   readonly gauges: (cache: Cache) => Gauge[];
@@ -119,10 +121,12 @@ function talliesIn(cache: Cache, plan: Plan): Tally[] {
 /** @param present returns the cache, or null until it has started */
 export function nodeOf(
   plan: Plan,
-  { members, hasRecovered, changes, replicas, gauges, leftovers, end, cutOff, status, policyNode }: Contents,
+  contents: Contents,
   present: () => Cache | null,
   perform: SystemNode["perform"],
 ): SystemNode {
+  const { members, hasRecovered, changes, replicas, gauges, leftovers, end, cutOff, status, policyNode } =
+    contents;
   const ask = <Answer>(question: (cache: Cache) => Answer, otherwise: Answer): Answer => {
     const cache = present();
     return cache === null ? otherwise : question(cache);
@@ -137,7 +141,7 @@ export function nodeOf(
     kill: (process) => present()?.background.fail(process),
     hasRecovered: () => ask(hasRecovered, false),
     isFull: () => ask((cache) => isFull(cache, plan), false),
-    isStartingOver: () => ask(isStartingOver, false),
+    isStartingOver: () => contents.mayStartOver() && ask(isStartingOver, false),
     replicas: () => ask(replicas, []),
     tallies: () => ask((cache) => talliesIn(cache, plan), []),
     gauges: () => ask(gauges, []),

@@ -26,6 +26,7 @@ import {
 } from "./protocols.ts";
 import { serve } from "./redis-operations.ts";
 import { sharedInRun } from "./shared-in-run.ts";
+import { maySuspectAt } from "./silence-causes.ts";
 import {
   findsAll,
   hasApiOperations,
@@ -44,6 +45,7 @@ export interface PerformerContext {
   readonly files: SnapshotFiles | null;
   /** Called before a client reads the near copy of a key. */
   readonly look: (key: string) => void;
+  readonly mustSuspectAll: () => boolean;
 }
 
 /** Returns a factory that creates the request handler for a cache. */
@@ -51,7 +53,7 @@ export function createPerformers(
   machine: MachineEnv,
   plan: Plan,
   policy: Policy,
-  { files, look }: PerformerContext,
+  { files, look, mustSuspectAll }: PerformerContext,
 ): (cache: Cache) => SystemNode["perform"] {
   const { clock } = machine;
   const started = startedOf(plan, machine);
@@ -111,6 +113,8 @@ export function createPerformers(
         isUndisturbed: isQuiet,
         mustHaveStarted: isQuiet && machine.trueUs() / 1000 > plan.deadlineMs,
         fixedCluster,
+        maySuspect: () => maySuspectNow(plan, machine.trueUs() / 1000),
+        mustSuspectAll,
         staleMsMax: hasNear ? NEAR_STALE_MS : 0,
         nearCopiesMax: nearCopiesOf(plan).recordsMax,
         mayBeFlushed: plan.protocol === "flushes",
@@ -137,4 +141,9 @@ export function createPerformers(
       return isUndisturbed && !haveAllStarted() ? callAfterStart(asked) : apiCall(asked);
     };
   };
+}
+
+/** The liveness check starts one of the faults again, at a time that the plan does not give. */
+function maySuspectNow(plan: Plan, nowMs: number): boolean {
+  return maySuspectAt(plan, nowMs) || (plan.progress?.keepMs !== undefined && nowMs >= plan.phases.healMs);
 }

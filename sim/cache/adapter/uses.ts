@@ -109,23 +109,34 @@ export function hasFault(
   return faults.some(({ kind }) => kinds.includes(kind));
 }
 
+const scriptFaults = new WeakMap<Plan, Plan["faults"]>();
+
+/**
+ * Registers the faults of a script, which its plan does not list.
+ * @param started the list to which the script adds each fault when it starts
+ */
+export function followScriptFaults(plan: Plan, started: Plan["faults"]): void {
+  scriptFaults.set(plan, started);
+}
+
+/** Returns the faults of the plan, and those that a script has started so far. */
+export function knownFaults(plan: Plan): Plan["faults"] {
+  const started = scriptFaults.get(plan);
+  return started === undefined ? plan.faults : [...plan.faults, ...started];
+}
+
 /** Whether a fault may have damaged or exchanged a write-ahead log by this time of the run. */
 export function mayHaveSpoiledLog(plan: Plan, nowMs = Infinity): boolean {
-  return isScripted(plan) || plan.faults.some((fault) => spoilsLog(fault) && fault.startMs <= nowMs);
+  return knownFaults(plan).some((fault) => spoilsLog(fault) && fault.startMs <= nowMs);
 }
 
 export function spoilsLog({ kind }: Plan["faults"][number]): boolean {
   return kind === "bit-rot" || kind === "older-disk" || kind === "foreign-disk";
 }
 
-/** Whether the plan belongs to a script, which injects faults and calls the cache without listing them in the plan. */
-function isScripted({ clients, application, traffic }: Plan): boolean {
-  return clients.length === 0 && application === undefined && traffic === undefined;
-}
-
 /** Whether the run may flush the cluster, which deletes keys without leaving tombstones. */
 export function mayFlush(plan: Plan): boolean {
-  return plan.protocol === "flushes" || isScripted(plan);
+  return plan.protocol === "flushes";
 }
 
 /** Whether the cluster may leave its first epoch, through a membership change, a flush, or fencing off an absent node. */

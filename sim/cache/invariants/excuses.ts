@@ -2,13 +2,16 @@ import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { firstFaultUs } from "../../engine/run/first-fault.ts";
 import { time } from "../../engine/text/time-text.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { defineInvariant } from "../../engine/check/counterexample.ts";
+import type { Excuse, RunRecord } from "../../engine/contract/invariant.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
+import { mayHaveSuspectedAt } from "../adapter/silence-causes.ts";
+import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
 
 /**
  * A policy may waive its guarantees after an event such as a failover, but that event must have a cause. Otherwise a policy could
  * waive them in a healthy cluster, and escape every check.
  *
- * Reports each waiver that precedes the first fault.
+ * Reports each waiver that precedes the first fault, and a first waiver that no earlier fault can have caused.
  */
 export const excuses = defineInvariant({
   name: "excuses",
@@ -16,19 +19,37 @@ export const excuses = defineInvariant({
   isUnconditional: true,
   isPrefixClosed: true,
   looksInside: true,
-  check({ excuses: given = [], plan }) {
+  check(run) {
+    const { excuses: given = [], plan } = run;
     if (given.length === 0) return [];
     const firstUs = firstFaultUs(plan);
-    return given
-      .filter(({ atUs }) => atUs < firstUs && atUs >= startingUs(plan))
-      .map(({ probe, atUs }) => ({
-        summary: `${plan.policy} gave up promises at ${time(atUs)} ("${probe}"), and nothing had gone wrong before`,
-        notes: [
-          "The policy reported an event that waives its guarantees, although no fault had been injected yet.",
-        ],
-      }));
+    const earliestUs = Math.min(...given.map(({ atUs }) => atUs));
+    return given.flatMap((excuse): Counterexample[] => {
+      const { probe, atUs } = excuse;
+      if (atUs < startingUs(plan)) return [];
+      const waiver = `${plan.policy} gave up promises at ${time(atUs)} ("${probe}")`;
+      if (atUs < firstUs) {
+        const note =
+          "The policy reported an event that waives its guarantees, although no fault had been injected yet.";
+        return [{ summary: `${waiver}, and nothing had gone wrong before`, notes: [note] }];
+      }
+      // Once the guarantees are waived, a later event excuses nothing more.
+      if (atUs > earliestUs || fitsFaults(run, excuse)) return [];
+      return [{ summary: `${waiver}, which none of the earlier faults explains` }];
+    });
   },
 });
+
+/** Only the probes of the built-in policy have known causes. Another policy may notice a fault much later. */
+function fitsFaults(run: RunRecord, { probe, atUs }: Excuse): boolean {
+  const { policy, cluster } = run.plan;
+  if (subjectBaseName(policy) !== "async-primary") return true;
+  // A node with a write-ahead log can lose its memory only in a restart.
+  if (probe === "memory-lost" && cluster.durability === "journal" && cluster.discovery !== true)
+    return [...run.crashedAtUs.values()].some((crashUs) => crashUs <= atUs);
+  // A script changes the members without listing that in its plan.
+  return mayHaveSuspectedAt(run, atUs) || run.history.some(({ f }) => f === "changeMembers");
+}
 
 /**
  * Returns the startup period in which failovers are excused. A node misses pings while it opens its log, and one may be enough to

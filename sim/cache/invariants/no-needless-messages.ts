@@ -2,6 +2,7 @@ import { counted, listed } from "../../engine/check/wording.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { steadyLoss } from "../../engine/run/loss-budget.ts";
+import { mayHaveSuspectedAt } from "../adapter/silence-causes.ts";
 import { hasApiOperations } from "../adapter/uses.ts";
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { defineInvariant } from "../../engine/check/counterexample.ts";
@@ -37,7 +38,7 @@ export const noNeedlessMessages = defineInvariant({
     // Requests are counted on arrival, so skip the run if an earlier operation's messages are still in flight.
     if (run.longJourneys.some(({ fromUs, untilUs }) => fromUs < settleUs && untilUs >= settleUs)) return [];
     // With a single primary, pings decide who leads. Until they are answered, nodes may keep taking keys over from each other.
-    if (asked === 1 && isAnyMissed(run, settleUs)) return [];
+    if (asked === 1 && isAnyMissed(run, settleUs) && mayHaveSuspectedAt(run, settleUs)) return [];
     const reads = run.history.filter(({ returnUs }) => returnUs >= settleUs);
     if (reads.some(({ kind, result }) => kind !== "get" || result !== "ok")) return [];
     /** When the last read of each key returned. */

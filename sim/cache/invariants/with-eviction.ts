@@ -10,7 +10,7 @@ import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
-import { refuses } from "../adapter/cache-settings.ts";
+import { evicts, refuses } from "../adapter/cache-settings.ts";
 import { storedKeyOf } from "../adapter/protocols.ts";
 import { storeEventsOf } from "../specification/store-events.ts";
 
@@ -20,10 +20,25 @@ export const judgingHits = (invariant: Invariant): Invariant => without(evictedM
 /** Wraps an invariant so that it ignores writes rejected before their deadline, if a node came near its limits. */
 export const unlessRefused = (invariant: Invariant): Invariant =>
   without(
-    (run) =>
-      refuses(run.plan) && storeEventsOf(run).wasNearLimit ? run.history.filter(refusalsIn(run.plan)) : [],
+    (run) => (refuses(run.plan) && wasNearLimit(run) ? run.history.filter(refusalsIn(run.plan)) : []),
     invariant,
   );
+
+/** Nodes report when half of a limit is used. Their internal records count too, so the clients' keys may take less. */
+const CLIENT_SHARE_MIN = 1 / 4;
+
+/** Whether a node has reported that it is near a limit, and the plan and the history allow that. */
+function wasNearLimit(run: RunRecord): boolean {
+  if (!storeEventsOf(run).wasNearLimit) return false;
+  const { plan, history } = run;
+  const { recordsMax, bytesMax, keysAtStart } = plan.thresholds ?? {};
+  if (bytesMax !== undefined || evicts(plan)) return true;
+  if (recordsMax === undefined) return false;
+  const hasUnlistedKeys =
+    (keysAtStart ?? plan.protocol ?? plan.application) !== undefined ||
+    history.some(({ kind }) => kind === "call");
+  return hasUnlistedKeys || byKey(history).size >= CLIENT_SHARE_MIN * recordsMax;
+}
 
 const evictedMissesOf = new WeakMap<RunRecord, readonly Operation[]>();
 
@@ -105,7 +120,7 @@ export function unlessEvicted(invariant: Invariant): Invariant {
 
 /** Wraps an invariant so that it checks nothing if a node came near its limits. */
 export function unlessFull(invariant: Invariant): Invariant {
-  return without((run) => (storeEventsOf(run).wasNearLimit ? run.history : []), invariant);
+  return without((run) => (wasNearLimit(run) ? run.history : []), invariant);
 }
 
 function without(

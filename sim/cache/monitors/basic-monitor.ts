@@ -108,7 +108,7 @@ export function createBasicMonitor(
       },
       changed(before, after) {
         if (before === undefined || after !== undefined) return;
-        view.dropped?.set(before.key, Math.max(view.dropped.get(before.key) ?? 0, before.version.counter));
+        view.dropped.set(before.key, Math.max(view.dropped.get(before.key) ?? 0, before.version.counter));
         report(forgottenTooEarly(view, self, before));
         if (!isEvicting) dropped.push(before.key);
       },

@@ -44,8 +44,10 @@ export interface ClusterView {
   readonly written: Map<string, CacheRecord>;
   /** The order in which records first appeared on any node, keyed by version and key. */
   readonly firstHeld: Map<string, number>;
-  /** For each key, the highest version counter of a record that any node dropped. Null if the plan lets records vanish unobserved. */
-  readonly dropped: Map<string, number> | null;
+  /** For each key, the highest version counter of a record that any node dropped. */
+  readonly dropped: Map<string, number>;
+  /** Whether the plan lets records vanish without appearing in `dropped`. */
+  readonly mayDropUnseen: () => boolean;
 }
 
 /** Creates an empty view, before any node has started. */
@@ -57,7 +59,8 @@ export const createView = (plan?: Plan): ClusterView => ({
   flushedIn: 0,
   written: new Map(),
   firstHeld: new Map(),
-  dropped: plan !== undefined && mayDropUnseen(plan) ? null : new Map(),
+  dropped: new Map(),
+  mayDropUnseen: () => plan !== undefined && mayDropUnseen(plan),
 });
 
 function mayDropUnseen(plan: Plan): boolean {

@@ -11,11 +11,8 @@ import { isFlushable } from "../../../src/base/key-names.ts";
  *
  * @param readers the size of a read quorum
  */
-export function missedWrite(
-  { nodes, confirmed, dropped }: ClusterView,
-  key: string,
-  readers: number,
-): string | null {
+export function missedWrite(view: ClusterView, key: string, readers: number): string | null {
+  const { nodes, confirmed } = view;
   const { record, epoch = Infinity } = confirmed.get(key) ?? {};
   if (record === undefined || !mayLack(nodes, record, readers)) return null;
   // A replica that missed the write does not know its counter, so a load after a flush may get a lower counter.
@@ -25,7 +22,7 @@ export function missedWrite(
     nodes,
     key,
     readers,
-    (vote) => isOutdated(vote, record, dropped) && !isLoadAfterFlush(vote),
+    (vote) => isOutdated(vote, record, view) && !isLoadAfterFlush(vote),
   );
   if (!replicas) return null;
   const said = [...replicas].map(([replica, vote]) => sayVote(replica, vote));
@@ -49,14 +46,10 @@ function mayLack(nodes: ClusterView["nodes"], { key, version }: CacheRecord, cou
  *
  * @param version the version that the read returned
  */
-export function missedRead(
-  { nodes, dropped }: ClusterView,
-  key: string,
-  version: string,
-  readers: number,
-): string | null {
+export function missedRead(view: ClusterView, key: string, version: string, readers: number): string | null {
+  const { nodes } = view;
   const record = heldIn(nodes, key, version);
-  const replicas = record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record, dropped));
+  const replicas = record && enoughOf(nodes, key, readers, (vote) => isOutdated(vote, record, view));
   if (!replicas) return null;
   const said = [...replicas].map(([replica, vote]) => sayVote(replica, vote));
   return `a read has returned ${version} of "${key}", and the next one can miss it: ${said.join(", ")}`;
@@ -126,10 +119,10 @@ function enoughOf(
 function isOutdated(
   { record, forgotten }: Vote,
   { key, version }: CacheRecord,
-  dropped: ClusterView["dropped"],
+  { dropped, mayDropUnseen }: ClusterView,
 ): boolean {
   if (record !== null) return compareVersions(record.version, version) < 0;
-  return Math.min(forgotten, dropped === null ? Infinity : (dropped.get(key) ?? 0)) < version.counter;
+  return forgotten < version.counter || ((dropped.get(key) ?? 0) < version.counter && !mayDropUnseen());
 }
 
 function sayVote(replica: string, { record }: Vote): string {
@@ -140,7 +133,8 @@ function sayVote(replica: string, { record }: Vote): string {
  * Checks that a node that lost its state votes on a key only after it has fetched the other replicas' records. Otherwise a read
  * finds an old value if its quorum is this node and the one that missed the write.
  */
-export function votesTooEarly({ nodes, confirmed, dropped }: ClusterView, key: string): string | null {
+export function votesTooEarly(view: ClusterView, key: string): string | null {
+  const { nodes, confirmed } = view;
   const newest = confirmed.get(key);
   if (newest === undefined) return null;
   const { record, atUs } = newest;
@@ -152,7 +146,7 @@ export function votesTooEarly({ nodes, confirmed, dropped }: ClusterView, key: s
   for (const { id, isUp, insights, emptied } of nodes.values()) {
     if (!isUp || emptied === undefined || atUs >= emptied.atUs) continue;
     const vote = ask({ insights }, ({ voteOn }) => voteOn?.(key));
-    if (vote === null || !isOutdated(vote, record, dropped)) continue;
+    if (vote === null || !isOutdated(vote, record, view)) continue;
     const { nodes: asked, groups } = vote.owners;
     // A new replica may lack records that have moved to other nodes. During a membership change, the old replicas count.
     if (vote.epoch - emptied.epoch >= groups.length) continue;

@@ -9,6 +9,7 @@ import { gaugesOf, growthOf, hasTakenOverIn, leftoversOf, usageOf } from "../ada
 import type { Contents } from "../adapter/cache-node.ts";
 import { openFolder } from "../adapter/wal-folder.ts";
 import { evicts, keepingOf, refuses } from "../adapter/cache-settings.ts";
+import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { hasFault, isRegular } from "../adapter/uses.ts";
 import { checkedIn, mistakeIn, stateIn } from "../adapter/cache-states.ts";
 import { type Incarnation, isJoining, LOG_SLACK_BYTES } from "../adapter/incarnation.ts";
@@ -28,7 +29,10 @@ import { reporterOf } from "./watching.ts";
 
 type Hooks = NonNullable<CacheOptions["hooks"]>;
 
-export interface Watches extends Pick<Contents, "changes" | "gauges" | "leftovers" | "cutOff"> {
+export interface Watches extends Pick<
+  Contents,
+  "changes" | "gauges" | "leftovers" | "cutOff" | "mayStartOver"
+> {
   /** The cross-replica monitor, or null if the policy's guarantees are too weak for one. */
   readonly monitor: NodeMonitor | null;
   /** The policy, wrapped by the monitors that check its results. */
@@ -48,10 +52,18 @@ interface WatchedDisk {
   readonly folder: ReturnType<typeof openFolder>;
 }
 
-export function watchIncarnation(incarnation: Incarnation, holdings: Holdings): Watches {
+/** The machines that have declared a silent peer dead. */
+const declarersIn = sharedInRun(() => new Set<string>());
+
+/** @param canFill whether the running policy has `fill`, so that its loads must be ordered with writes */
+export function watchIncarnation(
+  incarnation: Incarnation,
+  holdings: Holdings,
+  canFill: () => boolean,
+): Watches {
   const { plan, machine } = incarnation;
   const isFull = plan.monitors !== "basic" && hasOrdinaryDisks(plan);
-  const basic = basicWatches(incarnation, holdings, monitorOf(incarnation, isFull));
+  const basic = basicWatches(incarnation, holdings, monitorOf(incarnation, isFull), canFill);
   const watches = isFull ? withFullChecks(basic, incarnation) : basic;
   // Other releases may have no readiness probe.
   return reportsStatus(plan) && machine.release === PRESENT ? withStatus(watches) : watches;
@@ -92,7 +104,12 @@ function withStatus(watches: Watches): Watches {
   };
 }
 
-function basicWatches(incarnation: Incarnation, holdings: Holdings, monitor: NodeMonitor | null): Watches {
+function basicWatches(
+  incarnation: Incarnation,
+  holdings: Holdings,
+  monitor: NodeMonitor | null,
+  canFill: () => boolean,
+): Watches {
   const { machine, plan, policy, isKept, settings } = incarnation;
   const report = reporterOf(machine);
   const checksProtocol = policy.promises.length > 0 && hasOrdinaryDisks(plan);
@@ -103,6 +120,7 @@ function basicWatches(incarnation: Incarnation, holdings: Holdings, monitor: Nod
     !checksAccounting(plan) && isOfPolicyFile(plan) && policy.promises.includes("no-leftovers");
   const countsStarts = isKept && plan.thresholds?.["countsStarts"] !== undefined;
   const started = countsStarts ? countingStarts(policy, machine, plan) : policy;
+  const declarers = declarersIn(plan, machine);
   let startTimerCount = 0;
   return {
     monitor,
@@ -113,9 +131,12 @@ function basicWatches(incarnation: Incarnation, holdings: Holdings, monitor: Nod
       holds: holdings.add,
       whenCutOff: holdings.whenCutOff,
       ...machine.hooks,
-      onKey: recountingEvictions(settings.limits, (event, key) => machine.hooks.onKey?.(event, key)),
+      onKey: recountingEvictions(settings.limits, (event, key) => {
+        if (event !== "loaded-without-fill" || !canFill()) machine.hooks.onKey?.(event, key);
+      }),
       sometimes(probe) {
         machine.hooks.sometimes(probe);
+        if (probe === "declared-over") declarers.add(machine.id);
         monitor?.reached(probe);
       },
       witness: monitor?.hooks,
@@ -136,6 +157,8 @@ function basicWatches(incarnation: Incarnation, holdings: Holdings, monitor: Nod
         ? growthOf(cache, plan, { count: machine.timers.count(), startCount: startTimerCount })
         : []),
     ],
+    // Peers can know of a later incarnation only if this machine has run before, or if one of them has declared it dead.
+    mayStartOver: () => machine.incarnation > 1 || [...declarers].some((id) => id !== machine.id),
     cutOff() {
       monitor?.end();
       changes.end();

@@ -9,7 +9,9 @@ import { memoized } from "../../engine/kernel/collections.ts";
 import { createQuiescence } from "../../engine/kernel/quiescence.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { runUntil } from "../../engine/run/run-until.ts";
+import { followScriptFaults } from "../adapter/uses.ts";
 import type { NodeOptions } from "../configuration/deployed-options.ts";
+import { excuses } from "../invariants/excuses.ts";
 import { needlessEvictions } from "../invariants/needless-evictions.ts";
 import { possibleWrites } from "../specification/commands.ts";
 import { CacheCalls } from "./cache-calls.ts";
@@ -35,6 +37,7 @@ export function cacheUnderScript(policy: Policy, options: NodeOptions): ScriptSy
     system: cluster.system,
     attach(scriptRun) {
       const { plan, kernel } = scriptRun.simulation;
+      followScriptFaults(plan, scriptRun.faults.all);
       const cacheCalls = new CacheCalls(scriptRun, options);
       const run: CacheRun = { ...scriptRun, cluster, cacheCalls, options };
       cluster.onCrash = (name) => cacheCalls.machineCrashed(name);
@@ -59,7 +62,13 @@ export function cacheUnderScript(policy: Policy, options: NodeOptions): ScriptSy
       };
     },
     gaps: (outcome) => [...unsupportedCalls(scriptCalls, policy), ...gapsOf(outcome, unreadable, policy)],
-    problems: ({ record }) => needlessEvictions(record).map(({ summary }) => summary),
+    problems({ record }) {
+      // A script may choose a network that is too slow for its health checks, so that nodes fail over without any fault.
+      const mayBeTooSlow =
+        record.longJourneys.length > 0 || (options.timing?.healthMs ?? options.health) !== undefined;
+      const waivers = mayBeTooSlow ? [] : excuses.check(record);
+      return [...needlessEvictions(record), ...waivers].map(({ summary }) => summary);
+    },
   };
 }
 

@@ -22,6 +22,9 @@ export interface BudgetedRun {
   readonly nowMs: () => number;
 }
 
+/** How long a machine may need to catch up while no fault is active. */
+const CATCH_UP_MS_MAX = 60_000;
+
 export class FaultBudget {
   /** Whether a machine that crashes and keeps its disk also keeps its data. */
   readonly isDurable: boolean;
@@ -91,7 +94,10 @@ export class FaultBudget {
       fault.startMs <= nowMs && nowMs <= fault.endMs && this.victimsOf(fault).includes(machine);
     if (this.isOutside(machine) || (this.isDurable && !this.faults().some(destroysData))) return;
     this.charge([machine]);
-    if (others.length >= minorityOf(this.run.plan.cluster.replication)) this.exceededAtMs = nowMs;
+    // Exceeding the budget waives checks, so a running machine that never reports its recovery counts only for a limited time.
+    const isCalm = hasBeenCalm(this.faults(), nowMs);
+    const counted = others.filter((id) => !isCalm || this.run.nodeOf(id) === undefined);
+    if (counted.length >= minorityOf(this.run.plan.cluster.replication)) this.exceededAtMs = nowMs;
   }
 
   /** Returns the plan with `overBudget` corrected to the time at which the counted crashes exceeded the budget, if they did. */
@@ -123,4 +129,10 @@ export function mayOverestimateLoss(plan: Plan): boolean {
     isUsualBudget &&
     !movesMachines(plan)
   );
+}
+
+/** Whether the earlier faults have been over for so long that all machines must have caught up. */
+function hasBeenCalm(faults: readonly Fault[], nowMs: number): boolean {
+  const earlier = faults.filter(({ startMs, endMs }) => startMs < nowMs || endMs <= nowMs);
+  return earlier.length > 0 && earlier.every(({ endMs }) => endMs + CATCH_UP_MS_MAX < nowMs);
 }

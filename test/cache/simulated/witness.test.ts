@@ -71,7 +71,7 @@ describe("a read can miss what was confirmed", () => {
     },
   ])("$name", ({ n2, dropped = 0, isMissed }) => {
     const view = viewOf([replica("n1", present), n2, replica("n3", old)], present);
-    view.dropped?.set(KEY, dropped);
+    view.dropped.set(KEY, dropped);
     expect(missedWrite(view, KEY, 2) !== null).toBe(isMissed);
   });
 

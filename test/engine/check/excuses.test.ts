@@ -30,3 +30,21 @@ test("changes of members are none, however fast they follow each other", () => {
   ];
   expect(summariesOf(500, { changes })).toHaveLength(1);
 });
+
+test("a fault that ended long ago, or that hit only the origin, does not explain a takeover", () => {
+  const pause: Plan["faults"] = [{ kind: "pause", startMs: 400, endMs: 450, machine: "n1" }];
+  expect(summariesOf(5000, { faults: pause })).toEqual([]);
+  expect(summariesOf(20_000, { faults: pause })).toEqual([
+    expect.stringContaining("which none of the earlier faults explains"),
+  ]);
+  expect(summariesOf(500, { faults: [{ kind: "origin-outage", startMs: 400, endMs: 600 }] })).toHaveLength(1);
+});
+
+test("a node with a write-ahead log cannot lose its memory without a crash", () => {
+  const run = record(history(), { faults: [{ kind: "pause", startMs: 400, endMs: 450, machine: "n1" }] });
+  const cluster = { ...run.plan.cluster, durability: "journal" } as const;
+  const plan = { ...run.plan, policy: "async-primary", cluster };
+  const lost = { ...run, plan, excuses: [{ probe: "memory-lost", atUs: 500_000 }] };
+  expect(excuses.check(lost)).toHaveLength(1);
+  expect(excuses.check({ ...lost, crashedAtUs: new Map([["n1@1", 450_000]]) })).toEqual([]);
+});

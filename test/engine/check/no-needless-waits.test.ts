@@ -99,7 +99,8 @@ describe("when a run has settled", () => {
   });
 
   test("a primary may change while a node still misses the answer to its last ping", () => {
-    function isBroken(latenciesMs: readonly (number | null)[], asked = 1): boolean {
+    const pause = { kind: "pause", machine: "n2", startMs: 0, endMs: 5 } as const;
+    function isBroken(latenciesMs: readonly (number | null)[], asked = 1, faults = [pause]): boolean {
       const notes = latenciesMs.map((latencyMs, atUs) => ({
         peer: "n2",
         latencyMs,
@@ -117,6 +118,7 @@ describe("when a run has settled", () => {
       const run = runOf(reads, { owners });
       const violations = noNeedlessMessages.check({
         ...run,
+        plan: { ...run.plan, faults },
         machines,
         health: [{ machine: "n1", incarnation: 1, notes }],
         roundTrips: { ...defined(run.roundTrips), asked },
@@ -125,6 +127,8 @@ describe("when a run has settled", () => {
       return violations.length > 0;
     }
     expect([isBroken([1, null]), isBroken([null, 1]), isBroken([1, null], 2)]).toEqual([false, true, true]);
+    // Without a fault, the node's report of a missed ping excuses nothing.
+    expect(isBroken([1, null], 1, [])).toBe(true);
   });
 
   test("soon after a fault, a writer may still hand each other replica one hint", () => {

@@ -39,6 +39,7 @@ export interface Sent extends PolicyRequest {
 }
 
 export class FakeNode {
+  readonly startedEmpty: boolean;
   readonly clock = createControlledClock({ initialTime: START_MS });
   readonly calls: FakeCalls = playCalls({
     onSent: (to, message) => this.sent.push({ ...(message as PolicyRequest), to }),
@@ -63,6 +64,7 @@ export class FakeNode {
     const { configuration = firstConfiguration(membersNamed(FIVE)) } = options;
     const peers = FIVE.filter((node) => node !== self);
     const incarnation = { incarnation: OWN_INCARNATION, mustCatchUp: start === "empty" };
+    this.startedEmpty = start === "empty";
     this.story = [`a node began with ${JSON.stringify(options)}`];
     this.parts = createParts(this.clock, { self, peers, configuration, replication, ...incarnation });
     if (start === "first") this.parts.catchUp.begin(true);

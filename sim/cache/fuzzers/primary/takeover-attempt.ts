@@ -99,7 +99,7 @@ export function attempt(scene: TakeoverScene, lead: Sent, read: Asked): boolean 
     return false;
   }
   const { silent, records, isRefused } = answerAll(scene, lead.request);
-  const isEmpty = silent.size === replicas.length - 1 && !node.parts.catchUp.isDone();
+  const isEmpty = silent.size === replicas.length - 1 && node.startedEmpty && !node.parts.catchUp.isDone();
   const isWriting = node.disk.length > 0;
   const late = isWriting ? disturb(scene, epoch, 3) : null;
   const end = isWriting ? oneOf(pick, ["kept", "kept", "kept", "full", "failed"] as const) : "kept";

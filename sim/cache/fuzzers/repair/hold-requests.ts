@@ -23,14 +23,16 @@ export function checkTombstoneConfirmations(pick: RandomInt): Promise<string | n
     const { cache, kit, move, pass, deliver } = stage;
     const { membership, catchUp } = kit;
     let asked = { records: [] as CacheRecord[], epoch: 0, answers: 0 };
+    let hasStartedOver = false;
     stage.onSend((_to, reply) => {
       if (reply.type !== "settle-reply") return;
       must(asked.epoch === membership.epoch, "the members had changed, and the node vouched for records");
-      mustBeTrue(stage, asked.records, reply, recordsMax > KEYS.length);
+      mustBeTrue(stage, asked.records, reply, recordsMax > KEYS.length && !hasStartedOver);
       asked.answers++;
     });
     for (let request = 1; request <= QUESTIONS; request++) {
-      if (pick(5) === 0) catchUp.startOver();
+      hasStartedOver = pick(5) === 0;
+      if (hasStartedOver) catchUp.startOver();
       else catchUp.begin(false);
       const [keys, endMs] = [KEYS.filter(() => pick(3) === 0), kit.ttl.nowMs() - pick(TTL_MS)];
       const records = keys.map((key) => recordOf(key, 1 + pick(request), null, endMs));
@@ -51,7 +53,7 @@ function mustBeTrue(
   { kit }: FakePeerStage,
   asked: readonly CacheRecord[],
   reply: SettleReply,
-  hasCapacity: boolean,
+  mustAccept: boolean,
 ): void {
   const { store, catchUp, membership, incarnations } = kit;
   const lacking = asked
@@ -61,7 +63,7 @@ function mustBeTrue(
     .map(({ key }) => key);
   const [found, wanted] = [reply.refused, lacking].map((keys) => keys.toSorted().join());
   must(found === wanted, `the node could not vouch for [${wanted}], and refused [${found}]`);
-  const isWilling = !hasCapacity || !catchUp.isDone() || !lacking.some((key) => membership.mayHold(key));
+  const isWilling = !mustAccept || !lacking.some((key) => membership.mayHold(key));
   must(isWilling, `the node had room, and refused [${found}]`);
   const incarnation = reply.known.find(({ node }) => node === "c")?.incarnation ?? 1;
   must(

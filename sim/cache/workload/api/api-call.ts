@@ -54,6 +54,10 @@ export interface ApiCall {
   readonly mayHaveLostTombstones?: (() => boolean) | undefined;
   /** The number of members and the replication factor, if the plan keeps the cluster in its first epoch. */
   readonly fixedCluster?: { readonly memberCount: number; readonly replication: number } | undefined;
+  /** Whether the plan gives the node a reason to suspect a peer now. Default: true. */
+  readonly maySuspect?: (() => boolean) | undefined;
+  /** Whether the node has received nothing for so long that it must suspect all peers. Default: false. */
+  readonly mustSuspectAll?: (() => boolean) | undefined;
   /** Whether the run is fault-free and the nodes have had time to finish starting. */
   readonly mustHaveStarted?: boolean | undefined;
   /** Like `must`, for exact counters and timings that depend on the implementation. Does nothing unless the plan checks accounting. */

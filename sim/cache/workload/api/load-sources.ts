@@ -2,7 +2,6 @@
 import { ms } from "@phyxius/clock";
 import {
   AbortedError,
-  type Cache,
   LoadError,
   type LoadOptions,
   type Namespace,
@@ -255,26 +254,21 @@ export const SOURCES: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
 const SOON_MS = 20;
 const LOOK_MS = 5;
 
-/** Whether this node cannot read any key because it suspects all other nodes to be down. */
-function isCutOff(cache: Cache): boolean {
+/** Whether this node cannot read any key because it suspects, or must suspect, all other nodes to be down. */
+function isCutOff({ cache, mustSuspectAll }: ApiCall): boolean {
   const { nodes, replicationFactor } = cache.getStateSnapshot();
   const others = cache.members().members.filter(({ id }) => id !== cache.self);
-  return replicationFactor > 1 && others.every(({ id }) => nodes.get(id)?.isSuspected === true);
+  if (replicationFactor <= 1) return false;
+  return mustSuspectAll?.() === true || others.every(({ id }) => nodes.get(id)?.isSuspected === true);
 }
 
 /**
  * Loads a key on a node that knows that it is isolated. The node must call the loader at once instead of waiting for suspected
  * replicas.
  */
-export async function loadWhenCutOff({
-  cache,
-  clock,
-  id,
-  number,
-  left,
-  internalCheck,
-}: ApiCall): Promise<void> {
-  if (!isCutOff(cache)) return;
+export async function loadWhenCutOff(apiCall: ApiCall): Promise<void> {
+  const { cache, clock, id, number, left, internalCheck } = apiCall;
+  if (!isCutOff(apiCall)) return;
   let isAsked = false;
   const loader = (): string => {
     isAsked = true;
@@ -286,7 +280,7 @@ export async function loadWhenCutOff({
   const loading = endOf(load(number, part, `alone ${id}`, loader, { ...tags, ...left() }));
   for (let waitedMs = 0; waitedMs < SOON_MS; waitedMs += LOOK_MS) {
     await clock.sleep(ms(Math.min(LOOK_MS, left().deadlineMs)));
-    if (isAsked || !isCutOff(cache)) return;
+    if (isAsked || !isCutOff(apiCall)) return;
   }
   internalCheck(
     false,

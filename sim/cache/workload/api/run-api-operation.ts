@@ -89,6 +89,8 @@ export type ApiRunFacts = Pick<
   | "mayBeFlushed"
   | "setBackMs"
   | "mayHaveLostTombstones"
+  | "maySuspect"
+  | "mustSuspectAll"
   | "fixedCluster"
   | "mustHaveStarted"
 > & { readonly checksAccounting?: boolean };

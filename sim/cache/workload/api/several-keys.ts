@@ -109,7 +109,8 @@ export async function count(apiCall: ApiCall): Promise<void> {
   for (let look = 0; look < LOOKS && left().deadlineMs > LAST_MS; look++) {
     if (look > 0) await clock.sleep(ms(PAUSE_MS));
     try {
-      if (!apiCall.isUndisturbed && isCutOff(cache)) countsOutside.push(await counted());
+      if (!apiCall.isUndisturbed && isCutOff(cache) && apiCall.maySuspect?.() !== false)
+        countsOutside.push(await counted());
       else if (look % 6 === 0) requireAll(await listedIn(apiCall, namespace), KEYS, true);
       else if (look % 6 === 3) requireAll(await listedIn(apiCall), outside);
       else if (look % 2 === 0) counts.push(await counted(namespace));

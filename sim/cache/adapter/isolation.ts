@@ -1,0 +1,39 @@
+/** Sees from a node's incoming messages that it is isolated, so that a node cannot escape a check by suspecting nobody. */
+import { DEFAULT_HEALTH } from "../../../src/base/observe/node-health.ts";
+import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
+import type { Incarnation } from "./incarnation.ts";
+import { healthMsOf } from "./silence-causes.ts";
+import { hasApiOperations, hasFault, mayChangeEpoch } from "./uses.ts";
+
+export interface IsolationWatch {
+  /** The network to give to the node. */
+  readonly network: NetworkPort;
+  /** Whether the node has received nothing for so long that it must suspect all of its peers. */
+  readonly mustSuspectAll: () => boolean;
+}
+
+export function watchIsolation({ machine, plan, policy }: Incarnation, network: NetworkPort): IsolationWatch {
+  const pingsOnTime =
+    policy.background.includes("health") &&
+    plan.cpu === undefined &&
+    !hasFault(plan, "pause", "slow-cpu", "kill-process", "clock-drift", "aimed", "term");
+  if (!hasApiOperations(plan) || !pingsOnTime || mayChangeEpoch(plan))
+    return { network, mustSuspectAll: () => false };
+  const { suspectedAfter = DEFAULT_HEALTH.suspectedAfter } = plan.thresholds ?? {};
+  // The first unanswered ping is sent up to a round later, and each ping fails a round after it was sent.
+  const limitUs = 1000 * (suspectedAfter + 2) * healthMsOf(plan);
+  let silentSinceUs = Infinity;
+  return {
+    network: {
+      ...network,
+      onFrame(receive) {
+        silentSinceUs = machine.trueUs();
+        network.onFrame((from, frame) => {
+          silentSinceUs = machine.trueUs();
+          receive(from, frame);
+        });
+      },
+    },
+    mustSuspectAll: () => machine.trueUs() - silentSinceUs > limitUs,
+  };
+}

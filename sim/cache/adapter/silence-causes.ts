@@ -1,0 +1,49 @@
+/** When nodes may miss each other's pings. This follows from the plan and the network, so a node's own suspicion excuses nothing. */
+import { DEFAULT_TIMING } from "../../../src/index.ts";
+import type { RunRecord } from "../../engine/contract/invariant.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { firstFaultUs } from "../../engine/run/first-fault.ts";
+
+type Fault = Plan["faults"][number];
+
+/** For how many rounds of health checks a suspicion may outlast its cause. */
+const LINGERING_ROUNDS = 4;
+
+/** The time between two pings, which is also their timeout. */
+export function healthMsOf({ timing }: Pick<Plan, "timing">): number {
+  return timing?.["healthMs"] ?? DEFAULT_TIMING.healthMs;
+}
+
+/** Whether the plan gives a node any reason to suspect a peer at this time of the run. */
+export function maySuspectAt(plan: Plan, nowMs: number): boolean {
+  const { faults, changes, cpu } = plan;
+  const mayBeTooSlow =
+    firstFaultUs({ ...plan, faults: [] }) === 0 ||
+    cpu !== undefined ||
+    healthMsOf(plan) < DEFAULT_TIMING.healthMs;
+  // A machine that leaves the cluster is stopped.
+  if (mayBeTooSlow || changes !== undefined) return true;
+  const sinceMs = nowMs - LINGERING_ROUNDS * healthMsOf(plan);
+  return faults.some(
+    (fault) =>
+      reachesNodes(fault) && fault.startMs <= nowMs && (outlastsItsEnd(fault) || fault.endMs >= sinceMs),
+  );
+}
+
+/** Like `maySuspectAt` for a finished run, which also shows whether a message was slow without any fault. */
+export function mayHaveSuspectedAt({ plan, longJourneys }: RunRecord, atUs: number): boolean {
+  const sinceUs = atUs - 1000 * LINGERING_ROUNDS * healthMsOf(plan);
+  return (
+    maySuspectAt(plan, atUs / 1000) ||
+    longJourneys.some(({ fromUs, untilUs }) => fromUs <= atUs && untilUs >= sinceUs)
+  );
+}
+
+function reachesNodes({ kind }: Fault): boolean {
+  return kind !== "slow-origin" && kind !== "origin-outage";
+}
+
+/** A clock may stay wrong, and a connection that one side has lost stays open until the other side notices. */
+function outlastsItsEnd({ kind }: Fault): boolean {
+  return kind === "clock-jump" || kind === "clock-offset" || kind === "clock-drift" || kind === "half-open";
+}
