@@ -48,7 +48,6 @@ export function createAborts(): Aborts {
     });
     add(signal, caller);
     if (signal.aborted) caller();
-    // Prevents an unhandled rejection if the caller never awaits the promise.
     raised.catch(() => {});
     return { raised, end: () => remove(signal, caller) };
   }

@@ -5,7 +5,7 @@
  * `AsyncLocalStorage` identifies the calling loader. It slows down every promise in the process, so it is enabled only while a
  * loader runs.
  */
-// The async ids of this module are nondeterministic, but the stored context, which is all that is used here, is not.
+// `node:async_hooks` has nondeterministic async ids, but only its stored context is used here, and that is deterministic.
 // oxlint-disable-next-line no-restricted-imports
 import { AsyncLocalStorage } from "node:async_hooks";
 import { InvalidArgumentError } from "../base/errors.ts";

@@ -49,10 +49,9 @@ export interface Loading {
   noteWrite(key: string): void;
 }
 
-/** A placeholder for a load's result until the load has started. */
+/** A promise that never settles. It stands in for a load's result until the load has started. */
 const NO_RESULT = new Promise<never>(() => {});
 
-/** One call that waits for a key to be loaded. */
 interface Caller {
   /** The caller's sequence number among the callers for this key. */
   readonly number: number;
@@ -62,7 +61,6 @@ interface Caller {
 /** The loading state of one key: its current callers and its latest load. It exists only while there is a caller or a running load. */
 interface KeyLoadState {
   callers: number;
-  /** The sequence number of the latest caller. */
   lastCaller: number;
   /** How many writes of the key this node has noted since this state was created. */
   writes: number;
@@ -196,7 +194,7 @@ class SharedLoads {
       generations: null,
       lastCaller: null,
     };
-    // The load's write depends on the caller's read, so the work counts as in flight from the start of that read.
+    // The load's write depends on the caller's read, so tombstone collection must wait for it from the start of that read.
     const endUnderWay = node.underWay.begin(caller.sinceMonoMs);
     const isAlone = request.waitForOthersMs === 0 || seenVersion === undefined;
     next.end = (
@@ -206,7 +204,6 @@ class SharedLoads {
       next.lastCaller = loadState.lastCaller;
       this.forgetUnlessNeeded(request.key, loadState);
     });
-    // Prevents an unhandled rejection if no caller waits for the load.
     next.end.catch(() => {});
     loadState.flight = next;
     return next;
@@ -238,8 +235,8 @@ class SharedLoads {
         return { json: decodeStored(found.value).json, ttlMs: 0, isStored, found };
       }
       next.seenVersion = again.seen;
-      // A local caller that saw a newer version has started its own load. Share that load if the second read saw the same
-      // version.
+      // Meanwhile another local caller may have seen a newer version and started its own load. Share that load if the second read
+      // saw that version too.
       const { flight } = loadState;
       if (flight !== null && flight !== next && isShareable(flight, next.seenVersion))
         return await flight.end;
@@ -272,7 +269,8 @@ class SharedLoads {
     if (flight.tags.length === 0) return flight.end;
     const [end, now] = await Promise.all([flight.end, this.flights.tagsOf(flight.tags)]);
     if (end.found !== undefined) return end;
-    // If the tags cannot be read, still share the load to spare the source, unless the caller chose `whenUnavailable: "fail"`.
+    // If the tags cannot be read, share the load anyway to avoid another request to the data source, unless the caller chose
+    // `whenUnavailable: "fail"`.
     const isSure = now !== null || whenUnavailable === "load";
     return isSure && haveSameTags(flight.generations, now) ? end : undefined;
   }

@@ -33,22 +33,26 @@ export type ManyLoads<T = unknown> = ReadonlyMap<
 export interface ManyLoadParts extends CallTimeParts {
   readonly loadOne: LoadOne;
   readonly loading: Pick<Loading, "group">;
-  /** A key that has waited this long for its turn is probably being loaded by another node, and no longer delays the batch. */
+  /**
+   * How long a key may wait for permission to load before the batch goes ahead without it. By then another node is probably
+   * loading the key.
+   */
   readonly turnMs: number;
 }
 
-/** The keys of one call of the loader. */
 interface Batch<T> {
   readonly keys: string[];
   readonly join: () => void;
   /** The loader's result, or null until the loader is called. */
   values: Promise<ReadonlyMap<string, T>> | null;
-  /** Closes the batch, which allows the loader to be called. */
   readonly close: () => void;
   readonly isClosed: Promise<void>;
 }
 
-/** The load's time limit runs while other keys are still being read. After this share of it, the misses found so far are loaded. */
+/**
+ * A load's time limit already runs while the other keys are being read. After this share of the limit, the loader is called for
+ * the misses found so far.
+ */
 const BATCHING_SHARE = 1 / 10;
 
 export async function getOrLoadMany<T>(

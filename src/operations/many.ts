@@ -102,13 +102,11 @@ export function distinctEntries(
   return [...new Map(pairs)].map(([key, value]) => [key, values.keep(value)] as const);
 }
 
-/** @throws InvalidArgumentError if `keys` is not an iterable object */
 export function distinctKeys(keys: Iterable<string>): readonly string[] {
   if (isList(keys)) return [...new Set(keys)];
   throw new InvalidArgumentError("invalid-key", `expected a list of keys, got ${describe(keys)}`);
 }
 
-/** Whether `items` is an iterable object. Strings are iterable too, but are rejected. */
 function isList(items: unknown): boolean {
   return typeof items === "object" && items !== null && Symbol.iterator in items;
 }

@@ -27,7 +27,6 @@ const NAME_LENGTH_MAX = 128;
 /** Characters that a namespace name must not contain: control characters (one of which ends the prefix) and lone surrogates. */
 const FORBIDDEN_CHARACTERS = /[\p{Cc}\p{Surrogate}]/u;
 
-/** @throws InvalidArgumentError if the name is empty, too long, or contains forbidden characters */
 export function createNamespace(parts: KeyedParts, name: string): Namespace {
   if (
     typeof name !== "string" ||

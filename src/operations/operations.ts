@@ -80,7 +80,6 @@ export function createOperations(options: OperationsOptions): Operations {
   };
 }
 
-/** Starts an effect that does nothing but stay open until `end` is called. */
 function startRootEffect(clock: Clock): { root: RunContext; end: Operations["end"] } {
   // `runEffect` calls its function synchronously, which assigns both variables.
   let root!: RunContext;

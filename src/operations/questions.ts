@@ -55,8 +55,8 @@ export interface Questions extends Asking {
 type Work = (context: RunContext) => Promise<Json>;
 
 /**
- * The number of attempts without a pause. A lagging node learns the configuration within two round trips, unless a message is
- * lost.
+ * How many times a question is sent without a pause. A node with an outdated configuration learns the new one within two round
+ * trips, unless a message is lost.
  */
 const ATTEMPTS_AT_ONCE = 3;
 /** The prefix that escapes a program's topic if the cache has a topic of the same name. */
@@ -108,9 +108,7 @@ export function createQuestions(
   };
 }
 
-/** Sends this node's questions, and holds the handler of each topic. */
 class QuestionEndpoint {
-  /** The topics that the cache itself handles. */
   readonly ownTopics = new Set<string>();
   private readonly kit: QuestionsKit;
   private readonly limits: Limits;
@@ -241,7 +239,6 @@ function quoted(topic: string): string {
   return `"${topic.startsWith(MARK) ? topic.slice(MARK.length) : topic}"`;
 }
 
-/** @throws InvalidArgumentError if the body cannot be serialized as JSON */
 function textOf(body: Json): string {
   try {
     return JSON.stringify(body) ?? "";

@@ -17,12 +17,11 @@ export interface QuorumRetryOptions {
   readonly clock: Clock;
   readonly retryMs: number;
   readonly retryMsMax: number;
-  /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
   readonly mayAnswer: MayAnswer;
   /** Whether a deadline ends an operation that is still running. */
   readonly honoursDeadlines: boolean;
-  /** For how long an operation may send requests to replicas, whatever its deadline. */
+  /** How long an operation may keep sending requests to replicas, whatever its deadline. */
   readonly sendMsMax: number;
   readonly hooks?: Pick<Hooks, "holds">;
 }
@@ -48,7 +47,8 @@ export class QuorumRetries {
     const { key, loadedIn, context } = operation;
     const readIn = loadedIn ?? operation.gather?.epoch;
     operation.gather = quorumCall;
-    // A record that was read or sent before a flush would reappear if it were stored afterwards.
+    // A flush deletes all keys. A record that was read or sent before the flush must not be stored after it, or the key would
+    // reappear.
     if (loadedIn !== undefined || callOptions.outlivesFlush !== true) {
       if (readIn !== undefined && host.membership.isFlushed(key, readIn)) {
         quorumCall.endByFlush(context);
@@ -81,8 +81,8 @@ export class QuorumRetries {
   }
 
   /**
-   * After a process pause, this code may run before the deadline's timer. The operation's record may have been deleted
-   * by then, and the tombstone removed: see `tombstone-collection.ts`.
+   * Whether the operation is too old to send a request. After a process pause, this code may run before the deadline's timer
+   * fires. By then the key may have been deleted and its tombstone removed: see `tombstone-collection.ts`.
    */
   private isLate(
     { startedMonoMs, untilMonoMs }: Operation,

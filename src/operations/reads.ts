@@ -19,7 +19,6 @@ export interface Reads extends Pick<KeyedOperations, "peek" | "get"> {
 
 const RESERVED_CODE = RESERVED.charCodeAt(0);
 
-/** @param prefix the namespace prefix of each key, or an empty string */
 export function createReads(
   { client, policy, policyName, resolved }: KeyedParts,
   { check, count, near }: KeyCalls,
@@ -27,7 +26,6 @@ export function createReads(
 ): Reads {
   const { timing } = resolved;
 
-  /** Reads a key from the local store if it has no other replica. */
   function held<T>(full: string): Hit<T> | undefined {
     const hit = client.readAlone<T>(full);
     if (hit !== undefined) count("hits");

@@ -5,10 +5,8 @@ import type { CacheEvent } from "../base/observe/events.ts";
 import type { Operation, PendingOperation } from "../replication/operation.ts";
 import type { OperationHost } from "./host.ts";
 
-/** One write: its call to the policy, and its audit events. */
 export interface Write<A> {
   readonly operation: PendingOperation;
-  /** The type of the event that reports a failure. */
   readonly failed:
     | "cache.set.error"
     | "cache.delete.error"
@@ -24,7 +22,6 @@ export interface Write<A> {
   effectOf?(result: A): "changed" | "unchanged" | "conflict";
 }
 
-/** Called when a write has succeeded or failed. */
 export type OnWritten = (key: string, hasSucceeded: boolean) => void;
 
 /** The result of a write: a promise, unless the write completed synchronously. */
@@ -32,7 +29,6 @@ export type Written<A> = Promise<A> | { readonly result: A };
 
 export type RunWrite = <A>(write: Write<A>, onWritten?: OnWritten) => Written<A>;
 
-/** The steps that writes share with reads. */
 export interface SharedSteps {
   readonly recordLatency: (operation: PendingOperation) => void;
   /** Converts a timeout, an interruption or a policy bug into the error that the caller receives. */
@@ -58,7 +54,6 @@ export function createRunWrite(
     return result;
   }
 
-  /** Returns the error that the caller receives. */
   function recordFailure<A>({ operation, failed }: Write<A>, onWritten: OnWritten, thrown: unknown): unknown {
     const { id, key } = operation;
     recordLatency(operation);

@@ -21,7 +21,6 @@ export type GenerationNow = (
   waitsForGone?: boolean,
 ) => Promise<Version | null>;
 
-/** Reads the current generation of each tag. Throws as `now` does. */
 export async function generationsOf(
   now: GenerationNow,
   tags: readonly string[],
@@ -35,7 +34,6 @@ export async function generationsOf(
   return Object.fromEntries(await Promise.all(entries));
 }
 
-/** Whether any of a value's tags has been deleted since the value was written. */
 export async function isDeleted(
   now: GenerationNow,
   tags: Tags,

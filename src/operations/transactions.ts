@@ -35,7 +35,7 @@ export interface Transaction {
   readonly prefix: string;
   /** The distinct keys of the transaction, and how it accesses each. */
   readonly uses: readonly Pick<Access, "key" | "kind">[];
-  /** Passed on to the policy as `PolicyTransaction.isSerial`. */
+  /** Whether running the keys' accesses one after another keeps the order of the commands. See `PolicyTransaction.isSerial`. */
   readonly isSerial: boolean;
   /** True if the commands may also run one by one. The transaction is then declined if that is cheaper. */
   readonly isDivisible: boolean;
@@ -141,8 +141,8 @@ function hasTooManyKeys(parts: TransactionParts, { prefix, uses }: Transaction):
 }
 
 /**
- * Whether the rows (one per key) fit into a frame. They count twice, because a transaction is sent and stored twice within the
- * time allowed for the largest value.
+ * Whether the transaction's rows (one per key) fit into a frame. Their size counts twice, because a transaction is sent and
+ * stored twice within the time allowed for the largest value.
  */
 function fitsFrame({ resolved }: TransactionParts, rows: readonly unknown[]): boolean {
   return (

@@ -39,7 +39,6 @@ const NOTHING: StoredValue = { json: null, staleMs: 0 };
 
 const hasChanged = (end: UpdateOutcome): boolean => end.kind === "done" && end.isChanged;
 
-/** Computes an update from the stored value. An error that it throws is passed to the caller. */
 type ComputeUpdate = (
   held: StoredValue,
   remainingMs: number,

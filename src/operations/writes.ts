@@ -173,7 +173,8 @@ function createCompareAndSet(parts: KeyedParts, calls: KeyCalls): Writes["compar
       const { json, tags } = value === null ? { json: null } : decodeStored(value);
       if (json === null) {
         if (versionToReplace === expected) return { isSet, version, value: undefined };
-        // The value with the deleted tag has disappeared since the last attempt.
+        // The previous attempt found a value with a deleted tag, but that value is gone now. Retry with the caller's expected
+        // version.
         versionToReplace = expected;
         continue;
       }

@@ -47,7 +47,7 @@ export const abd: Policy = {
   promises: REGISTER_PROMISES,
   parameters: [HEDGE],
   faultBudget: MAJORITY_BUDGET,
-  // A write first reads the newest version. A fill already knows it from the preceding get.
+  // A write first reads the newest version. A fill (storing a loaded value) already knows that version from the preceding get.
   roundTrips: { get: 1, set: 2, delete: 2, touch: 2, fill: 1 },
   reach: [...QUORUM_REACH, "answers-differ", "read-again", "skip-counters", "write-back"],
   background: ["expiry", "health", "statistics", "repair"],
@@ -72,7 +72,7 @@ class AbdCoordinator implements Coordinator {
   /** The highest counter that this incarnation has issued. Two concurrent sets must not get the same version. */
   private lastCounter = 0;
   private readonly revisions: Revisions;
-  /** True if a replica recently reported that it is full. A fill then checks capacity before storing, as a set does. */
+  /** True if a replica recently reported that it is full. Storing a loaded value then checks capacity first, as a set does. */
   private isCapacityShort = false;
 
   constructor(kit: PolicyKit) {
@@ -224,7 +224,7 @@ class AbdCoordinator implements Coordinator {
     }
   }
 
-  /** Stores a revision of the version `seen`. The revision sorts before any set that has happened since. */
+  /** Stores a loaded or touched value under a version derived from `seen`, which sorts before any set that has happened since. */
   private async revise(
     operation: Operation,
     reason: Reason,
@@ -275,11 +275,13 @@ function answerRead(
   const isFull = store.isFull(record);
   const wantsRecord = wants === "record";
   const held = record?.version ?? null;
-  // A fill after a miss is versioned after the forgotten counter of that time. The next write must exceed any such counter.
+  // A value that is loaded after a miss gets a version just above the forgotten counter of that moment. The next write must
+  // exceed it, so writers get the highest such counter ever.
   const counter = wantsRecord ? store.forgotten() : store.forgottenEver();
   const forgotten = held !== null && wantsRecord ? null : forgottenVersion(counter, self, incarnation);
   const version = compareMaybeVersions(forgotten, held) > 0 ? forgotten : held;
-  // A full replica sends its record, so the writer can compare sizes. A message carries only one version: that of the record.
+  // A full replica also sends its record, so that the writer can compare sizes. The reply then has the record's version, since it
+  // can carry only one.
   const isSent = record !== undefined && version !== null && (wantsRecord || isFull);
   return {
     type: "read-reply",

@@ -89,9 +89,11 @@ export const asyncPrimary: Policy = {
   ],
   background: ["expiry", "health", "statistics", "repair"],
   ...STANDARD_FEATURES,
-  // The leadership state of a key. Up to as many entries again may belong to keys that were removed.
+  // The memory for a key's leadership state. It allows for one more entry per key, because entries of removed keys are discarded
+  // lazily.
   heapBytesPerKey: 512,
-  // Only the primary acknowledges, and any replica can be the primary, so a near copy must watch all replicas.
+  // Only the primary acknowledges a write, and any replica can be the primary. So a near copy needs invalidations from all
+  // replicas.
   acknowledgedBy: () => 1,
   create: createAsyncPrimary,
 };
@@ -168,7 +170,6 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
   };
 }
 
-/** Runs the operations of this node's clients by forwarding them to the primary. */
 class Forwarder {
   private readonly kit: PolicyKit;
   private readonly ask: AskPrimary;

@@ -5,7 +5,10 @@ import { isMissOf, type Revisions } from "../replication/quorum/revisions.ts";
 import type { Store } from "../storage/store/store.ts";
 import type { PolicyNode } from "./policy.ts";
 
-/** The tombstone that a read must commit before it reports a miss, if it has found the stub of an evicted value. Otherwise null. */
+/**
+ * If a read found a record whose value was evicted, returns the tombstone to commit before reporting a miss. Otherwise returns
+ * null.
+ */
 export function tombstoneForMiss(
   store: Store,
   revisions: Revisions,
@@ -19,8 +22,9 @@ export function tombstoneForMiss(
 }
 
 /**
- * Implements `PolicyNode.bury` for a policy without atomic updates. It reads, then fills in a tombstone that any newer write or
- * load replaces. Two nodes that read at the same time may both succeed.
+ * Implements `PolicyNode.bury`, which replaces an expired or evicted value by a tombstone, for a policy without atomic updates.
+ * It reads the key, and then stores a tombstone that any newer write or load replaces. Two nodes that read at the same time may
+ * both succeed.
  */
 export function buryByFill(
   get: PolicyNode["get"],

@@ -1,4 +1,3 @@
-/** Errors that clients receive when replicas are full. */
 import { type CacheError, IndeterminateError, StoreFullError, UnavailableError } from "../base/errors.ts";
 import type { Store } from "../storage/store/store.ts";
 import type { Operation } from "../replication/operation.ts";

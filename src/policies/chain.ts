@@ -39,7 +39,7 @@ export const chain: Policy = {
     lossMax: 0.01,
     // A returning replica has lost its lease, and its latest lease request may just have failed.
     recoveryMs: ({ timing }) => timing.retryMs,
-    // A member that has accepted a change grants no lease.
+    // Reads need a lease, and a member that has accepted a membership change grants none until the change is decided.
     waitsForUndecidedChange: true,
     ownersLost: () => 0,
   },
@@ -47,7 +47,8 @@ export const chain: Policy = {
   background: ["expiry", "health", "statistics", "repair"],
   ...STANDARD_FEATURES,
   heapBytesPerKey: 160,
-  // All replicas store a write. But near copies and listings have no lease, so they must not rely on a single one.
+  // All replicas store a write. But near copies and key listings hold no lease, so they must consult a majority instead of one
+  // replica.
   acknowledgedBy: majorityOf,
   create(kit) {
     const leases = createLeases(kit);

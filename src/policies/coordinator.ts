@@ -10,7 +10,10 @@ export interface Coordinator {
   get(operation: Operation): Promise<Found | null>;
   /** Stores a value, or a tombstone if `value` is null. */
   write(operation: Operation, value: string | null, expireAtMs: number): Promise<void>;
-  /** Implements `PolicyNode.fill`, and stores the tombstone of `PolicyNode.bury` if `value` is null. */
+  /**
+   * Stores a loaded value (`PolicyNode.fill`) or, if `value` is null, the tombstone of an expired or evicted value
+   * (`PolicyNode.bury`).
+   */
   fill(operation: Operation, value: string | null, ttlMs: number, seen: Version | null): Promise<boolean>;
   /** Changes the expiry time of the current value. Returns false if there is none. */
   retime(operation: Operation, endOf: EndOf): Promise<boolean>;

@@ -1,4 +1,3 @@
-/** The guarantees, fault budgets and features that several policies share. */
 import type { Policy, PolicyPromise } from "./policy.ts";
 
 /** Guarantees that do not depend on the consistency model. */
@@ -12,7 +11,6 @@ export const NODE_PROMISES: readonly PolicyPromise[] = [
   "no-leftovers",
 ];
 
-/** The guarantees of a linearizable policy. */
 export const REGISTER_PROMISES: readonly PolicyPromise[] = [
   "linearizable",
   "regular",

@@ -15,7 +15,6 @@ const RENAMED = [
   { policy: multiPaxos, firstName: "raft" },
 ];
 
-/** The current names of the built-in policies. */
 export const policyNames: readonly string[] = present.map(({ name }) => name);
 
 /** All built-in policies, starting with the baseline, followed by aliases under their former names. */

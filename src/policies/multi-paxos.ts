@@ -69,7 +69,8 @@ export const multiPaxos: Policy = {
       "if the disks keep what they synced; with reads=lease, clocks whose rates are wrong by 10 % at most",
     lossMax: 0.05,
     failoverMs: 600,
-    // Followers replace a silent leader after the election timeout. A slow one has renewed its lease until they stop following it.
+    // Followers replace a silent leader after the election timeout. A slow leader takes longer: it renews its lease until
+    // followers declare it stalled, and then the lease must expire.
     recoveryMs: ({ timing: { retryMs }, parameters }) =>
       Math.max(ELECTION_TIMEOUT * retryMs, STALLED_AFTER * retryMs + leaseMsOf(parameters)),
     // Each of the two steps of a membership change waits for the previous epoch's leases to expire.
@@ -124,7 +125,8 @@ export function createMultiPaxos(kit: PolicyKit, parts: MultiPaxosParts = MULTI_
     },
     delete: (operation) => client.put(operation, () => ({ value: null, expireAtMs: operation.startedMs })),
     async fill(operation, value, ttlMs, seen) {
-      // The leader may have forgotten higher counters in another group. A record below them may still be a later write.
+      // Ignore the forgotten counter. The leader may have forgotten higher counters in another group, so a record below them can
+      // still be a later write.
       operation.forgotten = 0;
       return (await client.change(operation, filled(operation, value, ttlMs, seen))).result;
     },

@@ -61,7 +61,6 @@ export const paxos: Policy = {
   create: (kit) => createPaxos(kit, PAXOS_PARTS),
 };
 
-/** Builds the policy from the given parts, which the bug bank can replace. */
 export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const { clock, hooks, membership, store, ttl } = kit;
   const ballots = createBallots(clock);
@@ -74,7 +73,8 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const alone = createAlone(kit, ballots, promises, (key) => register.isFree(key), parts);
   membership.onMove(() => promises.dropAll());
   membership.onLeave((next) => {
-    // A record also acts as a promise, so keep its counter when a fenced node discards it.
+    // A stored record also acts as a Paxos promise. Keep the highest counter, since this node may have been excluded (fenced) and
+    // must discard its records.
     if (membership.mayBeFencedIn(next)) store.notePromised(store.observed().counterMax);
   });
 

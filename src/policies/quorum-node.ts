@@ -1,4 +1,3 @@
-/** The implementation of the `quorum` policy, which `quorum.ts` describes. */
 import { sizeOf } from "../base/hooks.ts";
 import { IN_FLIGHT } from "../base/in-flight.ts";
 import { type CacheError, IndeterminateError } from "../base/errors.ts";
@@ -147,7 +146,6 @@ class QuorumCoordinator implements Coordinator {
     if (quorumCall.isBlockedBy(isUseless)) throw noCapacityError(operation);
   }
 
-  /** @returns the newest version that a replica held instead, if any */
   private async writeOnce(
     operation: Operation,
     value: string | null,
@@ -257,7 +255,8 @@ class QuorumCoordinator implements Coordinator {
     for (;;) {
       const askedMs = ttl.nowMs();
       const newest = await this.readNewest(operation);
-      // Skip the tombstone if W > R, because writing it would make reads less available.
+      // A read that finds an evicted value writes a tombstone, unless the write quorum exceeds the read quorum. Then the write
+      // would make reads less available.
       const tombstone =
         newest !== null && this.writeQuorum <= this.readQuorum
           ? tombstoneForMiss(store, this.revisions, operation, newest.record)
@@ -297,7 +296,6 @@ class QuorumCoordinator implements Coordinator {
   }
 }
 
-/** Responds to the reads and stores of coordinators. */
 class QuorumReplica {
   private readonly kit: PolicyKit;
   private readonly stamps: HybridClock;
@@ -363,8 +361,8 @@ class QuorumReplica {
   }
 
   /**
-   * Returns a version that supersedes the record: the stored one, or the highest forgotten one. The latter counts because a fill
-   * after a miss is versioned after it, and would replace a write with a lower timestamp.
+   * Returns a version that supersedes the record: the stored one, or the highest garbage-collected one. The latter counts because
+   * a value loaded after a miss sorts after it, and would replace a write with a lower timestamp.
    */
   private newerThan({ key, version }: CacheRecord): Version | null {
     const { store, self, incarnation } = this.kit;

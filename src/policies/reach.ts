@@ -1,7 +1,6 @@
 import type { Crashpoint, Detour, Probe } from "../base/hooks.ts";
 import type { Message } from "../base/messages.ts";
 
-/** A transition in a peer's health status. */
 type HealthChange = (typeof HEALTH_CHANGES)[number];
 
 /** The health transitions that a node can observe in its peers. */

@@ -4,7 +4,6 @@ import { decodeStored } from "../storage/store/stored-value.ts";
 import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
 import type { PolicyNode } from "./policy.ts";
 
-/** Computes a record's expiry time after a touch. */
 export type EndOf = (held: Pick<CacheRecord, "value" | "expireAtMs">) => number;
 
 /** Builds `touch` and `expire`, which differ only in the expiry time that they give the record. */

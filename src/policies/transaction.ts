@@ -7,7 +7,10 @@ export const DECLINED = Symbol.for("cache-sim.declined");
 
 /** The default deadline and timeouts allow for a transaction with this many keys. */
 const USUAL_KEYS = 1024;
-/** A large transaction may wait behind others, and repeating it too early overloads the nodes further. */
+/**
+ * An extra timeout factor for large transactions. One may wait behind others, and resending it too early overloads the nodes
+ * further.
+ */
 const LARGE_MARGIN = 8;
 /** The overhead of one key in a message or log entry, besides its name and value. It includes the sessions of a few nodes. */
 export const KEY_BYTES = 512;
@@ -24,11 +27,11 @@ export function slowdownOf(keys: number): number {
 /** One key of a transaction. */
 export interface Access {
   readonly key: string;
-  /** A `write` may depend on the value and an `overwrite` does not. */
+  /** How the key is used. A `write` may depend on the current value, and an `overwrite` does not. */
   readonly kind: "read" | "write" | "overwrite";
   /** Identifies the access in the audit log, like `Operation.number`. */
   readonly number: number;
-  /** The policy sets `held` and `isLive` before it calls `decide`. */
+  /** The key's current record. The policy sets this and `isLive` before it calls `decide`. */
   held: CacheRecord | null;
   isLive: boolean;
   /** The new content, which `decide` sets. Null leaves the key unchanged. */

@@ -35,8 +35,8 @@ export interface Operation {
   /** When that value expires, on the same clock as `startedMs`. */
   endMs?: number | undefined;
   /**
-   * For a get that found no record, and the load that follows: the counter up to which records were forgotten (see `Revisions`).
-   * A policy with `fill` must set it in such a get, or an import may resurrect a deleted value.
+   * Set by a get that found no record, for the load that follows: the version counter up to which replicas have garbage collected
+   * records (see `Revisions`). A policy with `fill` must set it, or an import may resurrect a deleted value.
    */
   forgotten: number;
   /** True for a get whose miss leads to a load, which needs `forgotten`. */
@@ -103,7 +103,6 @@ export function explainEnd(operation: Omit<Operation, "context">, error: unknown
     : new UnavailableError(`${kind} of ${keyText(key)} did not end ${when}${who}; try again later`, answers);
 }
 
-/** Whether the error is one that a policy should never throw. */
 export function isPolicyBug(error: unknown): boolean {
   return !(
     error instanceof CacheError ||

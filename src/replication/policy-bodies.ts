@@ -1,4 +1,3 @@
-/** Helpers for building and validating the bodies of a policy's own messages. */
 import type { CacheRecord } from "../base/record.ts";
 import type { Version } from "../base/version.ts";
 import type { Json, PolicyReply, PolicyRequest } from "../base/messages.ts";
@@ -32,7 +31,6 @@ export function readWriteVersion(body: Json | undefined): Version | null {
     : null;
 }
 
-/** Encodes a version without its revision. */
 export function writeWriteVersion(version: Version | null): Json {
   if (version === null) return null;
   return { counter: version.counter, node: version.node, incarnation: version.incarnation };

@@ -91,7 +91,10 @@ export interface PolicyKit {
   readonly handOver: (to: string, record: CacheRecord) => number;
   readonly hints: Hints;
   readonly underWay: InFlight;
-  /** Present only with eviction. Work in `underWay` must not wait for a fenced-off node, or eviction stubs could never be dropped. */
+  /**
+   * Tracks the absent nodes that are excluded. Present only with eviction. Work in `underWay` must not wait for an excluded node,
+   * or the records of evicted values could never be dropped.
+   */
   readonly fence?: Pick<Fence, "excludes" | "seal" | "onLift" | "hasWaitingBarrier"> | undefined;
   /** Writes to the audit log. Never throws. */
   readonly emit: (event: CacheEvent) => void;

@@ -23,7 +23,7 @@ export interface WriteAhead {
   readonly keepAll: (records: readonly CacheRecord[], done: (areAllKept: boolean) => void) => void;
   /** Calls back when the store has the record or a newer version, or with the reason for a failure. */
   readonly keep: KeepRecord;
-  /** Logs the stubs of evicted values, which the store holds already. */
+  /** Logs the records that remain of evicted values (stubs). The store holds them already. */
   readonly keepStubs: (stubs: readonly CacheRecord[], done: (isKept: boolean) => void) => void;
   /** For each key, the newest record that is waiting for the disk. */
   readonly pending: () => readonly CacheRecord[];
@@ -65,7 +65,6 @@ type PersistResult = WriteEnd | "store-full";
 
 const BEST_TO_WORST: readonly PersistResult[] = ["kept", "store-full", "full", "failed"];
 
-/** The records of one append to the log. */
 interface Batch {
   /** The records to apply after the sync. Keys that have moved to other replicas since the append began are removed. */
   records: readonly CacheRecord[];
@@ -145,7 +144,6 @@ class PendingWrites {
   }
 }
 
-/** Calls back with the worst result when all batches have finished. */
 function whenAll(batches: ReadonlySet<Batch>, done: (result: PersistResult) => void): void {
   let worst = 0;
   let remaining = batches.size;

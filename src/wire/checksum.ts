@@ -9,7 +9,7 @@ const POLYNOMIAL = 0x82f63b78;
 /** From this length on, reading whole words saves more than creating a `DataView` costs. */
 const LONG_BYTES = 256;
 
-/** Row n has, for each of the 256 bytes, its effect on the remainder when n more bytes follow in the same step. */
+/** The CRC lookup tables. Row n gives the effect of each byte value on the remainder, when n more bytes follow in the same step. */
 const table = new Int32Array(16 * 256);
 
 for (let byte = 0; byte < 256; byte++) {

@@ -24,7 +24,6 @@ export interface WireFormat {
   read(reader: FrameReader): Message;
 }
 
-/** The latest wire version. */
 export const WIRE_VERSION = 2;
 
 /** The formats that this release supports, oldest first, with consecutive versions. */

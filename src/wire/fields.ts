@@ -1,4 +1,3 @@
-/** Binary encodings of the fields that several messages share. */
 import { plainRevision, wholeRevision } from "../base/plain-revision.ts";
 import type { Revision, Version } from "../base/version.ts";
 import type { FrameReader } from "./frame-reader.ts";
@@ -8,7 +7,10 @@ import { WireError } from "./wire-error.ts";
 
 /** Written in place of a version's incarnation, which is never 0, to signal that a revision follows. */
 const REVISED = 0;
-/** Read in place of a revision's number, which is never 0, from releases that encoded the touch of a loaded value separately. */
+/**
+ * A revision number that is never real. Some earlier releases wrote it to mark the TTL change of a loaded value, which they
+ * encoded separately.
+ */
 const TOUCHED = 0;
 
 export function writeVersion(writer: FrameWriter, version: Version): void {

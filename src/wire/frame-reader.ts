@@ -7,7 +7,6 @@ export interface FrameReader {
   /** Starts on a frame: checks its size and its checksum. */
   open(frame: Uint8Array): void;
   byte(): number;
-  /** Reads a byte that must be 0 or 1. */
   flag(): boolean;
   varint(): number;
   float64(): number;
@@ -16,7 +15,6 @@ export interface FrameReader {
   skips(bytes: Uint8Array): boolean;
   /** Returns a copy of the bytes read since `remaining()` had this value. */
   since(remaining: number): Uint8Array;
-  /** Checks that the whole frame has been read. */
   close(): void;
   /** Returns the number of unread bytes, which bounds any valid item count. */
   remaining(): number;

@@ -12,7 +12,6 @@ export interface FrameWriter {
   float64(value: number): void;
   text(value: string): void;
   copy(bytes: Uint8Array): void;
-  /** Returns the length of the current frame so far. */
   length(): number;
   /** Returns a copy of the bytes written since the frame had this length. */
   since(length: number): Uint8Array;

@@ -9,7 +9,6 @@ const LENGTH_MAX = 24;
 
 const texts: (string | undefined)[] = Array.from<string | undefined>({ length: SLOTS }).fill(undefined);
 
-/** Decodes Latin-1 (ISO 8859-1) bytes. */
 export function latin1Text(bytes: Uint8Array, start: number, end: number): string {
   const length = end - start;
   if (length > LENGTH_MAX) return read(bytes, start, end);

@@ -51,5 +51,4 @@ export function readKnown(reader: FrameReader): KnownIncarnations {
   return known;
 }
 
-/** The encoding of an empty list. */
 const NONE = Uint8Array.of(0);

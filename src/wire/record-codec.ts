@@ -1,4 +1,3 @@
-/** The binary form of a record, on the wire and in the log. */
 import type { CacheRecord } from "../base/record.ts";
 import type { Version } from "../base/version.ts";
 import { readCount, readVersion, writeVersion } from "./fields.ts";

@@ -10,7 +10,10 @@ import { WireError } from "./wire-error.ts";
 /** The peer's clock, for one of its incarnations. */
 export interface PeerClock {
   readonly incarnation: number;
-  /** A bound on the peer's clock offset: b - k c, in the notation of `src/storage/ttl/peer-clocks.ts`. */
+  /**
+   * A bound on the peer's clock offset: its time when it sent a message, minus this node's drift-adjusted time on receipt. See
+   * `src/storage/ttl/peer-clocks.ts`.
+   */
   readonly aheadMs: number;
 }
 

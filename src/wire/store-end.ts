@@ -1,4 +1,3 @@
-/** The encoding of a store request's outcome. */
 import { readVersion, writeVersion } from "./fields.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";

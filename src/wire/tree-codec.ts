@@ -1,4 +1,3 @@
-/** Binary encodings of the fields of Merkle tree messages. */
 import { BRANCHES, DEPTH_MAX, type TreePath } from "../base/tree-path.ts";
 import { readCount, readHeldVersions, writeHeldVersions } from "./fields.ts";
 import type { FrameReader } from "./frame-reader.ts";

@@ -34,10 +34,13 @@ export interface HeldLockOptions {
 
 /** The holder gives up the lock this share of its lease early, so that work under the lock has time to stop. */
 const SAFETY_MARGIN = 1 / 10;
-/** The shares of the lease after which the lock is renewed, and after which a failed renewal is retried. */
+/** The share of the lease after which the lock is renewed. `RETRY_AFTER` is the share to wait after a failed renewal. */
 const RENEW_AFTER = 1 / 3;
 const RETRY_AFTER = 1 / 20;
-/** The lease counts from the request. Even after a slow response, renewal starts once this share of the lease has passed. */
+/**
+ * The latest point at which a renewal starts, as a share of the lease. It applies after a slow response, because the lease counts
+ * from the request.
+ */
 const RENEW_BY = 1 / 2;
 
 export class HeldLock implements Lock {
@@ -75,7 +78,6 @@ export class HeldLock implements Lock {
     this.isToBeReleased = false;
   }
 
-  /** Stops renewing the lock, and aborts its signal. */
   lose(): void {
     this.renewal?.cancel();
     this.end?.cancel();
@@ -93,7 +95,6 @@ export class HeldLock implements Lock {
     this.keep(Math.min(heldMs * RENEW_AFTER, askedMs + heldMs * RENEW_BY - clock.now().monoMs));
   }
 
-  /** Sets the timers for the end of the lease and for the next renewal. */
   private keep(renewInMs: number): void {
     this.renewal?.cancel();
     this.end?.cancel();

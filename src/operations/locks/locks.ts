@@ -141,7 +141,8 @@ class Locks {
       heldMs: ttlMs * slowestRate(this.settings.clockDriftPpm),
       sinceMs,
       renew: (leftMs) => {
-        // Failed renewals use up a number too. Contenders may have seen their record, and would time an identical one from then.
+        // Every attempt gets a new renewal number, even after a failure. A contender may have seen the failed attempt's record,
+        // and would treat an identical record as not renewed.
         const renewal = ++renewals;
         return this.change<boolean>(key, Math.min(deadlineMs, leftMs), (text) =>
           text !== null && readLock(text).token === token
@@ -161,7 +162,6 @@ class Locks {
     return lock;
   }
 
-  /** Updates the lock's record atomically. */
   private change<Result>(
     key: string,
     deadlineMs: number,

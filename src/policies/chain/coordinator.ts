@@ -1,4 +1,3 @@
-/** The coordinator side of `chain`: the operations on the node that a client calls. */
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import { isLarger } from "../../base/records/record-bytes.ts";
 import { compareMaybeVersions, formatVersion, type Version } from "../../base/version.ts";
@@ -135,7 +134,8 @@ class ChainCoordinator implements Coordinator {
       if (held.isCommitted && held.record !== null)
         messages.send(self, { kind: "commit", key, body: [formatVersion(held.record.version)] });
     }
-    // A fill must be versioned below every later write, which any replica may number. So read all their counters.
+    // The loaded value's version must sort below every later write, and any replica may supply that write's counter. So read the
+    // counters of all replicas.
     if (held.record === null && held.counter > 0 && operation.precedesLoad === true) {
       held = newestOf(await this.requests.ask(operation, "get", "all"));
     }

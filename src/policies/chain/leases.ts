@@ -12,7 +12,10 @@ import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { itemsOf } from "./messages.ts";
 
 const LEASE_MS = 1000;
-/** The holder's clock may be 20 % slow, and that of the node that waits 20 % fast. */
+/**
+ * How long other nodes wait for a lease to expire. It allows for a holder whose clock is 20 % slow, and a waiting node whose
+ * clock is 20 % fast.
+ */
 export const EXPIRY_MS = 1.5 * LEASE_MS + 1;
 
 export interface Leases {
@@ -99,7 +102,7 @@ export function createLeases(kit: PolicyKit): Leases {
   }
 
   membership.onMove(enterEpoch);
-  // Drop the lease early: requests restart in `onMove` listeners, which may run before `enterEpoch`.
+  // Drop the lease before the configuration changes, because `onMove` listeners restart requests and may run before `enterEpoch`.
   membership.onLeave(({ previous }) => {
     untilMs = -Infinity;
     grantedMs.clear();

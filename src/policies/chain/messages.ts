@@ -4,7 +4,7 @@ import type { CacheRecord } from "../../base/record.ts";
 import type { Placement } from "../../replication/membership/placement.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
 
-/** The head comes first. While members change, these are the new replicas. */
+/** Returns the key's replicas in chain order, head first. During a membership change, these are the new replicas. */
 export function chainOf(placement: Placement, key: string): readonly string[] {
   const { nodes, groups } = placement.quorumsOf(key);
   return groups[1]?.map((place) => nodes[place] as string) ?? nodes;
@@ -16,7 +16,10 @@ export interface KeyStatus {
   readonly record: CacheRecord | null;
   /** Whether the record is known to be committed. True if there is no record. */
   readonly isCommitted: boolean;
-  /** For `version`, the counter that a write must exceed. For `get`, the highest counter that the replica has forgotten. */
+  /**
+   * In a response to `version`, the counter that a write must exceed. In a response to `get`, the highest counter that the
+   * replica has garbage collected.
+   */
   readonly counter: number;
   readonly isFull: boolean;
   /** Whether the replica has all writes of earlier epochs, so that its response suffices alone. See `state-transfer.ts`. */
@@ -41,7 +44,6 @@ export function readStatus(reply: ReplyMessage | null): KeyStatus | null {
     : null;
 }
 
-/** A write that is passing through the chain. */
 export interface ChainWrite {
   /** The coordinator, its incarnation, and the number of its request. */
   readonly origin: string;

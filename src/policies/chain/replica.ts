@@ -32,7 +32,10 @@ class ChainReplica implements Replica {
   private readonly leases: Leases;
   private readonly onEnd: Requests["onEnd"];
   private readonly isWhole: () => boolean;
-  /** By key: a version that is known to be committed. Losing an entry costs a reader one pass through the chain. */
+  /**
+   * For each key, a version that is known to be committed. If an entry is lost, the next read sends the record through the chain
+   * again.
+   */
   private readonly committed = new Map<string, string>();
   private sweep: Iterator<string, undefined>;
 
@@ -71,7 +74,7 @@ class ChainReplica implements Replica {
     const held = this.kit.store.get(key);
     if (held === undefined || formatVersion(held.version) !== version) return;
     this.committed.set(key, version);
-    // Sweep two entries for each one added, so that entries of dropped records cannot pile up.
+    // Check two old entries for each new one, so that entries of removed records cannot pile up.
     const records = recordsOf(this.kit.state);
     for (let step = 0; step < 2; step++) {
       const { done, value } = this.sweep.next();
@@ -147,7 +150,8 @@ class ChainReplica implements Replica {
     );
     if (!isInOrder) return;
     const record = store.get(key);
-    // A replica that has restarted since may have caught up from this one before the write was here.
+    // If an earlier replica in the chain has restarted, it may have lost the write, and copied this node's records before the
+    // write arrived here.
     const isLost = write.passed.some(
       (incarnation, place) => incarnation < this.kit.incarnations.latestOf(chain[place] as string),
     );

@@ -12,7 +12,7 @@ import type { Log } from "./log.ts";
  */
 type Admission = "admit" | "reject" | "ask-quorum" | "ask-all" | "hand-over";
 
-/** An entry has space for this many sessions of each key, and for some extra ones that all keys share. */
+/** A transaction entry has space for `perKey` client sessions for each key, plus `extra` that all keys share. */
 const ENTRY_SESSIONS = { perKey: 4, extra: 1024 };
 
 export function admitWrite(
@@ -30,7 +30,7 @@ export function admitWrite(
   const areFollowersFull = followersLackCapacity(log, record, current);
   if (job.hasFreshStatus !== true && (isLeaderFull || areFollowersFull))
     return isLeaderFull && !isOnlyLeaderFull ? "ask-all" : "ask-quorum";
-  // Like a full follower, the leader first uses up the reserve beyond its limits.
+  // A full leader, like a full follower, first uses the reserve beyond its limits. After that, another replica should lead.
   if (isOnlyLeaderFull) return store.wants(record) ? "admit" : "hand-over";
   if (job.command.kind === "expire") return "admit";
   const fits = record.value === null ? store.wants(record) : !areFollowersFull && hasCapacity(kit, record);

@@ -37,7 +37,6 @@ export class Appends {
   private isScheduled = false;
   private isFillingEntry = false;
   private isClosed = false;
-  /** How many of the uncommitted batches are entries. */
   openEntries = 0;
 
   constructor(group: GroupKit, owner: AppendsOwner) {
@@ -48,7 +47,8 @@ export class Appends {
   /** Calls back when a batch that is sent after this call has committed, and all before it. */
   add(record: CacheRecord | null, done: (() => void) | null): void {
     const characters = record === null ? 0 : charactersOf(record);
-    // An entry may take twice the bytes of its records, so only an ordinary batch may exceed the limit with its last record.
+    // Only an ordinary batch may exceed the size limit with its last record. A transaction entry may not, because it can take
+    // twice the bytes of its records.
     const needed = this.unsent.at(-1)?.entry === "none" ? 1 : characters;
     const batch = this.batchWithSpaceFor(this.isFillingEntry ? -Infinity : needed);
     if (done !== null) batch.waiting.push(done);
@@ -158,7 +158,7 @@ export class Appends {
         this.group.pace.end("entry");
       }
       this.owner.onCommit(first.batch.records, first.round);
-      // The round stays open for a while, and must not keep the commands alive.
+      // Empty the list of callbacks, because the round stays open for a while and would keep their commands in memory.
       for (const done of first.batch.waiting.splice(0)) done();
     }
     this.schedule();

@@ -31,7 +31,10 @@ interface ChangeResult<Outcome> {
 export class Client implements TransactionHost {
   readonly kit: PolicyKit;
   readonly groups: Groups;
-  /** A queue for each key. Sessions require that a node makes one write of a key at a time. */
+  /**
+   * A queue of operations for each key. Duplicate detection (`sessions.ts`) requires that a node makes one write of a key at a
+   * time.
+   */
   readonly turns: Turns;
   readonly transactions: PolicyTransactions;
   /** Queues a write of a busy key. Writes that wait together are combined. */
@@ -75,8 +78,8 @@ export class Client implements TransactionHost {
   }
 
   /**
-   * A read-modify-write, retried until the key is unchanged. The version that `decide` gets is not the version of the write, but for an
-   * `update` it is above the versions of all earlier writes.
+   * A read-modify-write, which is retried until no other write intervenes. The version passed to `decide` is not the one that the
+   * write gets. For an `update`, it is still above the versions of all earlier writes.
    */
   async change<Outcome>(operation: Operation, decide: Decide<Outcome>): Promise<ChangeResult<Outcome>> {
     const { store } = this.kit;
@@ -89,7 +92,8 @@ export class Client implements TransactionHost {
       const change = decide(record, this.versionAt(counter + 1));
       const { next, result } = change;
       if (latest === guess && (next === null || !store.fits({ key: operation.key, value: next.value }))) {
-        // Only a write would verify the guess, so read the leader's record.
+        // So far the result is based on this node's own record, which only a write would verify. There is no write, so read the
+        // leader's record.
         latest = await this.submit(operation, this.commandOf("reserve", operation));
       } else if (next !== null) {
         requireFit(store, operation, next.value);
@@ -202,12 +206,12 @@ export class Client implements TransactionHost {
   private guessFromLocalRecord({ key, kind }: Operation): Result | null {
     if (!this.kit.membership.mayHold(key)) return null;
     const record = this.localRecord(key);
-    // Locks need a counter above those of forgotten records, and only a confirmed leader knows one.
+    // A lock's token must exceed the counters of garbage-collected records. Only a confirmed leader knows such a counter, so do
+    // not guess locally.
     if (record === null && kind === "update") return null;
     return { outcome: "holds", record, counter: record?.version.counter ?? 0 };
   }
 
-  /** Builds a command that has no value and no session. */
   private commandOf(
     kind: Command["kind"],
     { key, startedMs }: Pick<Operation, "key" | "startedMs">,

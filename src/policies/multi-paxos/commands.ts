@@ -11,7 +11,7 @@ import { isLarge, KEY_BYTES } from "../transaction.ts";
  */
 const KINDS = ["read", "reserve", "release", "write", "touch", "expire"] as const;
 const OUTCOMES = ["holds", "written", "full", "unknown", "declined", "disk-full"] as const;
-/** Added to the kinds of a transaction's parts, so that earlier releases skip them. */
+/** An offset that is added to the kind code of each command within a transaction, so that earlier releases skip these commands. */
 const PART = 16;
 
 export interface Command extends Pick<CacheRecord, "key" | "value" | "expireAtMs" | "operation"> {
@@ -21,10 +21,16 @@ export interface Command extends Pick<CacheRecord, "key" | "value" | "expireAtMs
   readonly incarnation: number;
   /** The sequence number that identifies duplicates of this write. See `sessions.ts`. */
   readonly sequence: number;
-  /** The state that the key must still have (see `baseOf`), or null for any state. On a mismatch, the write acts as a `reserve`. */
+  /**
+   * The state that the key must still have (see `baseOf`), or null for any state. On a mismatch, the leader returns the current
+   * record and reserves the key for the sender.
+   */
   readonly base: string | null;
   readonly keepsEnd: boolean;
-  /** The term in which the write was sent first, if that was an earlier one. Earlier releases neither send nor read it. */
+  /**
+   * The term in which the write was first sent, if that is earlier than the current term. Earlier releases neither send nor read
+   * it.
+   */
   readonly firstTerm?: number | undefined;
   /**
    * The commands of a transaction, one per key, applied atomically. Its reads have a `base` too. The enclosing command's other
@@ -47,17 +53,19 @@ export interface Result {
   readonly isWhole?: boolean;
 }
 
-/** A command at the leader. */
 export interface Job {
   readonly command: Command;
   /** Increases with each command of a node. */
   readonly id: number;
   readonly done: (result: Result) => void;
-  /** The sender was still a follower in this term, and forms a quorum with the leader. So a read needs no heartbeat. */
+  /** True if the sender was still a follower in this term, and forms a quorum with the leader. A read then needs no heartbeat. */
   readonly confirmsLeader?: boolean | undefined;
   /** The leader has already asked its followers for their capacity on behalf of this job. */
   readonly hasFreshStatus?: boolean;
-  /** The part whose key was last found reserved. The next search starts there, or releasing n keys would take O(n²). */
+  /**
+   * The index of the transaction's key that was last found reserved. The next search starts there, or releasing n keys would take
+   * O(n²).
+   */
   blockedAt?: number;
 }
 
@@ -72,7 +80,10 @@ export interface Row {
   readonly more?: readonly Row[];
 }
 
-/** A batch ends with the record that reaches this size. Even as UTF-8, the records before it fit into a frame's spare capacity. */
+/**
+ * A batch ends with the record that brings it to this many characters. The records before that one fit into a frame's spare
+ * capacity, even as UTF-8.
+ */
 export const BATCH_CHARACTERS = 65_536;
 
 export function charactersOf(record: Pick<CacheRecord, "key" | "value" | "changes"> | null): number {
@@ -113,7 +124,8 @@ export function differingRecords(
 ): Required<Pick<Result, "differing" | "isWhole">> {
   const differing: [number, CacheRecord | null][] = [];
   let charactersLeft = isLocal ? Infinity : BATCH_CHARACTERS;
-  // The sender has checked that a frame holds this much. Small responses would take many rounds, each of which sends all keys.
+  // A large transaction may get a response of this size, which its sender has checked to fit into a frame. Smaller responses
+  // would take many rounds, and each round resends all keys.
   let bytesLeft = isLarge(parts.length) ? KEY_BYTES * parts.length : 0;
   for (const [index, part] of parts.entries()) {
     const record = records[index] ?? null;
@@ -126,7 +138,7 @@ export function differingRecords(
   return { differing, isWhole: true };
 }
 
-/** To a leader of an earlier release, a transaction looks like a read. */
+/** Encodes a command. A transaction is encoded so that a leader of an earlier release takes it for a read. */
 export function writeCommand(id: number, command: Command): Row {
   const { parts, firstTerm = null } = command;
   if (parts === undefined) return rowOf(id, command, KINDS.indexOf(command.kind));
@@ -145,7 +157,6 @@ function rowOf(id: number, command: Command, code: number): Row {
   };
 }
 
-/** Calls `take` with each command that is well formed. */
 export function readCommands(
   node: string,
   json: Json | undefined,
@@ -169,7 +180,8 @@ export function readCommands(
       place++;
     }
     const head = parts.find(hasSession) ?? parts.find(isWrite) ?? command;
-    // `writeCommand` sends the first row as a read. A write there could make an entry without records.
+    // `writeCommand` always sends a transaction's first row as a read. Ignore any other kind, which could produce an entry
+    // without records.
     if (parts.length === count && command.kind === "read")
       take(id, { ...head, firstTerm: command.firstTerm, parts });
   }

@@ -30,7 +30,10 @@ type EntryRow = readonly [
 ];
 type EntryContent = readonly [epoch: number, sinceMs: number, rows: readonly EntryRow[]];
 
-/** The number of epochs in one membership change. An entry older than that may have been superseded in groups that no longer exist. */
+/**
+ * The number of epochs in one membership change. A transaction entry older than this may have been superseded in groups that no
+ * longer exist.
+ */
 const CHANGE_EPOCHS = 2;
 
 /** Whether transaction entries are possible: all keys must be in one group, and expiry times must mean the same on every node. */
@@ -90,7 +93,6 @@ function isRow(row: Json): boolean {
   );
 }
 
-/** @param content the value of an entry */
 export function onlyDeletes(content: string): boolean {
   const [, , rows] = readContent(content);
   return rows.every(([key, value]) => isDeletion({ key, value }));
@@ -123,8 +125,9 @@ export function largeEntryOf(kit: PolicyKit): LargeEntry | null {
 }
 
 /**
- * The position of the last entry, if it is large and the whole quorum has applied it; otherwise null. Its records exist only because the
- * entry was committed in its own term, and now a quorum holds them all. So they are committed, and need not be appended again.
+ * Returns the position of the last transaction entry if it is large and the whole quorum has applied it, and otherwise null.
+ * Replicas apply an entry's records only after the entry has committed. So if a quorum holds all of them, they are committed too,
+ * and need not be appended again.
  */
 export function finishedPosition(kit: PolicyKit, votes: ReadonlyMap<string, ElectionVote>): number | null {
   const { last } = tailOf(kit);

@@ -28,7 +28,10 @@ import type { GroupKit } from "./round.ts";
 import type { Sessions } from "./sessions.ts";
 import { startOf } from "./terms.ts";
 
-/** A leader that remembers this many rejections starts a new term. Commands are valid in one term only, so it can forget them then. */
+/**
+ * After this many rejected writes, the leader starts a new term. Commands are valid in one term only, so it can then forget the
+ * rejections.
+ */
 const REJECTED_MAX = 65_536;
 
 export class Executor implements StateMachine {
@@ -85,7 +88,8 @@ export class Executor implements StateMachine {
   }
 
   onWritesAbandoned(): void {
-    // The timeout of a reservation starts with the response to its holder, which may now never be sent.
+    // A key reservation starts to time out when its holder gets a response. Those responses may now never be sent, so end all
+    // reservations.
     this.reservations.expireAtNextTick();
   }
 
@@ -115,7 +119,8 @@ export class Executor implements StateMachine {
       return this.rememberRejection(job);
     }
 
-    // Admission can free expired values, and a listener for that may have taken this position with a write of its own.
+    // The capacity check can free expired values, and a listener may react with a write that takes this log position. If so,
+    // start again.
     if (position !== log.lastPosition + 1) return this.execute(job);
     leader.append(record, () => done(resultOf("written", position)));
   }
@@ -131,7 +136,7 @@ export class Executor implements StateMachine {
 
   /** Ensures that a write whose condition has failed cannot take effect later. Returns the key's record after that. */
   private fenceFailedWrite({ key, base }: Command, current: CacheRecord | null): CacheRecord | null {
-    // Evicting or restoring a value keeps its version, so a duplicate of the write could match then.
+    // Evicting or restoring a value keeps its version, so a duplicate of the failed write could still match its condition later.
     const mayMatchLater =
       current !== null && [null, ""].some((value) => base === baseOf({ ...current, value }));
     return this.log.isFromThisTerm(current) && !mayMatchLater ? current : this.leader.fenceKey(key, current);
@@ -145,7 +150,7 @@ export class Executor implements StateMachine {
     const isSupported = log.followers.supportTransactions();
     if (leader.readOnly !== null && (this.needsAppend(command, current) || !isSupported))
       return leader.readOnly.postpone(command, job.done);
-    // Each part takes one position at most, and a fence takes another.
+    // Each key takes at most one log position, and a record that supersedes uncommitted earlier writes takes one more.
     if (log.positionsLeft() <= parts.length + 1) return leader.endTerm("term-exhausted");
 
     // A transaction is atomic, so the session of one key tells whether it has happened.
@@ -169,7 +174,8 @@ export class Executor implements StateMachine {
       return log.afterCommit(() => this.retryWithFreshStatus(job));
     if (capacity !== "enough") return this.rejectTransaction(job, capacity === "full" ? "full" : "declined");
 
-    // The records that the transaction has read must survive if it does. They go first, since the entry has no space for them.
+    // If the transaction commits, the records that it read must be committed too. Append them first, since the entry has no space
+    // for them.
     parts.forEach((part, index) => {
       if (!isWrite(part)) leader.recommitIfNeeded(current[index] ?? null);
     });
@@ -204,7 +210,7 @@ export class Executor implements StateMachine {
     const { log } = this;
     if (position === "outdated") return;
     if (position === "unknown") return log.afterCommit(() => done(resultOf("unknown")));
-    // If a replica runs a release without entries, the entry of an earlier term may have stayed unfinished.
+    // If a replica runs a release without transaction entries, an entry from an earlier term may never have been applied in full.
     const isFinished = log.followers.supportTransactions() || position > startOf(log.term);
     log.afterCommit(() => done(resultOf(isFinished ? "written" : "declined")));
   }

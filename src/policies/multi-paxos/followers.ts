@@ -23,7 +23,6 @@ export function responseWithStatus({ kit, growth }: GroupKit, ok: boolean): Body
   return isDiskFull(kit) ? { ...body, isDiskFull: true } : body;
 }
 
-/** The last status that a leader has received from each follower. */
 export class Followers {
   private readonly group: GroupKit;
   private readonly responded = new Set<string>();

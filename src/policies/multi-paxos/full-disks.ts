@@ -61,13 +61,12 @@ interface ReadOnlyLeader {
   readonly handOver: (successor: string) => void;
 }
 
-/** Manages the remainder of a term once its leader can no longer commit. */
 export class ReadOnlyTerm {
   private readonly group: GroupKit;
   private readonly leader: ReadOnlyLeader;
   private readonly postponed: ((result: Result) => void)[] = [];
   private round: Round | null = null;
-  /** Whether replicas with a full disk should store the next term too, which takes from their reserve. */
+  /** Whether replicas with a full disk should also persist the next term, using their reserved disk space. */
   private usesReserve = false;
   private triedMs = -Infinity;
 
@@ -93,7 +92,7 @@ export class ReadOnlyTerm {
     this.storeNextTerm(round);
   }
 
-  /** Fails a command that needs a write, unless the term ends soon. Then its node sends it to the next leader. */
+  /** Holds a command that needs a write. If the term ends soon, its node resends it to the next leader. Otherwise it fails. */
   postpone(command: Command, done: (result: Result) => void): void {
     this.postponed.push(done);
     const deletes = isWrite(command) && !storesValue(command);
@@ -122,7 +121,7 @@ export class ReadOnlyTerm {
       kit.keepPromise(startOf(this.leader.term + 1), () => round.addOwnAck());
   }
 
-  /** Prefers a replica with space, and then this one, which knows whose disks are full. */
+  /** Chooses the next leader. It prefers a replica with disk space, and then this node, which knows whose disks are full. */
   private successorAmong(nodes: readonly string[]): string {
     const { kit, fullDisks } = this.group;
     const ordered = nodes.includes(kit.self) ? [kit.self, ...nodes] : nodes;

@@ -31,7 +31,6 @@ import { type Body, type GroupKit, isDue, isQuorum, isReachable } from "./round.
 import { Stalls } from "./stalls.ts";
 import { isTerm } from "./terms.ts";
 
-/** A command of this node that waits for its result. */
 export interface Request {
   readonly id: number;
   readonly operation: Operation;
@@ -44,23 +43,24 @@ export interface Request {
   /** The number of terms in which the write was sent. With more than one, an earlier leader may have executed it. */
   termCount: number;
   lastTerm: number;
-  /** When the request was first and last sent to the current leader. */
   beganMs: number;
   sentMs: number;
 }
 
-/** The part of `Groups` that a group uses. */
 export interface GroupOwner {
   readonly parts: MultiPaxosParts;
   readonly isRetired: boolean;
   readonly earlierLeaseEndMs: () => number;
 }
 
-/** This and the next two durations are in units of `retryMs`. */
+/** How long a command may wait for the leader before an election starts, in units of `retryMs`. */
 export const ELECTION_TIMEOUT = 3;
-/** How long a group keeps looking for a leader after another node's request. */
+/** How long a group keeps looking for a leader after another node's request, in units of `retryMs`. */
 const LEADER_DEMAND = 2.5;
-/** Sending a large transaction again is costly, so it waits until shortly before the election timeout. */
+/**
+ * The delay before a large transaction is resent, in units of `retryMs`. Resending is costly, so it is just below the election
+ * timeout.
+ */
 const LARGE_RETRY = 2.5;
 
 export class Group implements ReplicaOwner {
@@ -95,7 +95,7 @@ export class Group implements ReplicaOwner {
   /** Sends the command to the leader, and again to each new leader, until it has a result or its operation ends. */
   submit(request: Request): void {
     if (request.command.parts !== undefined && !hasLog(this.shared.kit)) {
-      // The transaction may have been sent before the members changed.
+      // The transaction may have been sent before the membership changed, so count it as possibly executed by an earlier leader.
       request.termCount++;
       return request.done({ outcome: "declined", record: null, counter: 0 }, request);
     }
@@ -263,7 +263,7 @@ export class Group implements ReplicaOwner {
     const ignored = kit.rpc.ignoredOf(node);
     if (incarnation < kit.incarnations.latestOf(node)) return;
     if (ignored?.incarnation === incarnation && request <= ignored.request) return;
-    // A leader notes the sender too, because it may step down before it responds.
+    // Remember the sender even if this node leads, because it may step down before it responds.
     this.waitingNodes.add(from);
     this.leaderNeededUntilMs = kit.clock.now().monoMs + LEADER_DEMAND * kit.timing.retryMs;
     const { view } = this;
@@ -306,7 +306,8 @@ export class Group implements ReplicaOwner {
     readCommands(header.node, commands, records, (id, command) => {
       const keys = command.parts?.length ?? 1;
       const work = isLarge(keys) ? `${leader.log.term} ${id} ${command.incarnation} ${header.node}` : null;
-      // A duplicate would cost as much as the original. If the result gets lost, a later duplicate is executed.
+      // Skip a duplicate of a large transaction that is still running, since it would cost as much as the original. If the result
+      // is lost, a later duplicate is executed.
       if (work !== null && pace.isOpen(work)) return;
       if (work !== null) pace.begin(work, keys);
       const done = (result: Result): void => {
@@ -327,7 +328,8 @@ export class Group implements ReplicaOwner {
     if (from === this.view.leader) this.nextHop = from;
     readResults(rows, records, (id, result) => {
       const request = this.requests.get(id);
-      // A write that an earlier leader has rejected may have succeeded at a later one.
+      // From an earlier term, accept only a success. A write that an earlier leader rejected may have succeeded at a later
+      // leader.
       if (request === undefined || (result.outcome !== "written" && term !== this.view.term)) return;
       // A leader of a release without transactions responds to one as if it were a read.
       const isDeclined = result.outcome === "holds" && result.differing === undefined;
@@ -412,7 +414,6 @@ export class Group implements ReplicaOwner {
     return new Executor(this.shared, leader, sessions);
   }
 
-  /** Returns whether the group is still busy. */
   tick(nowMs: number): boolean {
     this.replica?.tick(nowMs);
     this.retryRequests(nowMs);

@@ -36,11 +36,14 @@ export class Growth {
   isImminent(): boolean {
     const { clock, timing } = this.kit;
     if (this.hasAccepted()) return true;
-    // A proposer that still wants the change retries within this time.
+    // A node that still wants the membership change repeats its proposal within this time.
     return this.lastMs > -Infinity && clock.now().monoMs < this.lastMs + 2 * timing.retryMsMax;
   }
 
-  /** Whether this node must not acknowledge the append. An entry that is repeated may have been committed before. */
+  /**
+   * Whether this node must reject the append, because it has a new transaction entry and the cluster is about to grow. A repeated
+   * entry is accepted, since it may have been committed before.
+   */
   rejects([first]: readonly CacheRecord[]): boolean {
     return first?.key === LOG_KEY && first.operation === ENTRY.new && this.hasAccepted();
   }

@@ -106,7 +106,8 @@ export class Leader {
   append(record: CacheRecord, done: () => void): void {
     const { hooks, clock, timing } = this.group.kit;
     this.log.append(record, done);
-    // The simulator exhausts some terms early, but only after followers have had time to learn of them.
+    // The simulator ends some terms early, as if their log positions were used up, but only after followers have had time to
+    // learn of the term.
     const endsEarly = hooks.maybe("skip-counters") && clock.now().monoMs - this.electedMs > timing.retryMsMax;
     if (endsEarly || this.log.positionsLeft() === 0) this.endTerm("term-exhausted");
   }
@@ -164,7 +165,10 @@ export class Leader {
     return record;
   }
 
-  /** Supersedes any uncommitted entry of an earlier leader. Every write of this term does that, so only an empty term needs one. */
+  /**
+   * Supersedes any uncommitted transaction entry of an earlier leader. Any write in this term does that, so this writes only if
+   * the term is empty.
+   */
   fenceEntries(): void {
     if (this.log.lastPosition === startOf(this.log.term)) this.deleteEntry();
   }

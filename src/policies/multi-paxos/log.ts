@@ -78,7 +78,7 @@ export class Log {
   append(record: CacheRecord, done: (() => void) | null = null): void {
     const { store, isDurable } = this.group.kit;
     const position = record.version.counter;
-    // Leader Append-Only. The exception is a term beyond exact integers, into which a peer's record can drive a group.
+    // Raft's Leader Append-Only property. It is not checked for a term beyond the safe integers, which a peer's record can cause.
     if (position !== this.lastPosition + 1 && isTerm(this.term))
       return failInvariant(
         this.group,
@@ -87,7 +87,8 @@ export class Log {
     this.lastPosition = position;
     this.unstored.set(record.key, record);
     this.writes.add(record, done);
-    // Near the store's limits, admission of the next write must count this one. This comes last, because the store's listeners may write.
+    // When the store is over half full, store the record now, so that the capacity check of the next write counts it. Do this
+    // last, because the store's listeners may write.
     if (!isDurable && !this.hasOpenEntry() && store.freeShare() < 0.5) store.apply(record);
   }
 
@@ -171,7 +172,6 @@ export class Log {
     return record !== null && record.version.counter > startOf(this.term);
   }
 
-  /** How many more records this term can take. */
   positionsLeft(): number {
     return startOf(this.term + 1) - (this.lastPosition + 1);
   }
@@ -181,12 +181,10 @@ export class Log {
     return this.writes.openEntries > 0;
   }
 
-  /** Whether this node's store has the newest record of the key. */
   hasStored(key: string): boolean {
     return this.recovery.isComplete && !this.unstored.has(key);
   }
 
-  /** Whether this node's store has the newest record of every key. */
   hasStoredAll(): boolean {
     return this.recovery.isComplete && this.unstored.size === 0 && !this.isAbandoned;
   }
@@ -224,7 +222,7 @@ export class Log {
     if (replicas.nodes.length === 1) return true;
     const slowdown = this.group.pace.slowdown();
     const silentMs = nowMs - Math.max(oldestWorkMs, this.lastResponseMs);
-    // The time that work has spent behind a large entry is no sign of a missing quorum.
+    // Do not count the time that work waited behind a large transaction, which is no sign of a missing quorum.
     const waitedMs = nowMs - Math.max(oldestWorkMs, this.lastLargeCommitMs);
     return silentMs < slowdown * this.silenceMsMax && waitedMs < slowdown * (this.silenceMsMax + deadlineMs);
   }

@@ -41,7 +41,6 @@ export class Pace {
     return this.clock.now().monoMs < (this.open.get(work)?.untilMs ?? -Infinity);
   }
 
-  /** The factor for timeouts; usually 1. */
   slowdown(): number {
     if (this.open.size === 0) return 1;
     const { monoMs } = this.clock.now();

@@ -20,7 +20,7 @@ export class Recovery {
   /** @param followers a quorum that has accepted this term, and so acknowledges no earlier one any more */
   advance(followers: ReadonlyMap<string, RoundReply>): void {
     const { kit, replicas } = this.group;
-    // While members change, the handover copies records, and the group ends when that is done.
+    // Copy nothing during a membership change. The change copies the records itself, and this group ends when it completes.
     if (this.isComplete || this.copying.size > 0 || replicas.groups.length > 1) return;
     if (kit.clock.now().monoMs < this.notBeforeMs) return;
     for (const [node, response] of followers) {

@@ -26,7 +26,6 @@ export interface View {
   readonly term: number;
 }
 
-/** The part of `Group` that a replica uses. */
 export interface ReplicaOwner {
   readonly view: View;
   readonly stalls: Stalls;
@@ -46,10 +45,10 @@ type SendReply = (body: Json, record?: CacheRecord | null) => void;
 
 interface Campaign {
   readonly beganMs: number;
-  /** The round of pre-votes or votes. Null while the term is being persisted. */
+  /** The current round of pre-votes or votes. Null while the term is being persisted. */
   round: Round | null;
   untilMs: number;
-  /** Each tick retries this, because a failed disk write never calls back. */
+  /** Writes the new term to disk. Each tick retries it, because a failed disk write never calls back. */
   persistTerm?: () => void;
 }
 
@@ -67,7 +66,6 @@ export class Replica {
   term: number;
   /** The highest term for which this replica has begun a campaign. That term may be on disk already. */
   campaignTermMax = 0;
-  /** Set while this replica leads. */
   leader: Leader | null = null;
   /** The candidate that has this replica's vote. Following a leader counts as a vote for it. */
   votedFor: string | null = null;
@@ -144,7 +142,8 @@ export class Replica {
     };
     if (persistNext === "with-space" && isDiskFull(kit)) return respond(false);
     kit.keepPromise(startOf(persistNext === undefined ? term : term + 1), () => {
-      // `respond` checks the last three conditions again, and does not acknowledge then.
+      // Nothing is stored in these cases. `respond` repeats the last three checks, and sends no acknowledgement if one of them
+      // applies.
       if (records === undefined || this.isClosed || term < this.term || growth.rejects(records))
         respond(true);
       else this.persistRecords(records, respond);
@@ -241,7 +240,8 @@ export class Replica {
   /** Election Safety (§3.4): a replica has one vote in each term. */
   protected hasVotedForAnother(candidate: string, term: number): boolean {
     const { self } = this.group.kit;
-    // Only a candidate counts its own vote, so it may withdraw and vote again. That settles most split votes.
+    // Only the candidate itself counts its vote for itself, so it may withdraw and vote for a rival with a lower name. That
+    // settles most split votes.
     const withdraws = this.votedFor === self && this.leader === null && candidate < self;
     return term <= this.votedInTerm && this.votedFor !== candidate && !withdraws;
   }

@@ -104,7 +104,6 @@ export class Round {
     group.wake();
   }
 
-  /** Sends the request to the peers that have not acknowledged it. */
   send(): void {
     const { kit, replicas } = this.group;
     for (const node of replicas.nodes) {

@@ -14,11 +14,17 @@ import type { Version } from "../../base/version.ts";
 import type { Command } from "./commands.ts";
 import { startOf } from "./terms.ts";
 
-/** Leaves gaps in the sequence numbers for operations, such as loads, that write after later operations have. */
+/**
+ * Each operation gets this many sequence numbers. The gaps are for operations, such as loads, that write after later operations
+ * have written.
+ */
 const SEQUENCES_PER_OPERATION = 64;
 /** A record with more sessions than this drops the sessions of nodes that have left the cluster. */
 const SESSIONS_KEPT = 16;
-/** The node name of a final marker that replaces all dropped sessions. Its counter is the position of the newest one. */
+/**
+ * The node name of a marker at the end of the session list, which replaces all dropped sessions. Its counter is the log position
+ * of the newest dropped session.
+ */
 const DROPPED = "";
 
 export function sequenceAfter(last: number, operation: number): number {
@@ -34,7 +40,6 @@ function session({ counter, node, incarnation }: Version, sequence: number): Ver
   };
 }
 
-/** Returns the record's sessions, newest first. */
 function sessionsOf(record: CacheRecord): readonly Version[] {
   const last = lastChange(record);
   const listed = record.changes?.slice(1) ?? [];
@@ -43,7 +48,6 @@ function sessionsOf(record: CacheRecord): readonly Version[] {
     : [session(last, record.operation * SEQUENCES_PER_OPERATION), ...listed];
 }
 
-/** The sessions of one term, at its leader. */
 export class Sessions {
   private readonly isKnown: (node: string) => boolean;
   /** For each incarnation of a node that has left, the highest sequence number that this leader has dropped. */
@@ -81,7 +85,10 @@ export class Sessions {
     return sessions.length === 0 && change.revision === undefined ? undefined : [change, ...sessions];
   }
 
-  /** Only this leader can have executed a command that was sent in no other term, and it remembers what it has dropped. */
+  /**
+   * Whether the command's session may have been dropped. A command that was sent only in this term can only have been executed by
+   * this leader, which remembers what it has dropped.
+   */
   private mayBeDropped(command: Command, sessions: readonly Version[]): boolean {
     const last = sessions.at(-1);
     if (last?.node !== DROPPED) return false;

@@ -6,7 +6,11 @@ import { LOG_KEY } from "../../base/key-names.ts";
 import { isDiskFull } from "./full-disks.ts";
 import type { GroupKit } from "./round.ts";
 
-/** In units of `retryMs`. The pause keeps an overloaded group from electing all the time. */
+/**
+ * Durations in units of `retryMs`. A command is flagged after `overdue`. A second flag counts if it comes between `repeatedMin`
+ * and `repeatedMax` after the first. The leader is then ignored for `election`, and a `pause` follows, so that an overloaded
+ * group does not keep electing.
+ */
 const TIMES = { overdue: 1.75, repeatedMin: 0.75, repeatedMax: 2, election: 3, pause: 10 };
 /** The time from sending a command until followers ignore a leader that has not responded, in units of `retryMs`. */
 export const STALLED_AFTER = TIMES.overdue + TIMES.repeatedMin;

@@ -56,7 +56,7 @@ class Run {
   private readonly operation: Operation;
   private readonly transaction: PolicyTransaction;
   private readonly onReady: (run: Run) => void;
-  /** The keys that the transaction may change. It holds the turns of the first `turnsHeld` of them. */
+  /** The keys that the transaction may change. It holds the per-key locks (turns) of the first `turnsHeld` of them. */
   private changed: string[] = [];
   private turnsHeld = 0;
   private stopWaiting: (() => void) | null = null;
@@ -79,7 +79,7 @@ class Run {
     this.onReady = onReady;
     for (const { key, kind } of transaction.accesses)
       if (kind !== "read") this.changed = appended(this.changed, key);
-    // Take turns in sorted order, or two transactions could deadlock until their deadlines.
+    // Lock the keys in sorted order, or two transactions could deadlock until their deadlines.
     if (this.changed.length > 1 && !this.changed.every(host.turns.isFree)) this.changed.sort();
   }
 
@@ -116,7 +116,7 @@ class Run {
       });
       return;
     }
-    // A single read needs no local guess, because the leader's response includes the record.
+    // A single read need not start from this node's own record, because the leader's response includes the record.
     const isGuessed = accesses.length > 1 || changed.length > 0;
     for (const access of accesses)
       if (isGuessed && access.kind !== "overwrite") access.held = host.localRecord(access.key);

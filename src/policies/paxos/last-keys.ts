@@ -19,7 +19,6 @@ export class LastKeys<Value> {
     this.values.set(key, value);
   }
 
-  /** Returns the key's value and removes it. */
   take(key: string): Value | undefined {
     const value = this.values.get(key);
     if (value !== undefined) this.values.set(key, undefined);

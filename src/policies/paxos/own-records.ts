@@ -64,7 +64,6 @@ export function createOwnRecords(
     } else if (leadMs > wallLeadMs) wallLeadMs = leadMs;
   }
 
-  /** Returns the stored record if it still has this version. */
   function heldAs(key: string, version: Version): CacheRecord | undefined {
     const record = held(key);
     return record !== undefined && compareVersions(record.version, version) === 0 ? record : undefined;

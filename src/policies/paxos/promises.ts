@@ -34,7 +34,6 @@ export interface Promises {
   /** Promises to vote for nothing below the ballot. The caller must have checked `obstacle` first. */
   make(key: string, ballot: Version): void;
   hasVotedFor(record: CacheRecord): boolean;
-  /** Records that this node has voted for the stored record. */
   noteVote(record: CacheRecord): void;
   /** Returns a counter that the key's next ballot must exceed, as far as this replica knows. */
   readonly lowest: (key: string) => number;
@@ -51,7 +50,6 @@ interface Promised {
   readonly voted: Version | null;
 }
 
-/** Returns the same proposer's next ballot. */
 export function nextBallot({ counter, node, incarnation }: Version): Version {
   return { counter: counter + 1, node, incarnation };
 }

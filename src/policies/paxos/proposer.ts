@@ -21,10 +21,8 @@ import { isFull } from "./capacity.ts";
 import { assertQuorum, assertRises } from "../assertions.ts";
 import { isVoteFor } from "./votes.ts";
 
-/** The combined responses of a majority of the replicas. */
 export interface MajorityAnswer {
   readonly quorumCall: QuorumCall;
-  /** The newest record among the responses, or null if no replica has one. */
   readonly record: CacheRecord | null;
   /** True if the whole majority has voted for the record, or if there is no record. */
   readonly isDecided: boolean;
@@ -59,7 +57,6 @@ export interface Proposer {
   giveWay(operation: Operation, attempt: number, isSettled?: () => Promise<boolean>): Promise<boolean>;
 }
 
-/** The backoff stops doubling after this many attempts. */
 const DOUBLINGS_MAX = 6;
 
 export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: string) => number): Proposer {
@@ -67,7 +64,6 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
   const needed = majorityOf(placement.replication);
   /** The latency of the last majority request. */
   let answerMs = 0;
-  /** The counter of the last ballot that this node has prepared. */
   let lastPrepared = 0;
 
   async function ask(
@@ -120,7 +116,7 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
     isSettled?: () => Promise<boolean>,
   ): Promise<boolean> {
     const longestMs = Math.max(1, answerMs) * (1 << Math.min(attempt, DOUBLINGS_MAX));
-    // If a competing proposer can settle the matter, wait one more round trip for it to collect its votes.
+    // If a competing proposer's success would make this ballot unnecessary, wait one more round trip for it to collect its votes.
     const othersMs = isSettled === undefined ? 0 : answerMs;
     await pause(clock, operation.context, 1 + Math.floor(othersMs + random() * longestMs));
     return (await isSettled?.()) ?? false;

@@ -30,7 +30,6 @@ export interface Register {
   read(operation: Operation): Promise<MajorityAnswer>;
   /** Resolves when the change is decided, or when it is certain that nothing needs to change. */
   change<Result>(operation: Operation, decide: Decide<Result>): Promise<Result>;
-  /** Whether no operation on this node is changing the key. */
   isFree(key: string): boolean;
 }
 
@@ -136,7 +135,8 @@ class PaxosRegister implements Register {
         hooks.crashpoint("before-store");
         operation.mayHaveHappened = true;
       } else {
-        // The client will be told that nothing changed, so an earlier attempt that a replica has kept must be superseded.
+        // The client will be told that nothing changed. A replica may have kept an earlier attempt of this change, so that
+        // attempt must be superseded first.
         const isOpen = made === null && attempts.length > 0;
         const hasEnded = made === null && record !== null && this.isExpiredOrEvicted(record);
         if ((record === null || prepared.isDecided) && !hasEnded && !isOpen) return result;
@@ -156,7 +156,7 @@ class PaxosRegister implements Register {
         hooks.crashpoint("before-acknowledge");
         return result;
       }
-      // A rejected guess needs no backoff, because the competing change may have finished long ago.
+      // If the prepare phase was skipped, a rejection needs no backoff, because the competing change may have finished long ago.
       if (guess === null) await proposer.giveWay(operation, round, isSettled);
       guess = null;
       if (meanwhile.found !== null) return meanwhile.found.result;
@@ -164,8 +164,9 @@ class PaxosRegister implements Register {
   }
 
   /**
-   * Returns the state from which to skip the prepare phase, or null. Replicas that restart empty forget later changes and would
-   * accept an outdated guess. So there is no guess after a known restart, or while most replicas are suspected.
+   * Returns the remembered ballot and record with which to skip the prepare phase, or null. Replicas that restart empty forget
+   * later changes, and would accept an outdated record. So this returns null after a known restart, or while most replicas are
+   * suspected.
    */
   private guessAt(key: string): Next | null {
     const { incarnations, state, membership } = this.kit;

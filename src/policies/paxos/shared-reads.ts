@@ -17,12 +17,10 @@ interface Reader<Answer> {
   readonly reject: (error: unknown) => void;
 }
 
-/** The reads of one key. */
 interface ReadQueue<Answer> {
-  /** The number of requests in flight. */
   asking: number;
   waiting: Reader<Answer>[];
-  /** The timer that stops the waiting readers from waiting for a request that hangs. */
+  /** A timer that releases the waiting readers if the request in flight hangs. */
   patience: TimerHandle | null;
 }
 
@@ -105,8 +103,8 @@ export function createSharedReads<Answer>(
 }
 
 /**
- * Shares the quorum call, so that a timeout error can name the silent replicas. An operation keeps any call of its own to cancel
- * it.
+ * Lets a waiting read refer to the quorum call of the read that it shares, so that its timeout error can name the silent
+ * replicas. An operation that has its own call keeps it, in order to cancel it.
  */
 function showAsked(operation: Operation, by: Operation): void {
   if (operation.retries === null) operation.gather = by.gather;

@@ -16,7 +16,6 @@ import { keyText } from "../../base/key-names.ts";
 /** No incarnation has this number, so a write addressed to it is never executed. The response carries the real number. */
 const UNKNOWN_INCARNATION = 0;
 
-/** A primary's response, excluding redirects and unknown outcomes. */
 export type FinalAnswer = Exclude<PrimaryReply, { readonly outcome: "elsewhere" | "unknown" }>;
 
 export interface Answered {
@@ -55,7 +54,8 @@ export function createAsking(kit: PolicyKit): AskPrimary {
     operation.context.defer(() => void open.delete(number));
     /** The incarnation of each node, as known when the request was first sent to it. */
     const incarnationByNode = new Map<string, number>();
-    // If this node is in incarnation 1, incarnations are counted from 1, so assume that for a peer that has not been seen yet.
+    // Returns the incarnation to address. If this node's is 1, incarnations are counted from 1, so assume 1 for a peer that has
+    // not been seen yet.
     const incarnationOf = (node: string): number =>
       node === self || incarnation === 1 || incarnations.isMet(node)
         ? incarnations.latestOf(node)

@@ -24,7 +24,6 @@ import { keyText } from "../../base/key-names.ts";
 import { createConfiguredPlacement } from "../../replication/membership/placement.ts";
 
 export interface Leadership {
-  /** Returns null if this node does not lead the key. */
   leadOf(key: string): Lead | null;
   /** Assigns the version of the next write to a key that this node leads. Returns null if an assertion has stopped the node. */
   nextVersion(key: string, lead: Lead): Version | null;
@@ -48,7 +47,7 @@ export interface Lead {
   readonly base: Version | null;
   /** True while a write has been given a version but is not yet stored. */
   isWriting?: boolean;
-  /** If the latest writes were touches, the counter of the write whose value they kept. */
+  /** If the latest writes were touches, which only change the TTL: the counter of the write whose value they kept. */
   touched?: number | undefined;
 }
 
@@ -173,7 +172,7 @@ class KeyLeadership implements Leadership {
     for (const takeover of this.takeovers) takeover.cancel();
     this.takeovers.clear();
     const placement = createConfiguredPlacement(membership.configuration, membership.replication, 1);
-    // A node that was fenced has lost its records, so it must take over each key again.
+    // A node that was excluded while absent (fenced) has lost its records, so it must take over each key again.
     const keepsLeads = !this.mayBeFenced;
     this.lastMove.next = {
       isFirstReplica: (key) => keepsLeads && leadersAmong(placement.quorumsOf(key))[0] === self,
@@ -260,11 +259,12 @@ class KeyLeadership implements Leadership {
     const replicas = membership.quorumsOf(key);
     const leaders = leadersAmong(replicas);
     const floor = this.floorOf(key);
-    // The node may reuse the epoch of its forgotten records. Otherwise each new key would use up an epoch.
+    // The node may reuse the epoch of records that it has garbage collected. Otherwise each new key would use up an epoch.
     const above = Math.max(this.epochHeard(key), epochOf(this.counterFloor), epochOf(floor) - 1);
     const rank = leaders.indexOf(self);
     const epoch = nextEpoch(above, rank, leaders.length);
-    // Each epoch belongs to one rank, so a key has one primary in each epoch. A peer can report an epoch beyond the exact integers.
+    // Each epoch belongs to one replica rank, so a key has one primary per epoch. Skip the check for an epoch beyond the safe
+    // integers, which a peer can report.
     this.kit.failStop.holds(
       (epoch > this.epochHeard(key) && epoch % leaders.length === rank) || !Number.isSafeInteger(epoch),
       () =>

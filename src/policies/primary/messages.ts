@@ -19,7 +19,10 @@ export interface Ask {
 }
 
 export type PrimaryReply =
-  /** A get returns the primary's record, or else its highest forgotten counter, if any. A write was stored under `version`. */
+  /**
+   * The request succeeded. For a write, `version` is the new version. A get returns the primary's record or, without one, its
+   * highest forgotten counter.
+   */
   | { readonly outcome: "done"; readonly version: string | null; readonly forgotten?: number }
   /** A swap or fill did not find the expected version, or a touch found no value. */
   | { readonly outcome: "differs"; readonly version: string | null }

@@ -46,7 +46,8 @@ export function createRights({ self, catchUp, membership, handover, hooks }: Pol
       previous !== null &&
       (isJoint ? beginsAfter(finalOf(membership.configuration), next) : next.epoch === epoch + 1);
     isWhole = isCompleted && handover.missing().length === 0 && catchUp.isFirst();
-    // A member that was still catching up has handed over all that it acknowledged, or else has reported "memory-lost".
+    // Report that writes may be lost. Members that were still catching up do not count: they have handed over all that they
+    // acknowledged, or reported "memory-lost".
     if (!isCompleted || handover.unheard().length > 0) hooks.sometimes("took-over-part");
   }
 

@@ -51,7 +51,6 @@ class Primary {
   private readonly stream: WriteStream;
   private readonly revisions: Revisions;
   private readonly ledger = createRequestLedger<Outcome>();
-  /** For each key, the write that is being persisted. */
   private readonly writing = new Map<string, Writing>();
   private readonly waitingMax: number;
 
@@ -140,7 +139,10 @@ class Primary {
     return leaders.slice(0, place).find((replica) => nodes.get(replica)?.isSuspected !== true);
   }
 
-  /** Replaces an evicted value's stub with a tombstone before a client sees the miss. Repair or handoff replicates it later. */
+  /**
+   * Replaces the record of an evicted value with a tombstone before a client sees the miss. Repair or hinted handoff replicates
+   * it later.
+   */
   private buryEvicted(key: string): void {
     const { store, ttl } = this.kit;
     const held = store.peek(key);
@@ -250,11 +252,13 @@ class Primary {
     if (kind !== "touch" && kind !== "swap" && kind !== "fill") return null;
     const isFound = this.isReadable(held);
     if (kind === "touch") return isFound ? null : { outcome: "differs", version: null };
-    // A swap compares with what a get would return. A fill compares with the record that it read, even a tombstone.
+    // A compare-and-set compares with what a get would return. A fill (storing a loaded value) compares with the record that it
+    // read, even a tombstone.
     const isMet = held !== undefined && (isFound || kind === "fill");
     const version = isMet ? formatVersion(held.version) : null;
     if (version === expected) return null;
-    // The tombstone of a miss has the counter of the stub that it replaces.
+    // A read that missed an evicted value wrote a tombstone with the same counter. That is no newer write, so the loaded value
+    // may be stored.
     if (
       kind === "fill" &&
       isMet &&
@@ -262,7 +266,7 @@ class Primary {
       counterIn(expected ?? "") === held.version.counter
     )
       return null;
-    // A touch during the load has not changed the value that the loader saw.
+    // A touch during the load changed only the TTL, not the value that the loader saw.
     if (kind === "fill" && isMet && expected !== null && counterIn(expected) >= touched) return null;
     // A get reports a stale value as a miss, so a swap treats it as absent too.
     const isNothing = kind === "swap" && isFound && isStale(held, this.kit.ttl.remainingMs(held));
@@ -271,7 +275,6 @@ class Primary {
   }
 }
 
-/** Parses the counter at the start of a formatted version. */
 function counterIn(version: string): number {
   return Number.parseInt(version, 10);
 }

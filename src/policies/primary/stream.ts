@@ -37,7 +37,6 @@ export interface WriteStreamHost {
 
 export function createWriteStream({ kit, onRefused }: WriteStreamHost): WriteStream {
   const { rpc, timing, hooks } = kit;
-  /** The unacknowledged write of each key. */
   const writes = new Map<string, StreamedWrite>();
   const keysMax = sizeOf(hooks, "writesUnderWay");
   /** The maximum number of writes that are resent in one round. */
@@ -135,7 +134,6 @@ class StreamedWrite implements PendingCall {
   readonly request: number;
   /** When the write was first sent, on the monotonic clock. */
   readonly sinceMs: number;
-  /** The replicas that have not acknowledged the write. */
   readonly silent: Set<string>;
   /** The round of the next resend. `patience` is the number of rounds between resends. */
   dueRound = 0;

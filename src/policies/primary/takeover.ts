@@ -6,7 +6,6 @@ import type { PendingCall } from "../../wire/transport/rpc.ts";
 import type { PolicyRequest, ReplyMessage } from "../../base/messages.ts";
 import { readFollowing } from "./messages.ts";
 
-/** A takeover ends after at most this many retries. */
 const TAKEOVER_RETRIES = 5;
 
 export interface TakeoverEnd {
@@ -34,7 +33,6 @@ export interface TakeoverOptions {
 export class Takeover implements PendingCall {
   readonly key: string;
   readonly epoch: number;
-  /** When the takeover began, on the monotonic clock. */
   readonly sinceMs: number;
   readonly waiting: (() => void)[] = [];
   private readonly kit: PolicyKit;

@@ -1,8 +1,6 @@
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 
-/** A periodic timer that runs only while there is work to do. */
 export interface Ticker {
-  /** Starts the timer, unless it is already running. */
   start(): void;
   stop(): void;
 }

@@ -55,7 +55,10 @@ export function createChanges(ttl: TtlClock) {
     };
   }
 
-  /** Call this only when the write is applied, because the clock may have been set back since the operation began. */
+  /**
+   * Pairs the value with its expiry time. Call this only when the write is applied, because the clock may have been set back
+   * since the operation began.
+   */
   function ending(operation: PendingOperation, value: string, ttlMs: number): ValueAndExpiry {
     return { value, expireAtMs: ttl.endMs(operation, ttlMs) };
   }
@@ -80,9 +83,10 @@ export function createChanges(ttl: TtlClock) {
   function filled(operation: Operation, value: string, ttlMs: number, seen: Version | null): Decide<boolean> {
     return (held) => {
       const last = held === null ? null : lastChange(held);
-      // A touch during the load has not changed the value that the loader saw.
+      // A touch during the load changed only the TTL, not the value that the loader saw.
       const isMet = last === null || (seen !== null && compareVersions(writeIn(last), seen) <= 0);
-      // A replica may still hold a record that the others had already forgotten at the time of the read.
+      // The read found no record, but one replica may still hold an old record that the others had garbage collected. That is no
+      // newer write.
       const isForgotten = seen === null && last !== null && last.counter <= operation.forgotten;
       if (!isMet && !isForgotten) return { next: null, result: false };
       return { next: ending(operation, value, ttlMs), result: true };
@@ -98,7 +102,10 @@ export function createChanges(ttl: TtlClock) {
     };
   }
 
-  /** Replaces a lost value with a tombstone. This counts as a touch, so that it does not invalidate a load in progress. */
+  /**
+   * Replaces an expired or evicted value with a tombstone. This counts as a touch (a TTL change), so that it does not invalidate
+   * a load in progress.
+   */
   function buried(operation: Operation, lost: CacheRecord): Decide<boolean> {
     return (held) => {
       const isSame = held !== null && compareVersions(lastChange(held), lastChange(lost)) === 0;

@@ -28,7 +28,6 @@ interface Follower extends PendingPut {
   readonly reject: (error: unknown) => void;
 }
 
-/** Writes of one key that are decided together. */
 interface PutBatch {
   followers: Follower[];
   /** The write to store, which is the last one. Null while the batch is still open. */
@@ -113,7 +112,7 @@ export function createPuts(
       if (isOthers && error instanceof StoreFullError && !operation.mayHaveHappened) {
         leaveOut(batch, error);
         batch.followers = [];
-        // Retry this write alone, because it holds the key's turn that the others are waiting for.
+        // Retry this write alone, because it holds the key's lock, for which the other writes are waiting.
         await change(operation, () => ({ next: first.next(), result: undefined }));
         return;
       }

@@ -11,7 +11,6 @@ export interface Turns {
   /** Queues for a turn that is taken. Returns a function that cancels the wait. */
   wait(key: string, operation: Operation, begin: () => void): () => void;
   pass(key: string): void;
-  /** Whether no operation holds the key's turn. */
   readonly isFree: (key: string) => boolean;
 }
 
@@ -69,7 +68,7 @@ export function createTurns(hooks: Pick<Hooks, "holds"> = {}): Turns {
         context.defer(() => pass(key));
         return null;
       }
-      // The turn is reentrant, because a get that retries may have to change the key again.
+      // The key's lock is reentrant, because a get that retries may have to change the key again.
       if (lines.get(key)?.holder === operation) return null;
       return new Promise((resolve) => {
         const giveUp = wait(key, operation, () => {

@@ -11,7 +11,6 @@ import type { Configuration } from "../../base/configuration.ts";
 import { compareVersions } from "../../base/version.ts";
 import { type Ballot, NO_VOTES, type Votes } from "../../base/votes.ts";
 
-/** A voter's response to a ballot: whether it was granted, and the voter's state afterwards. */
 export interface Verdict {
   readonly isGranted: boolean;
   readonly votes: Votes;

@@ -52,14 +52,17 @@ export interface ArrivalOptions {
   readonly silentMax: number;
   readonly silenceMs: number;
   readonly retryMs: number;
-  /** How long to wait before giving up on lost data: `blank` if the node can vote on no key, `partial` if it can on some. */
+  /**
+   * How long to wait before giving up on lost data. `blank` applies if the node may vote on no key, and `partial` if it may vote
+   * on some.
+   */
   readonly patienceMs: { readonly blank: number; readonly partial: number };
   /**
    * Copies the peer's records.
    * @param isAgain whether to resend the request of a pull in progress
    */
   readonly pull: (peer: string, isAgain: boolean) => void;
-  /** Writes tombstones over the remaining records of the keys on which this node may not vote. */
+  /** Deletes, with newer tombstones, the remaining records of the keys on which this node may not vote. */
   readonly bury: () => void;
   /**
    * Drops the records received so far for keys on which this node may not vote, since lost writes may have replaced them. Valid
@@ -108,7 +111,8 @@ class BlankNodeArrival implements Arrival {
 
   startOver(): void {
     this.silence.end();
-    // A node that is repeatedly declared over is on a slow network, so it should be more patient with others.
+    // Peers declared this node dead although it was running. The network is probably slow, so wait longer before declaring others
+    // dead.
     this.silence.doubleLimit();
     this.ask();
   }
@@ -171,8 +175,8 @@ class BlankNodeArrival implements Arrival {
   }
 
   /**
-   * Declares the incarnations of silent members over, if it is safe to go on without them. The other members may have started
-   * voting or been cut off since they responded, so they must first respond promptly to another roll call.
+   * Declares silent members dead (their incarnations over), if it is safe to go on without them. The other members may have
+   * started voting or been cut off since they responded, so they must first respond promptly to another status request.
    */
   private dropSilent({ standings }: RollCall): void {
     const { incarnations, membership, catchUp, hooks, clock } = this.options;
@@ -238,7 +242,10 @@ class BlankNodeArrival implements Arrival {
     this.call.send();
   }
 
-  /** Whether this node has been stuck for long enough to give up. Stuck nodes wait in order of their names, so that only one does. */
+  /**
+   * Whether this node has waited long enough to give up on the lost data. Waiting nodes give up in order of their names, so that
+   * only one does.
+   */
   private hasLasted(present: readonly { readonly node: string; readonly pulled: Pulled }[]): boolean {
     const { clock, self, catchUp } = this.options;
     const { monoMs } = clock.now();

@@ -11,11 +11,14 @@
 import { changesBetween, type Configuration } from "../../base/configuration.ts";
 import type { Membership } from "./membership.ts";
 
-/** An absent node must miss two changes, and may know of one more than the group did: it may have decided that one itself. */
+/**
+ * How many membership changes must pass before absent nodes are certain to discard their records. A node discards them after
+ * missing two, and may be one change ahead of the group, if it decided that change itself.
+ */
 const CHANGES_TO_SEAL = 3;
 
 export class Fence {
-  /** Whether a barrier of this node is in progress. `Barrier` sets it. */
+  /** Whether this node is waiting for all nodes to finish their earlier work. `Barrier` sets it. */
   hasWaitingBarrier = false;
   private readonly membership: Pick<Membership, "configuration">;
   private raised: { readonly group: readonly string[]; readonly since: Configuration } | null = null;
@@ -47,13 +50,16 @@ export class Fence {
     this.liftCallbacks.push(callback);
   }
 
-  /** The last epoch that a node outside the fence may learn of. Null for any other node. */
+  /** For a node outside the fence, returns the last epoch that it may learn of. Returns null for all other nodes. */
   epochFor(node: string): number | null {
     const { raised } = this;
     return raised === null || raised.group.includes(node) ? null : raised.since.epoch;
   }
 
-  /** Returns an identifier of the group once enough changes have passed to seal the fence, and otherwise null. */
+  /**
+   * Returns an identifier of the group once the fence is sealed, and otherwise null. It is sealed when so many changes have
+   * passed that absent nodes must discard their records.
+   */
   seal(): string | null {
     const { configuration } = this.membership;
     if (this.raised === null || configuration.previous !== null) return null;
@@ -61,7 +67,7 @@ export class Fence {
     return changesBetween(since, configuration) >= CHANGES_TO_SEAL ? JSON.stringify(group) : null;
   }
 
-  /** Whether the node is outside a sealed fence, so that no work needs to wait for it. */
+  /** Whether the node is excluded and must discard its records when it returns, so that no work needs to wait for it. */
   excludes(node: string): boolean {
     return this.epochFor(node) !== null && this.seal() !== null;
   }

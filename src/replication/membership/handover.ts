@@ -45,11 +45,14 @@ export interface HandoverWatch {
   readonly takersNeeded: () => number;
   /** The number of members that must reject an earlier epoch, so that no read or write can complete in it. */
   readonly fencesNeeded: () => number;
-  /** Like `fencesNeeded`, but without discounting suspected members. */
+  /** Like `fencesNeeded`, but it also counts the members that are suspected to be down. */
   readonly fencesWanted: () => number;
   /** The old members from which this new member still has to pull. Empty unless a change is in progress. */
   missing(): readonly string[];
-  /** Old members that have not handed over their records. Unlike `missing`, it omits those that did so while still catching up. */
+  /**
+   * The old members that have not handed over their records. Unlike `missing`, it omits members that handed them over while still
+   * catching up.
+   */
   unheard(): readonly string[];
 }
 

@@ -3,7 +3,7 @@ import { hashText } from "../../base/hash.ts";
 
 /** The count of incarnation numbers per millisecond. The numbers stay below 2^53 until the year 2248. */
 const PER_MS = 1024;
-/** The last number of each millisecond is reserved for declaring an incarnation over: see `endOf`. */
+/** The last incarnation number of each millisecond is reserved as the marker that declares a node dead: see `endOf`. */
 const END = PER_MS - 1;
 /** Incarnation numbers below this come from a counter rather than from the clock. */
 const TIMED_MIN = 1e12;

@@ -31,7 +31,7 @@ export interface Incarnations {
    */
   toldTo(node: string): readonly KnownIncarnation[];
   /**
-   * Treats the nodes that were declared over as never seen.
+   * Treats the nodes that were declared dead as never seen.
    * @param isAll true if all data is lost; then the earlier incarnations of all other nodes are forgotten too
    */
   forgetEarlier(isAll: boolean): void;
@@ -42,8 +42,8 @@ export interface Incarnations {
   /** Sets the callback for when a peer reports a later incarnation of this node, which must then `become` an even later one. */
   onOvertaken(callback: (later: number) => void): void;
   /**
-   * Sets this node's own incarnation. It also withdraws the previous incarnation's `declareOver` calls, since the peers ignored
-   * them and may still work with those nodes.
+   * Sets this node's own incarnation. It also undoes the previous incarnation's `declareOver` calls, since peers ignored them and
+   * may still work with the nodes that were declared dead.
    */
   become(incarnation: number): void;
   /** Discards all knowledge of a node that has left the cluster, to keep memory bounded. */

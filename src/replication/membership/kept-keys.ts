@@ -17,12 +17,10 @@ import {
 import { createReplicaSets } from "./placement.ts";
 import { isFlushable } from "../../base/key-names.ts";
 
-/** Whether more than one whole change lies between the two configurations. */
 export function hasMissedChanges(from: Configuration, to: Configuration): boolean {
   return to.epoch - (to.previous === null ? 0 : 1) > from.epoch + (from.previous === null ? 0 : 1) + 2;
 }
 
-/** @param hasFixedOwners false for a policy in which any node may hold any key */
 export function createKeptKeys(replication: number, hasFixedOwners: boolean): KeptKeys {
   const keptKeys: KeptKeys = (self, from, to) => {
     // The first and last stable (non-joint) configurations between `from` and `to`.

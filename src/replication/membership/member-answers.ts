@@ -20,7 +20,6 @@ export interface MemberAnswersOptions {
   readonly catchUp: CatchUpWatch;
   readonly handover: HandoverWatch;
   readonly failStop?: FailStop;
-  /** Called when a peer is waiting for this node to finish its handover. */
   readonly onAwaited: () => void;
   /** Lets the policy delay this node's vote. See `PolicyNode.mayAcceptChange`. */
   readonly mayAccept?: (next: Configuration) => boolean;
@@ -51,7 +50,7 @@ export function createMemberAnswers(
     if (configuration !== null && options.mayAccept?.(configuration) === false) return null;
     const before = state.deref().membership.votes;
     const { isGranted, votes } = voteOn(before, ballot, configuration);
-    // A promise never falls, and a granted ballot is the promised one.
+    // Assert that the promised ballot never decreases, and that a granted ballot becomes the promised one.
     const isSafe =
       compareMaybeVersions(votes.promised, before.promised) >= 0 &&
       (!isGranted || compareMaybeVersions(votes.promised, ballot) === 0);

@@ -37,7 +37,7 @@ export interface Membership extends Placement {
   readonly others: readonly string[];
   /** Returns a filter for the keys that this node keeps in the next configuration, or null if it keeps all. */
   keptIn(next: Configuration): ReturnType<KeptKeys>;
-  /** Whether this node has missed so many changes before that configuration that the others may have fenced it: see `Fence`. */
+  /** Whether this node has missed so many changes before that configuration that the others may have excluded it: see `Fence`. */
   mayBeFencedIn(next: Configuration): boolean;
   /**
    * Whether a flush has deleted the key since that epoch, or this node may have been fenced since. If so, records that were read
@@ -68,7 +68,7 @@ export interface MembershipOptions {
   readonly replication: number;
   /** False for a policy in which any node may hold any key. */
   readonly hasFixedOwners: boolean;
-  /** Whether the nodes of this cluster fence absent ones. */
+  /** Whether the cluster excludes (fences) absent nodes, so that tombstones can be dropped without them. */
   readonly fences?: boolean | undefined;
   readonly steps: Steps;
   readonly hooks?: Pick<Hooks, "sizes"> | undefined;
@@ -191,7 +191,6 @@ class MovingMembership implements Membership {
     this.dropCallbacks.push(callback);
   }
 
-  /** Frees one batch of dropped records. Returns whether more remain. */
   private sweep(): boolean {
     const { state, steps } = this.options;
     const { swept, dropped } = recordsOf(state).sweep(steps.recordsMax);

@@ -44,7 +44,6 @@ export interface Reconfiguration {
   flush(context: RunContext, steps: FlushSteps): Promise<boolean>;
   /** Completes a change that another node has begun. */
   finish(context: RunContext): Promise<void>;
-  /** Whether a change has begun and is not complete. */
   isPending(): boolean;
 }
 
@@ -115,7 +114,7 @@ class ChangeCoordinator implements Reconfiguration {
         own = jointOf(current, to);
         await this.agree(context, current, own, true);
       } else if (current.epoch === own.epoch + 1 && isUnchanged(current)) {
-        // A fencing change, which keeps the same members, was decided first. Propose again.
+        // A change that keeps the same members, made to exclude absent nodes, was decided first. Propose again.
         own = null;
       } else break;
     }
@@ -131,7 +130,8 @@ class ChangeCoordinator implements Reconfiguration {
 
   async flush(context: RunContext, { prepare, onProposed }: FlushSteps): Promise<boolean> {
     const { membership, handover } = this.options;
-    // A flush that this node merely learns of may predate this call. Only one that follows its own proposal counts.
+    // A flush that this node only learns of may have happened before this call. So wait for one that follows this node's own
+    // proposal.
     const proposed: { in: Configuration | null } = { in: null };
     while (proposed.in === null || epochsBetween(proposed.in, membership.configuration) < FLUSH_EPOCHS) {
       const current = membership.configuration;
@@ -375,8 +375,8 @@ class ChangeCoordinator implements Reconfiguration {
   }
 
   /**
-   * Waits until a new change could complete, or another node has begun one. No roll call is needed if the change could complete
-   * without all the nodes that have restarted.
+   * Waits until a new change could complete, or another node has begun one. The members need not be asked for their status if the
+   * change could complete without the nodes that have restarted.
    */
   private async untilWhole(context: RunContext, epoch: number): Promise<void> {
     const { host, self, state, handover, membership, retryMs, retryMsMax } = this.options;

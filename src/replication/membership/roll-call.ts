@@ -12,7 +12,6 @@ export interface Standing {
 /** The status of each other member, or null for one that is down. */
 export type Standings = ReadonlyMap<string, Standing | null>;
 
-/** An empty key range. */
 const NO_KEYS = { after: null, upTo: "" };
 
 export function isRollCall({ upTo }: { readonly upTo: string | null }): boolean {
@@ -55,7 +54,6 @@ export class RollCall implements PendingCall {
     rpc.expect(this.request, this);
   }
 
-  /** Sends the request to the members that have not responded. */
   send(): void {
     for (const other of this.others) {
       if (this.found.has(other)) continue;
@@ -64,7 +62,6 @@ export class RollCall implements PendingCall {
     }
   }
 
-  /** The statuses received so far. */
   get standings(): Standings {
     return this.found;
   }

@@ -4,9 +4,7 @@ import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 export interface Silence {
   /** How long a peer must fail to respond before it counts as silent. */
   readonly limitMs: number;
-  /** Starts the measurement, when a request is sent. */
   begin(): void;
-  /** Records that the request was sent again. */
   noteAsked(): void;
   /** Ends the measurement, because a peer has responded or nothing is awaited any more. */
   end(): void;

@@ -50,7 +50,6 @@ class SegmentedChangeLog implements ChangeLog {
   private readonly incarnation: number;
   /** The limit on changes in each of the log's two segments. */
   private readonly changesMax: number;
-  /** The limit on changes in one response. */
   private readonly answeredMax: number;
   private readonly answeredCharactersMax: number;
   isFollowed = false;
@@ -58,7 +57,6 @@ class SegmentedChangeLog implements ChangeLog {
   private older: RecordChange[] = [];
   private newer: RecordChange[] = [];
   private characters = 0;
-  /** The position of the oldest change that is kept. */
   private first = 1;
   private readonly waiting = new Map<() => void, TimerHandle>();
 

@@ -3,19 +3,18 @@ export interface ChannelState {
   /** The replica's incarnation. `channel` is the id that this incarnation has given the stream. */
   readonly incarnation: number;
   readonly channel: number;
-  /** How many invalidations the replica has sent. */
   readonly sequence: number;
 }
 
 export class ReplicaChannel {
-  /** Increases whenever invalidations may have been missed. Copies backed in an earlier epoch are no longer backed. */
+  /** Increases whenever invalidations may have been missed. The replica's confirmations from earlier epochs then no longer count. */
   epoch = 0;
   /** When the replica's lease on this node's copies expires, on the monotonic clock. */
   validUntilMs = Number.NEGATIVE_INFINITY;
   private heard: ChannelState | null = null;
   private readonly onLost: () => void;
 
-  /** @param onLost called whenever the replica's backing of existing copies becomes invalid */
+  /** @param onLost called whenever the replica's confirmations of existing near copies become invalid */
   constructor(onLost: () => void = () => {}) {
     this.onLost = onLost;
   }
@@ -47,7 +46,7 @@ export class ReplicaChannel {
     return isNext;
   }
 
-  /** Invalidates all backing from this replica, because an invalidation may have been missed. */
+  /** Invalidates this replica's confirmations of all near copies, because an invalidation may have been missed. */
   lose(): void {
     this.epoch++;
     this.validUntilMs = Number.NEGATIVE_INFINITY;

@@ -37,7 +37,7 @@ export interface NearCopies {
   read<T>(key: string): Hit<T> | undefined;
   /** Returns the copy's version, and until when it may be served if it is not invalidated. */
   peek(key: string): { readonly version: Version; readonly untilMs: number } | undefined;
-  /** Offers a value that was just read, and asks its replicas to back a copy of it. */
+  /** Offers a value that was just read as a near copy, and asks its replicas to send an invalidation when it changes. */
   offer(key: string, json: string, version: Version, versionName: string | null, staleMs: number): void;
   /** Drops the key's copy, even a pending one. Called when this node writes the key. */
   drop(key: string): void;
@@ -70,7 +70,6 @@ export interface NearCopiesParts {
   readonly staleMsMax: number;
   /** How many replicas hold a write when it is acknowledged. */
   readonly acknowledgedBy: number;
-  /** @param onLost called whenever the replica's backing becomes invalid */
   readonly createChannel: (onLost: () => void) => ReplicaChannel;
   readonly hooks: Pick<Hooks, "sizes" | "holds">;
 }
@@ -81,7 +80,7 @@ const SLEEP_MS_MAX = 10;
 /** The memory overhead of a copy, in addition to that of a record. */
 const COPY_BYTES = 400;
 
-/** Estimates a copy's heap size. A shared hit holds the value a second time. */
+/** Estimates a copy's heap size. If its reads share one decoded result, that holds the value a second time. */
 function bytesOfCopy(key: string, { json, shared }: NearCopy): number {
   return COPY_BYTES + heapBytesOf({ key, value: json }) * (shared === null ? 1 : 2);
 }
@@ -142,7 +141,7 @@ class NearCopyTable implements NearCopies {
   peek(key: string): { readonly version: Version; readonly untilMs: number } | undefined {
     const copy = this.copies.peek(key);
     if (copy === undefined) return undefined;
-    // A read trusts the cached time and recomputes it only afterwards, so the later of the two applies.
+    // Reads trust the cached time until it has passed, so report the later of the cached and the recomputed time.
     const knownMs = this.servedUntilMs[this.copies.slotOf(key) as number] ?? 0;
     return { version: copy.version, untilMs: Math.max(knownMs, this.findServedUntil(copy)) };
   }
@@ -150,11 +149,11 @@ class NearCopyTable implements NearCopies {
   offer(key: string, json: string, version: Version, versionName: string | null, staleMs: number): void {
     const { staleMsMax, placement, self, mayVote, store, rpc, values, ttl } = this.options;
     const monoMs = this.awakeMs();
-    // Give up an old watch, which some replicas never responded to.
+    // Give up a pending near copy that some replicas have not confirmed within `staleMsMax`.
     if (monoMs - (this.watches.get(key)?.sentMs ?? monoMs) >= staleMsMax) this.endWatch(key);
     const known = this.copies.peek(key) ?? this.watches.get(key);
     if (known !== undefined && compareVersions(known.version, version) >= 0) return;
-    // Drop the older copy now, because a replica backs only one version and reads must not go back in time.
+    // Drop the older copy now, because a replica tracks only one version per peer, and reads must not go back in time.
     this.drop(key);
     const { nodes: replicas, groups } = placement.quorumsOf(key);
     // Make no copies during a membership change, when write quorums differ.
@@ -217,7 +216,7 @@ class NearCopyTable implements NearCopies {
     this.endWatch(key);
   }
 
-  /** Asks the other replicas to back the watch's copy. */
+  /** Asks the other replicas to confirm the pending copy, and to send an invalidation when it changes. */
   private startWatch(key: string, watch: Watch, others: readonly string[]): void {
     const { rpc, recordsMax } = this.options;
     this.watches.set(key, watch);

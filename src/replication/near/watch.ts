@@ -18,10 +18,9 @@ export interface NearCopy {
   readonly staleMsMax: number;
   /** The result that all reads share, if the value is immutable. If null, each read decodes its own value. */
   readonly shared: Hit<unknown> | null;
-  /** When the copy expires, on the monotonic clock. */
   deadlineMs: number;
   readonly backing: Backing[];
-  /** This node is one of the replicas, and backs the copy itself. */
+  /** True if this node is one of the key's replicas, and so sees changes of the value itself. */
   readonly isReplicaHere: boolean;
 }
 
@@ -43,7 +42,7 @@ export interface WatchOptions {
   readonly onShorter: () => void;
 }
 
-/** A pending near copy, whose replicas have been asked to back it. */
+/** A near copy that cannot be served yet, because it waits for confirmations from the key's replicas. */
 export class Watch {
   readonly request: number;
   readonly sentMs: number;
@@ -85,7 +84,7 @@ export class Watch {
     this.settle();
   }
 
-  /** Installs the copy once enough replicas back it and its deadline is known. Later backers still count. */
+  /** Installs the copy once enough replicas have confirmed it and its expiry is known. Later confirmations still count. */
   settle(): void {
     const { copy, options } = this;
     const backed = copy.backing.length + (copy.isReplicaHere ? 1 : 0);

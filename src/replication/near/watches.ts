@@ -51,7 +51,6 @@ interface Channel {
   readonly id: number;
   /** The incarnation of the peer. */
   readonly holder: number;
-  /** How many invalidations were sent. */
   sequence: number;
   /** By key, the version that the peer has a copy of. */
   readonly watched: Map<string, Version>;

@@ -48,7 +48,10 @@ export interface CatchUpWatch {
   outdated(): readonly string[];
   /** True while this node has too few valid pulls to vote on any key. */
   isBlank(): boolean;
-  /** The list that this node reports to peers that pull from it: `missing`, or all nodes including itself while it is blank. */
+  /**
+   * The list that this node reports to peers that copy from it: `missing`, or all nodes including itself while it may vote on no
+   * key.
+   */
   reserves(): readonly string[];
   /** The result of the last pull from the peer, whether or not it counts. */
   lastGift(peer: string): Pulled | undefined;
@@ -97,8 +100,8 @@ export function createCatchUp(
     if (isDone && membership.configuration.previous === null) return;
     if (pulled.incarnation < incarnations.latestOf(peer)) return;
     const before = pulledFrom.get(peer);
-    // Keep the earlier pull unless the new one is more complete. A later pull shows later restarts, which would expire other
-    // pulls.
+    // Keep the earlier pull unless the new one is more complete. A later pull reveals later restarts, which would invalidate the
+    // pulls from other peers.
     if (
       before !== undefined &&
       before.missing.length <= pulled.missing.length &&
@@ -173,7 +176,7 @@ class CatchUpRules {
   private readonly state: Atom<CacheState>;
   private readonly membership: Membership;
   private readonly needed: number;
-  /** With at most this many peers missing, every key still has `needed` other replicas that are not missing. */
+  /** How many peers may be missing while every key still has `needed` other replicas to copy from. */
   private readonly spare: number;
 
   constructor(self: string, state: Atom<CacheState>, membership: Membership, needed: number) {

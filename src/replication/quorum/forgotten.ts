@@ -6,8 +6,9 @@ import type { Version } from "../../base/version.ts";
 import type { QuorumCall } from "./quorum-call.ts";
 
 /**
- * Returns the version that a replica reports for a key without a record, or null if it has forgotten nothing. Readers receive
- * `Store.forgotten`. Writers receive `Store.forgottenEver`, so that they sort after every load that a reader has begun.
+ * Returns the version that a replica reports for a key without a record, or null if it has garbage collected nothing. Readers
+ * receive `Store.forgotten`. Writers receive `Store.forgottenEver`, so that their writes sort after every load that a reader has
+ * begun.
  */
 export function forgottenVersion(counter: number, node: string, incarnation: number): Version | null {
   return counter === 0 ? null : { counter, node, incarnation };

@@ -11,7 +11,6 @@ import type { PolicyParameter } from "../../base/policy-parameters.ts";
 import type { CacheState, NodeInfo, NodeStatus } from "../../base/state.ts";
 import { after } from "../../base/timers.ts";
 
-/** The parameter of policies whose reads can be hedged. */
 export const HEDGE: PolicyParameter = {
   name: "hedge",
   summary:
@@ -29,7 +28,6 @@ export interface Hedging {
    */
   order(targets: readonly string[]): readonly number[];
   nowMs(): number;
-  /** Records the latency of a replica's read response. */
   note(latencyMs: number): void;
   /** Calls back once, when it is time to contact the remaining replicas. */
   later(widen: () => void): TimerHandle;

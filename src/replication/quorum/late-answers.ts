@@ -28,7 +28,7 @@ export interface LateAnswersOptions {
   readonly lateMsMax: number;
   /** The limit on awaited calls. Beyond it, the oldest is given up. */
   readonly waitingMax: number;
-  /** Nodes outside this fence are not awaited. */
+  /** Identifies the absent nodes that are excluded. Their responses are not awaited. */
   readonly fence?: { excludes(node: string): boolean } | undefined;
 }
 
@@ -37,7 +37,6 @@ export function createLateAnswers(
   clock: Clock,
   { patienceMs, lateMsMax, waitingMax, fence }: LateAnswersOptions,
 ): LateAnswers {
-  /** The awaited calls, oldest first. */
   const waiting = new Set<AwaitedCall>();
   const isFenced = (node: string): boolean => fence?.excludes(node) === true;
   let timer: TimerHandle | null = null;
@@ -47,7 +46,7 @@ export function createLateAnswers(
     one.giveUp();
   }
 
-  /** Ends the waits that began before the fence was sealed. */
+  /** Stops waiting for responses from nodes that have since been excluded as absent (fenced). */
   function giveUpOnFenced(): void {
     for (const one of waiting) {
       if (!one.silent.some(isFenced)) return;

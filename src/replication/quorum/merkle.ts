@@ -27,7 +27,6 @@ interface Digest {
   readonly low: number;
 }
 
-/** Returns the sixteen subranges of a range. */
 export function childPaths({ depth, bits }: TreePath): TreePath[] {
   const paths: TreePath[] = [];
   for (let branch = 0; branch < BRANCHES; branch++)
@@ -62,7 +61,6 @@ export class MerkleTree {
     this.stale = new Uint8Array(indexOf(depth, 0));
   }
 
-  /** @param hash the hash of the record's key */
   replace(before: CacheRecord | undefined, after: CacheRecord | undefined, hash: number): void {
     if (before !== undefined) this.add(before, hash, -1);
     if (after !== undefined) this.add(after, hash, 1);
@@ -154,7 +152,6 @@ function placeOf(depth: number, bits: number): number {
   return STRIDE * indexOf(depth, bits);
 }
 
-/** @param hash the hash of the record's key */
 function digestOf({ counter, revision }: Version, incarnationNumber: number, hash: number): Digest {
   const writer =
     revision === undefined ? incarnationNumber : mix32(incarnationNumber + digestOfRevision(revision));

@@ -8,7 +8,7 @@ export function newestRecord(replies: readonly (ReplyMessage | null)[]): CacheRe
   for (const reply of replies) {
     if ((reply?.type !== "read-reply" && reply?.type !== "policy-reply") || reply.record === null) continue;
     const order = newest === null ? 1 : compareVersions(reply.record.version, newest.version);
-    // Between equal versions, prefer the record with a value over the stub left by an eviction.
+    // If two replicas report the same version, prefer the one with a value, because the other has evicted it.
     if (order > 0 || (order === 0 && newest?.value === null)) newest = reply.record;
   }
   return newest;

@@ -34,7 +34,7 @@ export interface Granted {
 export interface QuorumCallOptions {
   /** The replicas to ask, which may include this node. Default: the present replicas of the key. */
   readonly targets?: readonly string[] | undefined;
-  /** Further replicas to which the targets pass the request on. All of them are needed, so errors name them too. */
+  /** Further replicas to which the targets forward the request. All of them are needed, so errors name them too. */
   readonly passesThrough?: readonly string[] | undefined;
   /** How many must answer. During a change of members, each of the two groups of replicas needs this many. */
   readonly needed: number;
@@ -159,7 +159,7 @@ export class QuorumCall implements PendingCall {
     if (!hooks.maybe("skip-own-vote")) this.askSelf();
     this.dropOutdated();
     this.settle();
-    // A write that this node's own copy has completed must still reach the other replicas.
+    // If this node's own copy was enough to complete the write, the write must still be sent to the other replicas.
     const mustSpread =
       this.isComplete && this.lingers && this.request.type === "store" && this.replies.includes(null);
     if (this.resolve === null && !mustSpread) return;
@@ -326,12 +326,14 @@ export class QuorumCall implements PendingCall {
   onOutdated(from: string): void {
     if (this.replies[this.targets.indexOf(from)] !== null) return;
     this.host.hooks.sometimes("outdated-answer");
-    // Limit immediate retries, because an incarnation that was declared over keeps responding until it learns of that.
+    // Limit immediate retries, because a node that was declared dead keeps responding from its old incarnation until it finds
+    // out.
     if (++this.outdatedAnswers <= OUTDATED_MAX) this.sending.to(from);
   }
 
   onReset(peer: string): void {
-    // The peer may restart within the deadline, and the next resend will reach it. Meanwhile, try the spared replicas.
+    // The peer may restart within the deadline, and the next resend will reach it. Meanwhile, try the replicas that hedging has
+    // not contacted yet.
     if (this.sending.isSparing && this.unanswered().includes(peer)) this.sending.toSpared(this.isSilent);
     if (!this.isOver) this.whenReset?.(peer);
   }

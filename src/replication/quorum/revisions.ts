@@ -28,27 +28,31 @@ export interface Revisions {
   after(seen: Version | null, reason: Reason, forgotten?: number): Version;
 }
 
-/** Fills have revision numbers from this value up, and touches have lower ones. */
+/** Revision numbers from this value up belong to loaded values (fills). Lower ones belong to TTL changes (touches). */
 const FILL_STEP = 4_294_967_296;
 /**
- * The last touch number, which a node reaches after weeks of load. Further touches nest under this placeholder revision, as they
- * would under a load. The placeholder sorts before all real revisions with its number.
+ * The highest revision number for a touch (a TTL change), which a node reaches after weeks of heavy traffic. Further touches are
+ * nested in a placeholder revision with this number, as they would be in a load. The placeholder sorts before all real revisions
+ * with that number.
  */
 const LAST_TOUCH = FILL_STEP - 1;
 /**
- * From this number on, a node numbers its fills with a separate counter. Its main counter jumps to the numbers that it sees, so
- * it could wrap around to the number of one of its own fills.
+ * From this number on, a node numbers its loaded values with a separate counter. Its main counter jumps to the numbers that it
+ * sees, so it could wrap around and repeat a number that the node has used.
  */
 const HIGH_NUMBER = FILL_STEP / 2;
 /**
- * After this many fills on top of one write, revision numbers would be inexact, so the next fill takes the next counter. It still
- * sorts before a concurrent write with that counter.
+ * After this many loads on top of one write, revision numbers would exceed the safe integers, so the next load takes the next
+ * version counter. It still sorts before a concurrent write with that counter.
  */
 const FILLS_MAX = 2_097_150;
 
-/** Burial numbers start here, above the number of every touch. */
+/**
+ * The first revision number for a burial, the tombstone of an expired or evicted value. It is above the number of every TTL
+ * change.
+ */
 const BURIAL = 4_503_599_627_370_496;
-/** Misses use the numbers from here up to `BURIAL`. */
+/** The first revision number for the tombstone that a read writes when it finds an evicted value. The range ends at `BURIAL`. */
 const MISS = BURIAL / 2;
 
 /** A placeholder author that sorts before every node. */
@@ -59,7 +63,7 @@ function loadOf(met: Revision | undefined): Revision {
   return met !== undefined && met.number >= FILL_STEP ? met : { number: FILL_STEP, ...NOBODY };
 }
 
-/** Whether a read wrote `version` because it missed the value of `evicted`. */
+/** Whether `version` is the tombstone that a read wrote because the value of version `evicted` had been evicted. */
 export function isMissOf(version: Version | null, evicted: Version): boolean {
   const touch = version?.revision?.touch;
   if (version === null || touch === undefined || touch.number < MISS || touch.number >= BURIAL) return false;
@@ -92,7 +96,10 @@ export function createRevisions(self: string, incarnation: number): Revisions {
     return number < LAST_TOUCH ? touch : { number: LAST_TOUCH, ...NOBODY, touch };
   }
 
-  /** A burial is encoded as a touch that sorts after all real touches of the load. */
+  /**
+   * Returns the revision for the tombstone of an expired or evicted value. It is encoded as a TTL change that sorts after all
+   * real ones of the same load.
+   */
   function burialAfter(met: Revision | undefined, first = BURIAL): Revision {
     return { ...loadOf(met), touch: { number: first + numberAfter(0), node: self, incarnation } };
   }

@@ -30,7 +30,6 @@ export class Sending {
     this.targets = targets;
   }
 
-  /** Whether the request has been sent to any peer. */
   get hasBegun(): boolean {
     return this.frame !== null;
   }
@@ -83,7 +82,7 @@ export class Sending {
       hedging.note(hedging.nowMs() - askedMs);
   }
 
-  /** Cancels the hedging timer, so that the spared replicas are not contacted. */
+  /** Cancels the hedging timer, so that the remaining replicas are not contacted. */
   cancel(): void {
     this.hedge?.cancel();
     this.hedge = null;

@@ -4,7 +4,6 @@ import { type CacheState, recordsOf } from "../../base/state.ts";
 import type { Membership } from "../membership/membership.ts";
 import { isShared } from "./shared-trees.ts";
 
-/** This node's records of the keys that it shares with a peer. */
 export interface SharedRecords {
   /** Whether the store has too many records to sort them in one step. */
   isLarge(): boolean;
@@ -46,7 +45,7 @@ export function createSharedRecords(
       );
     },
     sample(peer) {
-      // A sample starts a new pull, so discard the previous pull's key list.
+      // Each pull starts by requesting a sample record, so discard the previous pull's key list.
       sorted.delete(peer);
       const found = recordsOf(state)
         .page({}, recordsMax)

@@ -19,7 +19,10 @@ interface Trees extends Sums {
   with(peer: string): MerkleTree;
 }
 
-/** A depth of 4 gives 65,536 leaves. A store that fills in hash order is dense in some ranges long before it is full. */
+/**
+ * The tree depth for a large store, which gives 65,536 leaves. A store that is filled in hash order has dense ranges long before
+ * it is full.
+ */
 const LARGE_DEPTH = 4;
 
 /** The trees are built on first use and after each membership change. In between, they are updated incrementally. */
@@ -87,7 +90,7 @@ export function createSharedTrees(
   return {
     with: (peer) => current()?.with(peer) ?? null,
     note(changes, before, after) {
-      // Recomputing a single leaf in each repair round is cheaper than updating it on every write.
+      // A tree of depth 0 has a single leaf. Recomputing it in each repair round is cheaper than updating it on every write.
       if (depth === 0 || membership.epoch !== epoch) index.discard();
       else index.note(changes, before, after);
       // Build the deep trees of a growing store now, while that still fits into one step.

@@ -3,11 +3,9 @@ import type { Owners } from "../../base/configuration.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 
 export interface Answers {
-  /** The response of each target, or null if it has not responded. */
   readonly replies: readonly (ReplyMessage | null)[];
   /** The replica groups, as indexes into `replies`. */
   readonly groups: Owners["groups"];
-  /** The number of responses needed from each group. */
   readonly needed: number;
 }
 
@@ -34,7 +32,6 @@ export function verdictOf(
   return isComplete ? "complete" : null;
 }
 
-/** Whether every group has enough responses that satisfy `counts`. */
 export function hasQuorum(
   { groups, replies, needed }: Answers,
   counts: (reply: ReplyMessage, place: number) => boolean,
@@ -49,7 +46,6 @@ export function hasQuorum(
   });
 }
 
-/** Whether enough replicas of every group have answered or may still do so. */
 export function canHaveQuorum(
   { groups, replies, needed }: Answers,
   mayAnswer: (place: number) => boolean,

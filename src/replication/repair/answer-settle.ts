@@ -19,8 +19,8 @@ export function answerSettle(
   if (!own.every(isHeld)) hooks.sometimes("settled-late");
   takeOver(own, () => {
     if (membership.epoch !== epoch) return;
-    // Evict the local values too. Once a stub is forgotten, nothing else would keep them from returning from this store or its
-    // log.
+    // Evict the values that the peer has evicted. Once the records of those evictions are dropped, nothing else would stop the
+    // values from returning from this store or its log.
     const stubs = own.filter((record) => store.isStub(record));
     if (stubs.length > 0) store.evictLike(stubs);
     if (evictions === undefined) reply();

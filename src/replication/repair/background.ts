@@ -13,18 +13,15 @@ import type { StatisticsReport } from "../../base/observe/statistics.ts";
 export type BackgroundWork = "expiry" | "health" | "statistics" | "repair" | "hints";
 
 export interface BackgroundKit extends PolicyKit {
-  /** See `Policy.hasFixedOwners`. */
   readonly hasFixedOwners: boolean;
-  /** See `Policy.endsWithOperations`. */
   readonly endsWithOperations: boolean;
   readonly membership: Membership;
   readonly handover: HandoverWatch;
-  /** Undefined unless the node has both eviction and a write-ahead log. */
+  /** Persists evictions. Undefined unless the node has both eviction and a write-ahead log. */
   readonly evictions?: EvictionLog | undefined;
   readonly statistics: () => StatisticsReport;
 }
 
-/** The message that a process schedules for itself to start its next round. */
 export interface Reminder {
   readonly type: string;
 }
@@ -37,11 +34,9 @@ export type BackgroundProcess = ProcessSpec<Reminder, undefined, undefined>;
 /** The restart backoff. The work is never urgent, so it waits from one second up to half a minute. */
 const BACKOFF = { initial: 1000, max: 30_000, factor: 2 };
 
-/** A process that calls `work` after `firstMs`, and then every `everyMs`. */
 export function createPeriodicProcess(options: {
   readonly name: BackgroundWork;
   readonly emit: BackgroundKit["emit"];
-  /** The type of the message that starts a round. */
   readonly reminder: string;
   readonly everyMs: number;
   readonly firstMs: number;

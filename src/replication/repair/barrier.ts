@@ -31,18 +31,20 @@ interface WorkReport {
   readonly lastRequest: number;
 }
 
-/** One node's progress through the barrier. */
 interface NodeProgress {
   readonly incarnation: number;
   /** The barrier waits for the node's work that began before this time. */
   readonly untilMs: number;
-  /** The last request number to ignore. Null until the first of the two waits has ended. */
+  /**
+   * The node's last request number once its earlier work had finished, or null until then. All nodes will ignore its requests up
+   * to this number.
+   */
   readonly lastRequest: number | null;
   readonly isOver: boolean;
 }
 
 const KIND = "barrier";
-/** The key of a request from a barrier that leaves out fenced nodes. */
+/** The `key` field of a barrier request, if the barrier leaves out absent (fenced) nodes. */
 const FENCED = "fenced";
 
 /** The number of unanswered requests per node whose responses are still accepted. */
@@ -63,7 +65,6 @@ export function barrierNodesOf({
 }
 
 export class Barrier implements PendingCall {
-  /** When the barrier began, on the monotonic clock. */
   readonly beganMs: number;
   private readonly kit: BackgroundKit;
   private readonly seal: string | null;
@@ -227,7 +228,8 @@ function ignoreFinished({ rpc }: PolicyKit, over: readonly FinishedRequests[]): 
 }
 
 function workReportOf({ clock, rpc, underWay, fence, hints }: PolicyKit): WorkReport {
-  // Hints for a fenced node would hold up the barrier. Repair brings it those records.
+  // Drop the writes that are kept for excluded nodes (hints), because the barrier would wait for them. Repair brings those nodes
+  // the records later.
   if (fence !== undefined && fence.seal() !== null) hints.keepFor((node) => !fence.excludes(node));
   const sinceMs = underWay.oldestMs();
   return {

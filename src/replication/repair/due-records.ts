@@ -17,7 +17,6 @@ export interface DueRecords {
   begin(): void;
   /** Scans the next records. Returns false if the scan has ended, or must wait for `found` to be consumed. */
   goOn(): boolean;
-  /** Whether the current scan has records left to check. */
   isUnderWay(): boolean;
   giveUp(): void;
 }

@@ -20,14 +20,14 @@ const LONG_MS = 8000;
 export interface EarlyEnd {
   /** Whether capacity is short and the record is no longer needed, so that it may be collected early. */
   isUseless(record: CacheRecord, nowMs: number): boolean;
-  /** Whether capacity is short enough for this node to settle records early, given its rank among the key's replicas. */
+  /** Whether capacity is so short that this node should start collecting tombstones early, given its rank among the key's replicas. */
   isDue(place: number): boolean;
   /**
-   * Starts or advances a barrier if one is needed.
-   * @param oldest the oldest settled record
+   * Starts or advances a barrier, the wait for all nodes' earlier work, if one is needed.
+   * @param oldest the oldest record that all replicas have confirmed
    */
   goOn(oldest: Settled | undefined): void;
-  /** Records that were settled before this monotonic time may be dropped at once. */
+  /** Records that all replicas confirmed before this monotonic time may be dropped at once. */
   settledUntilMs(): number;
   /** Whether a barrier is in progress, so that `goOn` should be called again soon. */
   isWaiting(): boolean;
@@ -45,7 +45,10 @@ export function createEarlyEnd(kit: BackgroundKit): EarlyEnd {
   );
 
   const shortShare = sizeOf(hooks, "shortPercent") / 100;
-  /** The threshold depends on the replica's rank: the second acts at half of `shortShare`, and the third at a third. */
+  /**
+   * Replicas start one after another: the first when the free share falls below `shortShare`, the second at half of that, and the
+   * third at a third.
+   */
   const isShort = (place = 0): boolean =>
     endsWithOperations &&
     (Math.min(store.freeShare(), store.freeStubShare()) < shortShare / (place + 1) || store.isHeapShort());
@@ -58,7 +61,8 @@ export function createEarlyEnd(kit: BackgroundKit): EarlyEnd {
   return {
     isUseless({ key, value, expireAtMs }, nowMs) {
       if (!isShort()) return false;
-      // A generation's tombstone is needed for as long as the generation would have lasted.
+      // The tombstone of a generation key identifies the current generation of a namespace or tag, so it is never collected
+      // early.
       return value === null ? !isGenerationKey(key) : expireAtMs + spareMs <= nowMs;
     },
     isDue: isShort,

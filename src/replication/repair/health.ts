@@ -10,7 +10,6 @@ import {
   somewhereWithin,
 } from "./background.ts";
 
-/** Maps each peer to its index in a ping round. */
 type Peers = ReadonlyMap<string, number>;
 
 /**
@@ -35,7 +34,6 @@ export function createHealthProcess(
       const changed = current.nodes.withMutations((draft) => {
         for (const [nodeId, place] of peers) {
           const node = draft.get(nodeId);
-          // Skip a peer that has left the cluster meanwhile.
           if (node === undefined) continue;
           const latencyMs = latencies[place] ?? null;
           const next =

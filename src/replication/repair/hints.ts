@@ -10,7 +10,10 @@ import {
 } from "./background.ts";
 import { IN_FLIGHT } from "../../base/in-flight.ts";
 
-/** A reachable replica should accept at least one of its hints within this many rounds. */
+/**
+ * A hint is a write that is kept for a replica that missed it. A reachable replica should accept at least one within this many
+ * rounds.
+ */
 const LONG_ROUNDS = 3;
 
 /** A value with more characters than this may take longer than one round to transfer. */

@@ -12,18 +12,14 @@ import type { Steps } from "../../base/steps.ts";
 import type { SharedRecords } from "../quorum/shared-records.ts";
 import type { SharedTrees } from "../quorum/shared-trees.ts";
 
-/** The dependencies of both sides of a pull or tree comparison. */
 export interface PullHost {
   readonly rpc: Rpc;
   /** Stores the records, and calls back, possibly later, with whether all of them could be stored. */
   readonly takeOver: (records: readonly CacheRecord[], done: (isWhole: boolean) => void) => void;
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;
-  /** Returns this node's membership epoch. */
   readonly epoch: () => number;
-  /** Returns this node's votes on the next configuration. */
   readonly votes: () => Votes;
-  /** Returns the other nodes in this node's configuration. */
   readonly others: () => readonly string[];
   /** Returns the records. Unlike a read from the store, this does not count as a use for eviction. */
   readonly records: () => CacheState["records"];
@@ -31,7 +27,7 @@ export interface PullHost {
   readonly trees: SharedTrees;
   readonly steps: Steps;
   readonly store: Store;
-  /** Undefined unless the node has both eviction and a write-ahead log. */
+  /** Persists evictions. Undefined unless the node has both eviction and a write-ahead log. */
   readonly evictions?: EvictionLog | undefined;
   /** The highest counter that this node has promised not to vote for; 0 for none. */
   readonly promised: () => number;

@@ -25,7 +25,6 @@ export class PullSession implements PendingCall {
   /** True while a received page is being stored. */
   isTakingOver = false;
   isOver = false;
-  /** When the pull began, on the monotonic clock. */
   readonly beganMs: number;
   private readonly host: PullHost;
   private readonly onEnd: () => void;
@@ -62,7 +61,6 @@ export class PullSession implements PendingCall {
     return this.request.request + (this.byTrees?.answered ?? 0);
   }
 
-  /** Sends the current request, for the first time or again. */
   send(): void {
     if (this.isComparing) this.byTrees?.urge();
     else this.host.rpc.send(this.peer, this.frame);
@@ -195,8 +193,8 @@ function pageFor(
   request: PullRequest,
 ): Pick<PullReply, "records" | "coveredTo"> {
   if (isRollCall(request)) return { records: [], coveredTo: null };
-  // Send one record, because an earlier release would take an empty first page for an empty store. It then continues in key
-  // order.
+  // Send one record, because an earlier release would take an empty first page for an empty store. Such a release then continues
+  // in key order.
   if (request.after === null && host.shared.isLarge())
     return { records: host.shared.sample(from), coveredTo: NO_KEY };
   const held = new Map<string, Version>(request.held.map(({ key, version }) => [key, version]));
@@ -219,7 +217,6 @@ function pageFor(
   return { records, coveredTo };
 }
 
-/** Responds to a pull request. */
 export function answerPull(host: PullHost, from: string, request: PullRequest): PullReply {
   const { catchUp, incarnations } = host;
   const { records, coveredTo } = pageFor(host, from, request);
@@ -235,7 +232,8 @@ export function answerPull(host: PullHost, from: string, request: PullRequest): 
     coveredTo,
     missing: catchUp.reserves(),
     votes: host.votes(),
-    // A promise must not pass for a dropped tombstone, or no backup could be imported after an election.
+    // Report a counter that was only promised as `promised`. As `forgotten` it would suggest dropped tombstones, and no backup
+    // could be imported after an election.
     ...(highest > 0 && (forgotten > 0 ? { forgotten: highest } : { promised: highest })),
   };
 }

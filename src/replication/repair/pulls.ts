@@ -87,7 +87,6 @@ export function createPulls(host: PullHost): Pulls {
   };
 }
 
-/** Returns when the oldest unfinished session began, or Infinity if there is none. */
 export function oldestSession(
   sessions: Iterable<{ readonly isOver: boolean; readonly beganMs: number }>,
 ): number {

@@ -10,7 +10,7 @@ import type { PullHost } from "./pull-host.ts";
 
 export interface RepairHost extends PullHost {
   readonly pulls: Pulls;
-  /** Checks whether there is any node to catch up with. See `Arrival`. */
+  /** Checks whether this node should stop waiting to catch up, because no node has data for it. See `Arrival`. */
   readonly seekVotes: () => void;
   /** Does the periodic membership work, such as completing a change whose coordinator has failed. */
   readonly tendMembers: () => void;

@@ -5,12 +5,11 @@ import type { BackgroundKit } from "./background.ts";
 import { sizeOf } from "../../base/hooks.ts";
 import { RECORD_CHARACTERS } from "./pull-host.ts";
 
-/** One round of settling: asks each replica to store and confirm the records that it owns. */
+/** One round of tombstone collection: asks each replica to store and confirm the records that it owns. */
 export class SettleBatch implements PendingCall {
   readonly records: readonly CacheRecord[];
-  /** When the batch began, on the monotonic clock. */
   readonly sinceMs: number;
-  /** The latest time at which the collector gives up on this batch: its first round that is at least one period later. */
+  /** The latest time at which tombstone collection gives up on this batch, which is its first round after a full period. */
   readonly waitsUntilMs: number;
   readonly answers = new Map<string, SettleReply>();
   private readonly kit: BackgroundKit;
@@ -84,7 +83,6 @@ export function firstOf(
   return records.slice(0, count);
 }
 
-/** Appends the item to the replica's list. */
 export function push<T>(byReplica: Map<string, T[]>, replica: string, item: T): void {
   const items = byReplica.get(replica);
   if (items === undefined) byReplica.set(replica, [item]);

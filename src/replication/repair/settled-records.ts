@@ -5,7 +5,7 @@ import type { HeldVersion } from "../../base/messages.ts";
 
 /** A record that every replica of its key has held. */
 export interface Settled extends HeldVersion {
-  /** When the record was settled, on the monotonic clock. */
+  /** When all replicas had confirmed the record, on the monotonic clock. */
   readonly sinceMs: number;
 }
 
@@ -34,7 +34,7 @@ export class SettledRecords {
     return this.sinceMs(key, version) !== null;
   }
 
-  /** Returns when this version of the key was settled, or null if it was not. */
+  /** Returns when all replicas confirmed this version of the key, or null if they have not. */
   sinceMs(key: string, version: Version): number | null {
     const entry = this.partOf(key).get(key);
     return entry !== undefined && compareVersions(entry.version, version) === 0 ? entry.sinceMs : null;

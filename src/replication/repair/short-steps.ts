@@ -2,7 +2,6 @@ import type { Clock } from "@phyxius/clock";
 
 /** After this long, a step yields to other work. */
 const STEP_MS = 2;
-/** The pause between two steps, in which other work runs. */
 export const PAUSE_MS = 10;
 /** Scans may use at most 1 / `SHARE` of the node's time. */
 const SHARE = 20;
@@ -14,18 +13,13 @@ const WORK_MS_MAX = 50;
  * simulations time stands still during a step, so this limits nothing there.
  */
 export interface ShortSteps {
-  /** Starts timing a step. */
   begin(): void;
-  /** Whether the current step has used up its time. */
   isLong(): boolean;
   end(): void;
-  /** Ends a scan, and starts the rest period. */
   rest(): void;
-  /** Whether the rest period is over. */
   mayBegin(): boolean;
 }
 
-/** @param restMsMax the longest rest between two scans */
 export function createShortSteps(clock: Clock, restMsMax: number): ShortSteps {
   const nowMs = (): number => clock.now().monoMs;
   let stepMs = 0;

@@ -7,7 +7,6 @@ import { createHintsProcess } from "./hints.ts";
 import { createRepairProcess, type RepairHost } from "./repair.ts";
 import { createStatisticsProcess } from "./statistics.ts";
 
-/** The process factory for each kind of background work. */
 export type BackgroundProcesses = Readonly<
   Record<BackgroundWork, (kit: BackgroundKit, host: RepairHost) => BackgroundProcess>
 >;
@@ -28,7 +27,6 @@ export interface Background {
   readonly stop: () => Promise<void>;
 }
 
-/** Starts a supervised process for each kind of work. */
 export function startBackground(
   works: readonly BackgroundWork[],
   kit: BackgroundKit,

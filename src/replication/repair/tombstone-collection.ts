@@ -31,7 +31,10 @@ import { HEAP_BYTES } from "../../storage/store/heap-budget.ts";
 /** A record that is still not handled after this many rounds is reported as overdue. */
 const LATE_ROUNDS = 3;
 
-/** An entry takes about 200 bytes, so all of them take up to a tenth of the heap. */
+/**
+ * The limit on confirmed records that wait to be dropped. Each takes about 200 bytes, so together they take up to a tenth of the
+ * heap.
+ */
 const SETTLED_MAX = HEAP_BYTES / 2048;
 
 export interface CollectionStep {
@@ -42,7 +45,10 @@ export interface CollectionStep {
   readonly isWaiting?: boolean;
 }
 
-/** Returns a function to call periodically. Each call settles due records and drops settled ones, in a step of bounded length. */
+/**
+ * Returns a function to call periodically. Each call takes a bounded step: it asks the replicas to confirm due tombstones, and
+ * drops confirmed ones.
+ */
 export function createTombstoneCollection(kit: BackgroundKit): () => CollectionStep {
   const collector = new TombstoneCollector(kit);
   return () => collector.step();
@@ -159,7 +165,8 @@ class TombstoneCollector {
       if (expireAtMs + graceMs / 2 > nowMs) continue;
       const sinceMs = this.settled.sinceMs(key, version);
       const place = membership.ownersOf(key).indexOf(self);
-      // Replicas of lower rank start later, and may have only just started.
+      // How many grace periods may pass before the record is overdue. Replicas further down the key's list start collecting it
+      // later.
       const graces = place === 0 ? 0.5 : place + 1;
       if (sinceMs === null)
         count += !isWorking && place >= 0 && expireAtMs + graces * graceMs <= nowMs ? 1 : 0;
@@ -173,8 +180,8 @@ class TombstoneCollector {
   }
 
   /**
-   * Starts settling the next due records. Keys with a single replica settle at once, so the loop continues while the step has
-   * time.
+   * Asks the replicas to confirm the next due records. Keys with a single replica need no request, so the loop continues while
+   * the step has time.
    */
   private askNext(): void {
     while (this.mayAsk() && !this.steps.isLong()) {
@@ -237,7 +244,7 @@ class TombstoneCollector {
     const dropped: Settled[] = [];
     let replaced = 0;
     let isMore = false;
-    // With a fence, waiting is not enough: only a barrier shows that the other nodes still have it.
+    // While absent nodes are fenced off, waiting is not enough. Only a barrier confirms that all other nodes still exclude them.
     const waitMs = this.isFenced() ? Infinity : timing.graceMs / 2;
     for (const entry of this.settled.entries()) {
       if (entry.sinceMs + waitMs > monoMs && entry.sinceMs >= this.early.settledUntilMs()) break;
@@ -263,7 +270,6 @@ class TombstoneCollector {
     return { dropped: this.forget(dropped), isMore };
   }
 
-  /** Drops the records at all replicas. Returns how many this node has dropped. */
   private forget(dropped: readonly Settled[]): number {
     const { hooks, rpc, store, incarnation } = this.kit;
     this.settled.trim();

@@ -28,7 +28,6 @@ export function firstRangesFor(host: Pick<PullHost, "others">, peer: string): Tr
 }
 
 export class TreePull implements PendingCall {
-  /** The number of responses received. */
   answered = 0;
   private readonly host: PullHost;
   private readonly peer: string;

@@ -17,7 +17,10 @@ import type {
 import { type PullHost, RECORD_CHARACTERS } from "./pull-host.ts";
 import { firstRangesFor } from "./tree-pull.ts";
 
-/** After this many listed keys without a newer one, the peer is the one that is behind, so stop. The next session resumes there. */
+/**
+ * A session stops after the peer has listed this many keys without a newer record, because then the peer is the one that is
+ * behind. The next session resumes there.
+ */
 const NAMED_IN_VAIN_MAX = 1024;
 
 /**
@@ -28,13 +31,11 @@ const NAMED_IN_VAIN_MAX = 1024;
 export class TreeSession implements PendingCall {
   readonly peer: string;
   isOver = false;
-  /** When the session began, on the monotonic clock. */
   readonly beganMs: number;
   private readonly host: PullHost;
   private request: RequestMessage | null = null;
   /** A stack of the ranges to compare. It stays small because the deepest are compared first. */
   private readonly open: TreePath[];
-  /** Keys to fetch. */
   private wanted: string[] = [];
   /** True if a response was so long that the peer may have truncated it. */
   private isCut: boolean;
@@ -57,7 +58,6 @@ export class TreeSession implements PendingCall {
     this.compared = host.hooks.witness?.compares(peer) ?? null;
   }
 
-  /** Sends the next request, or ends the session if none is left. */
   send(): void {
     const { rpc, hooks } = this.host;
     const tree = this.host.trees.with(this.peer);

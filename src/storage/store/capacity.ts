@@ -15,7 +15,7 @@ export interface CapacityOptions {
   readonly heapBytesPerKey?: number | undefined;
   /** Whether a full store rejects new keys or evicts values. Default: `refuse`. */
   readonly eviction?: Eviction | undefined;
-  /** With eviction, how many records without a value (stubs and tombstones) are kept in addition to `recordsMax`. */
+  /** With eviction, how many records without a value (of evicted or deleted keys) are kept in addition to `recordsMax`. */
   readonly stubsMax?: number | undefined;
 }
 
@@ -24,14 +24,16 @@ export interface Growth {
   readonly bytes: number;
 }
 
-/** Whether a transaction entry fits. `full`: not now, so the transaction is rejected. `small`: never, so the transaction is split. */
+/**
+ * Whether a transaction's log entry fits into the store. With `full` it does not fit now, and the transaction is rejected. With
+ * `small` it never fits, and the transaction is split.
+ */
 export type EntryCapacity = "enough" | "full" | "small";
 
 /** A full node may exceed its limits by this share, for deletions and for writes that other replicas have already accepted. */
 const RESERVE = 0.5;
 const HEAP_RESERVE = 0.25;
 
-/** The capacity calculations of a store. `Store` documents the methods that have the same names. */
 export class Capacity {
   private readonly evicts: boolean;
   private readonly recordsMax: number;

@@ -22,7 +22,6 @@ export class LruEvictor {
   /** The LRU order. Each slot is labelled with the hash of its key. */
   private readonly order = new SlotOrder();
 
-  /** Updates the LRU order after a record was put into `records`. */
   noteHeld(records: RecordMap, { key, value }: CacheRecord): void {
     if (value === null || key === LOG_KEY) this.noteDropped(records, key);
     else if (records.slotOf(key) === 0) records.markSlot(key, this.order.add(hashText(key)));

@@ -12,7 +12,6 @@ export class RecencyMap<Value> {
   /** The links of the list: for each slot, the next older and the next newer slot, or `NONE`. */
   private before = new Int32Array(SLOTS_MIN);
   private after = new Int32Array(SLOTS_MIN);
-  /** The slots of deleted keys, for reuse. */
   private readonly free: number[] = [];
   /** The least and the most recently used slot. */
   private first = NONE;
@@ -40,7 +39,6 @@ export class RecencyMap<Value> {
     return slot;
   }
 
-  /** Returns the key's slot without marking the key as used. */
   slotOf(key: string): number | undefined {
     return this.slots.get(key);
   }

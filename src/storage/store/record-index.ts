@@ -35,7 +35,6 @@ export class RecordIndex<Kind extends Sums> {
   private cursor: number | null = null;
   private isBuilding = false;
 
-  /** @param create returns an empty aggregate */
   constructor(state: Atom<CacheState>, steps: Steps, create: () => Kind) {
     this.state = state;
     this.steps = steps;

@@ -108,7 +108,6 @@ export function createValues(serializer: Serializer | undefined, limits: Limits)
   };
 }
 
-/** @throws InvalidArgumentError if the encoded value exceeds `valueBytesMax` */
 export function requireSize(text: string, { valueBytesMax }: Limits): void {
   // Fast path: a UTF-16 code unit takes at most three bytes in UTF-8.
   if (text.length * 3 <= valueBytesMax) return;

@@ -29,7 +29,6 @@ export interface StoreOptions extends CapacityOptions {
 /** How many expired values each write frees. More than one, so that values are freed faster than they are written. */
 export const FREED_PER_WRITE = 2;
 
-/** Uncommitted changes, and the records that result from them. */
 interface Draft {
   records: RecordMap;
   readonly changes: Change[];
@@ -38,7 +37,7 @@ interface Draft {
 export class StoreWriter {
   /** The LRU order, or null if eviction is off. */
   evictor: LruEvictor | null;
-  /** The uncommitted draft in which `together` collects the calls of `apply`. */
+  /** The uncommitted changes that `apply` has made during the running `together` call, or null. */
   pending: (Draft & { readonly written: CacheRecord[] }) | null = null;
   private readonly state: Atom<CacheState>;
   private readonly ttl: Pick<TtlClock, "nowMs">;
@@ -100,7 +99,7 @@ export class StoreWriter {
   }
 
   put(draft: Draft, stored: CacheRecord | undefined, record: CacheRecord): void {
-    // The first change gives the draft its own map, which later changes may mutate.
+    // The first change creates a map that belongs to this batch, so later changes may mutate it.
     draft.records =
       draft.changes.length > 0
         ? draft.records.putInPlace(record, recordsOf(this.state))
@@ -167,7 +166,7 @@ export class StoreWriter {
     return this.graceMs !== null && isForgotten(record, nowMs, this.graceMs);
   }
 
-  /** A transaction entry needs capacity as if it were a new key. */
+  /** Whether the store can take the record. A transaction's log entry needs capacity as if it were a new key. */
   hasCapacityFor(records: RecordMap, record: CacheRecord, stored: CacheRecord | undefined): boolean {
     if (record.key !== LOG_KEY || record.value === null) return this.capacity.takes(records, record, stored);
     return record.operation === ENTRY.repeated
@@ -185,14 +184,14 @@ export class StoreWriter {
 
   freeValue(draft: Draft, key: string): void {
     const stored = draft.records.get(key);
-    // A record that a flush has hidden loses its version too.
+    // A record that a flush has deleted, but not yet freed, is removed together with its version.
     if (stored === undefined) this.remove(draft, key);
     else this.put(draft, stored, { ...stored, value: null });
   }
 
   /**
-   * Frees the transaction entry once a later record exists. That record is the only proof that the entry must not be
-   * replayed, so the entry must be removed first.
+   * Removes the transaction's log entry once a later record exists. That record is the only proof that the entry must not be
+   * replayed, so the entry must be gone before the record can be dropped.
    */
   freeEntry(draft: Draft): void {
     if (this.entryPosition === null || draft.records.counterMax <= this.entryPosition) return;
@@ -281,7 +280,6 @@ export class StoreWriter {
     this.options.hooks?.onKey?.("near-limit", "");
   }
 
-  /** All records, including those of the pending draft. */
   latest(): RecordMap {
     return this.pending?.records ?? recordsOf(this.state);
   }

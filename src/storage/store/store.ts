@@ -23,14 +23,15 @@ export interface Store {
   observed(): RecordMap;
   /** Yields keys with values, most recently used first, or nothing without eviction. The store must not change during iteration. */
   recentKeys(skipped: number): Iterable<string>;
-  /** Restores evicted values whose stubs have exactly the same version. This may evict other values. */
+  /** Restores evicted values, if the store still has a record of exactly the same version. This may evict other values. */
   restore(records: readonly CacheRecord[]): void;
   /**
-   * Whether a record (from any replica) is the stub of an evicted value, which another replica or a log may still have. A
-   * tombstone written by a fast clock briefly looks the same. Generation keys are never stubs, since only their versions matter.
+   * Whether a record (from any replica) is a stub: the version that remains of an evicted value. Another replica or a log may
+   * still have the value. A tombstone written by a fast clock briefly looks the same. Generation keys are never stubs, since only
+   * their versions matter.
    */
   isStub(record: CacheRecord): boolean;
-  /** Evicts the values that have the same versions as these stubs of a peer. */
+  /** Evicts the values that a peer has evicted. `stubs` are the peer's records of them, which have only the version. */
   evictLike(stubs: readonly CacheRecord[]): void;
   /** Whether the store has no capacity for a new key or, if `held` is given, for a larger value in place of that record. */
   isFull(held?: CacheRecord): boolean;
@@ -42,20 +43,21 @@ export interface Store {
   /** Whether the store has capacity for a transaction entry of size `entry`, whose writes add `growth`. */
   roomForEntry(growth: Growth, entry: Growth): EntryCapacity;
   /**
-   * False if the value exceeds the limits even with all others evicted. Always true without eviction: the last value may
-   * overshoot.
+   * Whether the value would fit if all others were evicted. Without eviction this is always true, because the last value may
+   * exceed the limit.
    */
   fits(record: Content): boolean;
   /** The unused share of the capacity that eviction cannot reclaim, from 0 (full) to 1 (empty). */
   freeShare(): number;
   /**
-   * The unused share of the capacity for stubs and tombstones, if values are evicted by a byte limit, and otherwise 1. Such a
-   * store may hold far fewer values than `recordsMax`, but has no memory to use the difference for stubs.
+   * The unused share of the capacity for records of evicted and deleted keys. It is 1 unless values are evicted by a byte limit.
+   * Such a store may hold far fewer values than `recordsMax`, but has no memory to use the difference for these records.
    */
   freeStubShare(): number;
   /**
-   * The share of their capacity that stubs and tombstones use, by count or by heap. At 1, new keys are rejected. Without eviction, their
-   * capacity is what the values leave. If the values leave none, the share is 0, because dropping tombstones would not help.
+   * The used share of the capacity for records of evicted and deleted keys, by count or by heap. At 1, new keys are rejected.
+   * Without eviction, that capacity is whatever the values leave. If they leave none, the share is 0, because dropping tombstones
+   * would not help.
    */
   stubShare(): number;
   /** Whether the records use so much heap that expired data should be freed as early as possible. */
@@ -86,7 +88,6 @@ export interface Store {
   drop(held: readonly HeldVersion[]): number;
   /** Updates the LRU order before other code removes these records directly from the state. */
   noteDropped(records: readonly CacheRecord[]): void;
-  /** Drops all records. */
   clear(): void;
   /**
    * Drops the records of the keys on which this incarnation has never voted. No quorum has relied on those copies, so they do not
@@ -114,7 +115,10 @@ export interface Store {
    * together do not count, because no vote is lost then.
    */
   promisedUpTo(): number;
-  /** These two raise the counters to those of the peers that this node catches up from, since it may have shared their history. */
+  /**
+   * Raises `forgotten` to the counter of a peer that this node catches up from, since an earlier incarnation may have dropped the
+   * same records. `notePromised` does the same for `promisedUpTo`.
+   */
   noteForgotten(counter: number): void;
   notePromised(counter: number): void;
 }
@@ -234,7 +238,8 @@ function capacityMethods({ state, ttl, capacity, writer }: StoreParts) {
     roomForEntry(growth, entry) {
       const records = afterFreeingExpired();
       const found = capacity.forEntry(records, growth, entry);
-      // An exhausted reserve is temporary, so report `full` instead of splitting the transaction.
+      // The store's reserve is only exhausted for a while, so report `full` (reject the transaction) instead of `small` (split
+      // it).
       return found === "enough" && !capacity.takes(records, ANY_ENTRY, undefined) ? "full" : found;
     },
     hasRoomFor(record) {
@@ -329,7 +334,8 @@ function removalMethods({ state, ttl, writer }: StoreParts, graceMs: number | nu
     noteDropped(records) {
       for (const { key } of records) writer.evictor?.noteDropped(recordsOf(state), key);
     },
-    // Peers may still hold older versions of the dropped records, and their absence here must not count as a vote for those.
+    // Count the dropped records as forgotten. Peers may still hold older versions, and the lack of a record here must not count
+    // as a vote for those.
     clear: () => dropRecords(() => false, "forgotten"),
     dropUnvoted: (mayVote) => dropRecords(mayVote, "promised"),
     dropAllBut(keys) {

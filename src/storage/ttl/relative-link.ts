@@ -20,7 +20,6 @@ export interface RelativeLinkOptions {
   readonly transport: Transport;
   readonly codec: Codec;
   readonly clock: Pick<Clock, "now">;
-  /** Returns this node's current incarnation. */
   readonly incarnation: () => number;
   readonly clockDriftPpm: number;
 }
@@ -113,8 +112,8 @@ function restatingOf({ sentMs, receiver }: Stamp, sender: string, times: LinkClo
           `cannot convert an expiry time from ${sender}, which has no reading of this node's clock since this node last started`,
         );
       }
-      // Cap the result as if the message had taken no time. This matters only if two incarnations wrongly share a number, and
-      // then limits the late expiry to the message delay.
+      // Cap the expiry time as if the message had taken no time. This matters only if two incarnations wrongly share a number.
+      // The value then expires late by at most the message delay.
       const atMostMs = nowMs() + slowest * (deadlineMs - sentMs);
       return Math.min(slowest * deadlineMs + receiver.aheadMs, atMostMs);
     },

@@ -5,7 +5,7 @@ import type { Message } from "../../base/messages.ts";
 export interface Restating {
   /** Converts an expiry time to the receiver's clock. The result may be early, but never late. */
   readonly deadline: (deadlineMs: number) => number;
-  /** Converts a duration on the sender's clock to one that is no longer on the receiver's. */
+  /** Converts a duration on the sender's clock to the receiver's clock. The result may be too short, but never too long. */
   readonly span: (spanMs: number) => number;
 }
 

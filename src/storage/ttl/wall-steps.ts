@@ -25,9 +25,7 @@ export class WallSteps {
   private readonly held: () => Iterable<CacheRecord>;
   /** The corrections for each key, oldest version first. */
   private corrections: ReadonlyMap<string, readonly Correction[]> = new Map();
-  /** The wall time after which all corrections can be dropped. */
   private untilMs = Number.NEGATIVE_INFINITY;
-  /** The total of all backward steps of the wall clock. */
   backMs = 0;
 
   /**

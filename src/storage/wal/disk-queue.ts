@@ -54,7 +54,6 @@ export class DiskQueue {
     });
   }
 
-  /** Queues work that runs between two batches of appends. */
   runAlone(run: () => Promise<void>): Promise<void> {
     return this.enqueue("other", NO_BYTES, run);
   }
@@ -150,7 +149,6 @@ function purposeFor({ purposeOf }: Job): AppendPurpose | null {
   return purposeOf?.() ?? null;
 }
 
-/** Groups consecutive appends that have the same purpose. */
 function runsOf(appends: readonly Job[]): readonly AppendRun[] {
   const runs: AppendRun[] = [];
   for (const job of appends) {

@@ -40,7 +40,10 @@ export interface Disk {
   compact?(parts: Iterable<Uint8Array>): Promise<void>;
   /** Durably truncates an incomplete last entry. Without this method, a node needs space for a new file to start after a crash. */
   truncate?(length: number): Promise<void>;
-  /** Without a reserve, a log that has filled its disk cannot be compacted until something else frees space. */
+  /**
+   * Space that is set aside for a full disk. Without it, a log that has filled its disk cannot be compacted until something else
+   * frees space.
+   */
   readonly reserve?: DiskReserve | undefined;
   /** Says how another program has removed, replaced or resized the file, or null if none has. `replace` repairs that. Never rejects. */
   findOutsideChange?(): Promise<string | null>;

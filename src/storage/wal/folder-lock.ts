@@ -15,7 +15,6 @@ export interface FolderLock {
   release(): Promise<void>;
 }
 
-/** Thrown if another process has locked the folder. */
 export class FolderInUseError extends Error {}
 
 const OWNER = /^owner-(\d+)$/;
@@ -112,7 +111,10 @@ async function claim(
   }
 }
 
-/** Removes an earlier owner's link, and its socket if that is dead. A process that only lost the race still needs its socket. */
+/**
+ * Removes an earlier owner's link, and also its socket if no process listens on it. A process that lost the race for the lock is
+ * alive and still needs its socket.
+ */
 async function removeOwner(
   computer: Computer,
   folder: string,
@@ -126,7 +128,6 @@ async function removeOwner(
   await computer.rm(link, { force: true });
 }
 
-/** Returns the numbers of the folder's `owner-N` links, highest first. */
 async function ownersOf(computer: Computer, folder: string): Promise<number[]> {
   const numbers = (await computer.readdir(folder)).flatMap((entry) => OWNER.exec(entry)?.[1] ?? []);
   return numbers.map(Number).sort((one, other) => other - one);

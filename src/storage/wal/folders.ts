@@ -1,4 +1,3 @@
-/** The error codes that mean that the disk or a quota is full. */
 import { dirname, join, resolve } from "node:path";
 import type { Computer } from "./file-system.ts";
 import { errorCode } from "./error-code.ts";
@@ -20,7 +19,6 @@ export async function makeDataPrivate(computer: Computer, folder: string): Promi
   }
 }
 
-/** Whether a system call failed for lack of disk space. */
 export function isOutOfSpace(error: unknown): boolean {
   return OUT_OF_SPACE_CODES.has(errorCode(error));
 }

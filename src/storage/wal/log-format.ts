@@ -67,7 +67,7 @@ export interface IncarnationState {
   readonly isWhole: boolean;
   /** The latest known incarnation of each peer that has restarted. */
   readonly known: readonly KnownIncarnation[];
-  /** Null in a version 1 log, in which case the configuration comes from the options. */
+  /** The cluster's members. Null in a version 1 log, in which case the configuration comes from the options. */
   readonly membership: MembershipState | null;
   /** The highest version counter of any dropped record (`CacheState.forgotten`). A rewritten log has it in its first entry. */
   readonly forgotten: number;
@@ -79,7 +79,7 @@ export interface IncarnationState {
   readonly policyState?: string | undefined;
   /** How often `policyState` has changed in this incarnation. It is not written to the log. */
   readonly policyRevision?: number | undefined;
-  /** Absent outside of `joinCluster`, and in logs of earlier releases. */
+  /** The cluster that the log belongs to. Absent outside of `joinCluster`, and in logs of earlier releases. */
   readonly cluster?: ClusterStamp | undefined;
 }
 
@@ -90,7 +90,6 @@ export type LogEntry =
   /** A record whose value is stored as a patch against the value of the version `base`: see `patch-writer.ts`. */
   | { readonly type: "patch"; readonly record: CacheRecord; readonly base: Version; readonly patch: Patch };
 
-/** The size of an entry in bytes, or the reason why it cannot be determined. */
 export type EntrySize = number | "incomplete" | "damaged";
 
 export interface LogFormat {

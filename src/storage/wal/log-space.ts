@@ -1,7 +1,6 @@
 /** The size of a log's live data, from which `LogSpace` decides when to compact and how much space to reserve. */
 
 export interface LiveSize {
-  /** The number of records, including tombstones. */
   readonly size: number;
   /** The UTF-8 length of all values and their keys. */
   readonly bytes: number;
@@ -13,7 +12,10 @@ const GROWTH_MAX = 2;
 const CHANGE_MIN = 1 / 16;
 /** The assumed size of an entry besides its key and value, until a rewrite of at least `recordsMin` records has measured it. */
 const OVERHEAD = { bytes: 64, recordsMin: 16 };
-/** The reserve is `factor` times the live data, and is resized when that grows by `growsAt`. The base reserve covers `smallBytes`. */
+/**
+ * The size of the reserved disk space. It is `factor` times the live data, and is resized when that data has grown by the factor
+ * `growsAt`. The base reserve is enough for `smallBytes` of data.
+ */
 const RESERVE = { factor: 1.25, growsAt: 1.125, smallBytes: 16_384 };
 /** After a compaction, pause this many times its duration, so that compactions on a full disk take about a tenth of the time. */
 const PAUSE_FACTOR = 10;
@@ -27,7 +29,10 @@ export class LogSpace {
   /** The size of the last compacted file, without the appends that arrived during the compaction. */
   private writtenBytes = 0;
   private overheadBytes = OVERHEAD.bytes;
-  /** The estimates of live data at the last successful rewrite, the last attempt, and the last reservation. */
+  /**
+   * The estimated size of the live data at the last successful rewrite. The next two fields hold it for the last attempt and the
+   * last reservation.
+   */
   private liveAtRewrite = 0;
   private liveAtAttempt = 0;
   private liveAtReservation = 0;

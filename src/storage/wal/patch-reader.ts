@@ -51,7 +51,6 @@ export class PatchReader {
     return (chain.last = { ...record, value: "" });
   }
 
-  /** Returns the chains that still have to be applied at the end of the log. */
   open(): PatchChain[] {
     return [...this.chains.values()].filter(({ patches }) => patches.length > 0);
   }

@@ -4,7 +4,6 @@
 export interface EntriesChange {
   readonly firstIndex: number;
   readonly fromIndex: number;
-  /** The JSON text of each entry. */
   readonly texts: readonly string[];
 }
 

@@ -18,7 +18,6 @@ export interface PromiseLog {
 /** How far the persisted counter runs ahead: one second, at 1024 counts per millisecond (see `hybrid-clock.ts`). */
 const COUNTER_HEADROOM = 1_024_000;
 
-/** @param promised the counter that was replayed from the log */
 export function createPromiseLog(log: Pick<RecordLog, "keepLife"> | null, promised = 0): PromiseLog {
   let upTo = promised;
   let keptUpTo = promised;

@@ -98,7 +98,6 @@ class LogReplay {
   private readonly patches: PatchReader;
   private nodeState: IncarnationState | null = null;
   private policyEntries: PolicyEntries | undefined;
-  /** How many bytes have been read from the disk. */
   private offset = 0;
   /** Why the first patch chain that failed could not be applied, or null. */
   private patchProblem: string | null = null;

@@ -11,11 +11,10 @@ import type { AppendPurpose } from "./disk.ts";
 import type { Computer, OpenFile } from "./file-system.ts";
 import { isOutOfSpace } from "./folders.ts";
 
-/** The size of the reserve of an empty log. */
 export const BASE_BYTES = 65_536;
-/** File systems free whole blocks. */
+/** The size of a file system block. Space is freed only in whole blocks. */
 const BLOCK_BYTES = 4096;
-/** Another writer may take the space that was just freed. */
+/** How often a write is retried after reserved space was released for it. Another writer may take that space first. */
 const ATTEMPTS_MAX = 3;
 
 let filler: Uint8Array | undefined;
@@ -26,9 +25,8 @@ function fillerBytes(): Uint8Array {
 }
 
 export class ReservedSpace {
-  /** The current length of the reserve file. */
   bytes = 0;
-  /** The length to which the reserve file is restored after it has lent space. */
+  /** The length to which the reserve file grows back after a write has used some of its space. */
   private claimedBytes = 0;
   /** A limit on the reserve's size. It is finite only while damaged logs take up space. */
   private bytesMax = Infinity;
@@ -148,7 +146,7 @@ export class ReservedSpace {
       await file.truncate(length);
       this.bytes = length;
     }
-    // A quota may reject a write as a whole, so the last of the space is taken block by block.
+    // A quota may reject a large write entirely, so fill the last free space one block at a time.
     for (const stepBytes of [Infinity, BLOCK_BYTES]) {
       try {
         while (this.bytes < length) {
@@ -159,7 +157,8 @@ export class ReservedSpace {
         if (!isOutOfSpace(error)) throw error;
       }
     }
-    // Sync only the base size, which a start after a power cut needs. That start reserves the rest again.
+    // Sync only when the file first reaches `BASE_BYTES`, which a start after a power cut needs. That start reserves the rest
+    // again.
     if (size < BASE_BYTES && this.bytes >= BASE_BYTES) await file.sync();
   }
 }

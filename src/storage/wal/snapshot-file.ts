@@ -66,7 +66,6 @@ async function write(
   }
 }
 
-/** Resolves symbolic links in the path. Returns the path unchanged if the file does not exist yet. */
 async function targetOf(computer: Computer, path: string): Promise<string> {
   try {
     const target = await computer.realpath(path);

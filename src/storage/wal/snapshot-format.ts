@@ -27,7 +27,6 @@ const VERSION = 1;
 const CHECKSUM_DIGITS = 8;
 const LINE_FEED = 10;
 
-/** The storage for snapshot files, and the chunk size for reading and writing them. */
 export interface SnapshotPlace {
   readonly files: SnapshotFiles;
   readonly bytesPerPart: number;

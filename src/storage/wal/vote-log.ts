@@ -23,7 +23,6 @@ export interface VoteLog {
 }
 
 const PAUSE_MS = 1000;
-/** The maximum number of votes in one log entry. */
 export const VOTES_MAX = 1024;
 
 /** Returns a 53-bit hash of the record's key and version, which identifies it in vote entries. Collisions are negligible. */

@@ -5,9 +5,9 @@ import type { Rpc } from "./rpc.ts";
 const LONG_MS = 2200;
 
 /**
- * Returns a leak check that counts old unanswered requests. Requests have no timestamps, so it dates them by its own earlier
- * calls.
- * @param turnsMs returns how long one rotation of tree comparisons takes
+ * Returns a leak check that counts old unanswered requests. Requests have no timestamps, so the check remembers the last request
+ * number at each of its calls.
+ * @param turnsMs returns how long it takes to compare Merkle trees with every peer once
  */
 export function createLongUnanswered(
   clock: Pick<Clock, "now">,

@@ -30,7 +30,6 @@ export interface LongValueOptions {
   readonly heldMsMax: number;
 }
 
-/** The parts of the RPC layer that `LongValues` uses. */
 export interface LongValueHost {
   readonly self: string;
   readonly incarnation: () => number;
@@ -63,7 +62,6 @@ const HELD_MAX = 256;
 const ALIASES_MAX = 8;
 const NO_VERSION = { counter: 0, node: "", incarnation: 1 };
 
-/** Whether `LongValues` has anything to do with the message. */
 export function involvesLongValues(message: Message): boolean {
   const { type } = message;
   if (type === "store" || type === "read-reply") return isInvolved(message.record);
@@ -87,8 +85,8 @@ export class LongValues {
   private readonly readers = new Map<string, number>();
   private held: HeldMessage[] = [];
   /**
-   * The open requests for values, keyed by `nameOf`. A retry reuses the frame, so a link can drop it while a long response
-   * arrives.
+   * The open requests for values, keyed by `nameOf`. A retry reuses the same frame, so that the connection can recognize and drop
+   * it while a long response is arriving.
    */
   private readonly asked = new Map<string, { readonly question: Outgoing; atMs: number }>();
   private count = 0;

@@ -8,14 +8,12 @@
 import { SIZES } from "../../base/sizes.ts";
 
 export interface PendingCalls<Call> {
-  /** How many slots the ring has. */
   readonly slots: number;
   /** How many calls are waiting. O(1). */
   readonly size: number;
   set(request: number, call: Call): void;
   get(request: number): Call | undefined;
   delete(request: number): void;
-  /** Returns a snapshot of the waiting calls. */
   all(): Call[];
   /** Counts the waiting calls with numbers up to `request` that satisfy `counts`. */
   countUpTo(request: number, counts?: (call: Call) => boolean): number;

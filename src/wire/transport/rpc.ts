@@ -74,7 +74,6 @@ export interface Rpc {
   stop(): void;
 }
 
-/** The part of `Incarnations` that the RPC layer uses. See that interface for documentation. */
 interface RpcIncarnations {
   readonly restarted: readonly KnownIncarnation[];
   latestOf(node: string): number;
@@ -83,7 +82,6 @@ interface RpcIncarnations {
   learnAll(known: readonly KnownIncarnation[]): void;
 }
 
-/** The part of `Membership` that the RPC layer uses. See that interface for documentation. */
 interface RpcMembership {
   readonly configuration: Configuration;
   readonly epoch: number;
@@ -91,7 +89,6 @@ interface RpcMembership {
   onMove(callback: () => void): void;
 }
 
-/** The part of `Fence` that the RPC layer uses. See that class for documentation. */
 interface RpcFence {
   epochFor(node: string): number | null;
   lift(): void;
@@ -112,7 +109,6 @@ export interface RpcOptions {
   readonly onWork?: Hooks["onWork"];
   /** If omitted, long values are always sent whole. */
   readonly longValues?: LongValueOptions | undefined;
-  /** The maximum size of the ring of pending calls. See `PendingCalls`. */
   readonly slotsMax?: number | undefined;
 }
 
@@ -147,7 +143,6 @@ export function createRpc(options: RpcOptions): Rpc {
   return Object.defineProperty(rpc, "unanswered", UNANSWERED) as Rpc;
 }
 
-/** Encodes and sends this node's messages, and dispatches the frames that arrive. */
 class RpcEndpoint {
   private readonly options: RpcOptions;
   private readonly rpc: Pick<Rpc, "incarnation" | "nextRequest">;
@@ -303,7 +298,10 @@ class RpcEndpoint {
     else long.receive(from, message, epoch);
   }
 
-  /** Pings a fenced peer that has sent a request. Its own pings get a response, because it may have fenced this node too. */
+  /**
+   * Pings an excluded (fenced) peer that has sent a request, to find out whether it is reachable again. The peer's pings get a
+   * response, because it may have excluded this node too.
+   */
   private probe(peer: string, request: RequestMessage): void {
     const pong = request.type === "ping" ? this.options.answer(peer, request) : null;
     if (pong !== null) this.transmit(peer, this.encode(pong));
@@ -343,8 +341,9 @@ class RpcEndpoint {
   }
 
   /**
-   * Handles a request from another epoch. An older one is rejected with the current configuration, so that handovers stay
-   * complete. A newer one is dropped, since the sender retries. Questions are not retried, so they are rejected in both cases.
+   * Handles a request from another epoch. A request from an older epoch is rejected with the current configuration, so that new
+   * replicas miss no write. A request from a newer epoch is dropped, since the sender retries. Questions (`ask`) are not retried,
+   * so they are rejected in both cases.
    */
   private answerAcross(from: string, request: RequestMessage, epoch: number): ReplyMessage | null {
     if (!dependsOnEpoch(request)) return this.options.answer(from, request);
@@ -388,7 +387,7 @@ class RpcEndpoint {
   }
 }
 
-/** One getter for all nodes. A getter in the literal would turn each `rpc` into a hash table in V8. */
+/** A getter that all nodes share. A getter in the object literal would make V8 store each `rpc` object as a slow hash table. */
 const UNANSWERED: PropertyDescriptor = {
   enumerable: true,
   configurable: true,
