@@ -57,7 +57,11 @@ test("nodes take a certificate for the name that members gives", async () => {
     name: "b",
     members: `localhost:${first.endpoint.port}`,
     signal: waiting.signal,
-    onProblem: ({ message }) => message.includes("certificate") && waiting.abort(new Error(message)),
+    // Node a knows no name and calls back by address, so b rightly reports that a rejects its certificate.
+    onProblem: ({ message }) =>
+      message.includes("certificate") &&
+      !message.includes("connection from") &&
+      waiting.abort(new Error(message)),
   });
   expect(stopped(second).members().members).toHaveLength(2);
 });

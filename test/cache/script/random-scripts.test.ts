@@ -9,7 +9,8 @@ test.each(SEEDS)("random script %i raises no false alarm", async (seed) => {
   const unchecked: string[] = [];
   const options = randomOptions(seed);
   await simulate({ ...options, onUnchecked: (calls) => unchecked.push(calls) }, randomScript);
-  expect(unchecked.filter((calls) => options.policy !== "quorum" || !calls.includes("linearizable"))).toEqual(
-    [],
-  );
+  // The scripts call every method, also under policies that support only some.
+  const isExpected = (calls: string) =>
+    calls.includes("NotSupportedError") || (options.policy === "quorum" && calls.includes("linearizable"));
+  expect(unchecked.filter((calls) => !isExpected(calls))).toEqual([]);
 });
