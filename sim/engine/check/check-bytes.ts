@@ -115,7 +115,6 @@ export function checkRead(
 export const NOTHING_READ = "nothing was read, so the check could not detect a wrong value.";
 export const NOTHING_SUCCEEDED = "no operation succeeded, so nothing was checked";
 
-/** Builds the result for a history, whether it was checked whole or in parts. */
 export function toChecked(
   { report, model, notes, reading }: Settled,
   { clientCount, keys }: Pick<Reading, "clientCount" | "keys">,
@@ -162,7 +161,6 @@ function leniencyNotes({ hasTtls }: HistoryReport, { misses = "strict" }: CheckB
 
 const NAMES_SHOWN_MAX = 8;
 
-/** Returns a note that lists the ignored fields, if there are any. */
 export function ignoredFieldNotes(names: readonly string[]): string[] {
   if (names.length === 0) return [];
   const more = names.length > NAMES_SHOWN_MAX ? ", ..." : "";
@@ -172,7 +170,6 @@ export function ignoredFieldNotes(names: readonly string[]): string[] {
   ];
 }
 
-/** The model that the user chose, or else the default model of the format. */
 export function givenModel(format: HistoryFormat, { model, initial }: CheckBytesOptions): GivenModel {
   return { model: model ?? (format.model === undefined ? undefined : modelByName(format.model)), initial };
 }

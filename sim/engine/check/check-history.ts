@@ -33,7 +33,7 @@ export interface HistoryReport {
   /** The number of operations that succeeded. */
   readonly okCount: number;
   readonly keyCount: number;
-  /** The number of keys checked by the zone algorithm, and the number checked by a search. */
+  /** The number of keys checked by the fast algorithm for registers with unique values: see register-zones.ts. */
   readonly zoneKeys: number;
   readonly searchedKeys: number;
   /** The total number of model transitions that the searches tried. */
@@ -102,7 +102,6 @@ export function judgingOf(history: RecordedHistory, options: CheckHistoryOptions
   };
 }
 
-/** Groups operations by key, with the keys in the order of their first operation. */
 export function byObject(
   operations: readonly RecordedOperation[],
 ): ReadonlyMap<string | null, readonly RecordedOperation[]> {

@@ -60,7 +60,7 @@ async function checkHeld(
   const { operations } = read.value.history;
   const isEventual = expect === "eventual";
   const lenient = model === undefined || models.includes(model) ? findWorkload(operations, true) : undefined;
-  // For a set, a counter or a queue without a drain, a model is a stricter check than the workload's own guarantee.
+  // A set, a counter or a queue without `drain` can also be checked by a model, which is stricter than the workload's checker.
   const wantsModel = model !== undefined || (expect !== undefined && fitsSomeModel(operations));
   const workload = isEventual ? lenient : wantsModel ? undefined : findWorkload(operations, false);
   if (workload !== undefined) return { ok: true, value: checkWorkload(workload, read.value, options) };
@@ -72,8 +72,8 @@ async function checkHeld(
 }
 
 /**
- * Applies `--expect` to the result of a model, which checks only linearizability. A linearizable history meets every expectation,
- * but a non-linearizable one might still meet a weaker level.
+ * Applies `--expect` to the result of a model check. A linearizable history meets every expectation. A model cannot tell whether
+ * any other history meets a weaker level.
  *
  * @throws HistoryProblem if a weaker level is expected and the history is not linearizable
  */

@@ -298,7 +298,6 @@ function verdictOf({
   return undecided === undefined ? "valid" : "unknown";
 }
 
-/** Converts a transaction report to the report format that all kinds of history share. */
 function reportOf({ transactions, operationCount, keyCount, okCount, notes }: Checked): RecordedReport {
   return {
     verdict: verdictOf(transactions),

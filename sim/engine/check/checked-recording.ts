@@ -1,4 +1,3 @@
-/** The options and results of `checkRecording`, for every kind of history. */
 import type { CheckBytesOptions, CheckedHistory } from "./check-bytes.ts";
 import type { HistoryReport, HistoryVerdict } from "./check-history.ts";
 import type { Expectation } from "./expectation.ts";

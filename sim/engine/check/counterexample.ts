@@ -26,7 +26,6 @@ export function defineInvariant(
   };
 }
 
-/** Returns the invariant with an additional check. */
 export function alsoChecking(
   invariant: Invariant,
   check: (run: RunRecord) => readonly Counterexample[],

@@ -19,7 +19,6 @@ export interface Spill {
   /** The largest part that fits in memory, in bytes. */
   readonly partBytesMax: number;
   write(part: number, line: string): void;
-  /** Returns the lines that were written to a part. */
   read(part: number): AsyncIterable<Uint8Array>;
 }
 
@@ -43,7 +42,7 @@ export async function splitByKey(
   remarks: Remarks,
 ): Promise<SplitSummary> {
   const sizes = Array.from({ length: spill.partCount }, () => 0);
-  /** One model guess for the operations as written, and one in case their values turn out to be [key, value] pairs. */
+  /** Guess the model twice: for the operations as written, and for the case that their values turn out to be [key, value] pairs. */
   const guesses = { plain: createModelGuess(), keyed: createModelGuess() };
   const keyNotes = createKeyNotes();
   const checkOverlap = createOverlapCheck();
@@ -87,7 +86,7 @@ export async function splitByKey(
         "--keys pairs, otherwise --keys none",
     );
   }
-  // The values were not [key, value] pairs after all, so the operations of a single object were wrongly split up.
+  // The history was split by keys taken from its values. If they were no keys after all, one object is spread over several parts.
   if (isLackingKeys && keysIn !== "pairs" && sizes.filter((size) => size > 0).length > 1) {
     throw new HistoryProblem(firstLine, tooLarge(null, spill));
   }
@@ -126,7 +125,6 @@ type Written = Omit<RecordedOperation, "returnAt" | "returnUs"> & {
   readonly returnUs?: number | null;
 };
 
-/** Reads back the operations of a part, in the order in which they were written. */
 export async function readPart(spill: Spill, part: number, hasPairs: boolean): Promise<RecordedOperation[]> {
   const operations: RecordedOperation[] = [];
   const text = textChunks(spill.read(part), Number.POSITIVE_INFINITY);

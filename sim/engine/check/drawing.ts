@@ -20,7 +20,10 @@ export interface DrawnOperation {
   readonly process: string;
   readonly what: string;
   readonly result: "ok" | "fail" | "indeterminate";
-  /** Positions in the sequence of all calls and returns. `returnAt` is null if the end is unknown. */
+  /**
+   * The position of the call in the sequence of all calls and returns. `returnAt` is that of the return, or null if there was
+   * none.
+   */
   readonly callAt: number;
   readonly returnAt: number | null;
   /** The operation's position in a valid linearization, from 1, or null if it has none. */

@@ -40,7 +40,7 @@ export async function findKind(
   return { kind: kind === "unread-values" ? "objects" : kind, opened: whole };
 }
 
-/** Returns `unread-values` if the text so far has only writes. */
+/** Classifies the sampled text of a history. Returns `unread-values` if it has only writes, so that the kind is still open. */
 async function kindOf(
   format: HistoryFormat,
   beginning: string,
@@ -96,7 +96,6 @@ function isListOfValues(value: Data): boolean {
   return Array.isArray(value) && value.length > 0 && value.every((each) => typeof each !== "object");
 }
 
-/** Whether an operation succeeded and returned a value. */
 export function isAnswered({ result, output }: RecordedOperation): boolean {
   return result === "ok" && output !== null;
 }

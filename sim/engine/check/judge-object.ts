@@ -27,7 +27,7 @@ export interface Judging {
 }
 
 export interface Judgement {
-  /** Null if the object's history is linearizable. */
+  /** The violation, or the reason why the check was inconclusive. Null if the object's history is linearizable. */
   readonly finding: Omit<HistoryFinding, "key"> | null;
   readonly isByZones: boolean;
   readonly steps: number;
@@ -196,7 +196,6 @@ function lookAlikeNotes(wrong: readonly RecordedOperation[], all: readonly Recor
   return [];
 }
 
-/** The numbers and strings in a value, or in a list of values. */
 function parts(value: Data): (number | string)[] {
   const values = Array.isArray(value) ? value : [value];
   return values.filter((part) => typeof part === "number" || typeof part === "string");

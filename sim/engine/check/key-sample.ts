@@ -13,7 +13,6 @@ export function onKeySample(invariant: Invariant): Invariant {
   };
 }
 
-/** Filters a run down to the plan's sample of keys, if it has one. */
 export function sampleOf(run: RunRecord): RunRecord {
   const keys = run.plan.keySample?.keys;
   return keys === undefined ? run : memoized(sampled, run, () => ofKeys(run, new Set(keys)));

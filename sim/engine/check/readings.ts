@@ -17,7 +17,6 @@ export interface Reading {
   readonly nemesisEventCount: number;
 }
 
-/** The result of checking a history under one interpretation. */
 export interface Judged {
   readonly model: Model;
   readonly report: HistoryReport;

@@ -8,7 +8,10 @@ import type { Remedy } from "./history-finding.ts";
 
 const FIRST_VALUES_MAX = 4;
 
-/** Each attempt may take `STEPS_TIMES` the steps of the original check, but at least `STEPS_LEAST`, within the user's budget. */
+/**
+ * A check under other options may take `STEPS_TIMES` as many steps as the original check, or `STEPS_LEAST` if that is more. The
+ * user's budget still applies.
+ */
 const STEPS_TIMES = 2;
 const STEPS_LEAST = 10_000;
 

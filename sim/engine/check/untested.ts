@@ -16,7 +16,6 @@ export type UntestedReason =
 
 export interface Untested {
   readonly reason: UntestedReason;
-  /** A one-sentence explanation. */
   readonly summary: string;
 }
 
@@ -25,7 +24,10 @@ export function isBroken(reason: string): boolean {
   return reason !== "skipped" && reason !== "policy-unused";
 }
 
-/** If at least this many operations ran before the final reads and none succeeded, the final reads do not make the run a test. */
+/**
+ * A run counts as untested if at least this many operations ran before the final reads and all failed, even if the final reads
+ * succeed.
+ */
 const MANY_OPERATIONS = 20;
 
 /** Explains why a run did not test its system, or returns null if it did. */

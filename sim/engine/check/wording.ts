@@ -2,8 +2,6 @@ import type { Operation } from "../contract/history.ts";
 import { instant, time } from "../text/time-text.ts";
 import type { RegisterOperation } from "./register/register-operation.ts";
 
-/** Keys and values longer than this are truncated in messages. */
-
 const QUOTED_LENGTH_MAX = 40;
 
 /** Quotes a key or a value for a message, and truncates it if it is long. */

@@ -1,6 +1,6 @@
 /**
- * The simulated application, which uses the system in front of an origin database: its settings in a plan, and its record of a
- * run.
+ * Types for the simulated application, which uses the system under test in front of an origin database: the application's
+ * settings in a plan, and the record of its requests in a run.
  */
 import { z } from "zod";
 import { millis, positiveMillis, probability } from "../world/faults/fault-kind.ts";

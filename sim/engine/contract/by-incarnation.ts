@@ -1,4 +1,3 @@
-/** A record that is kept for each incarnation of each machine. */
 export interface OfIncarnation {
   readonly machine: string;
   readonly incarnation: number;

@@ -133,7 +133,7 @@ export interface Call {
   readonly transaction: number | null;
   /** The stack frames of the user's code that made the call, innermost first, across `await`. Empty if there are none. */
   readonly stack: readonly SourceLine[];
-  /** The frame of `stack` to show: the innermost that is not a wrapper around calls of several kinds. */
+  /** The stack frame to show in reports: the innermost one, skipping helper functions that make calls of several kinds. */
   readonly source: SourceLine | null;
 }
 

@@ -1,4 +1,3 @@
-/** Which parts of the user's code have run. */
 import { compareTexts } from "../kernel/collections.ts";
 
 /** The `CodePoint` name that marks a statement which writes to a data store. */

@@ -42,8 +42,8 @@ type FormerFields = Partial<Pick<z.infer<typeof formerOperationSchema>, "kind" |
 type AnyOperation = Omit<PlanOperation, "f"> & FormerFields & { f?: string | undefined };
 
 /**
- * Converts an operation to the present form. If it has fields of both forms, those of version 1 were set last
- * and win.
+ * Converts an operation to the current format. If it mixes both formats, the version 1 fields win, because a program set them
+ * last.
  */
 function presentOperation(given: AnyOperation): PlanOperation {
   if (given.f !== undefined && !Object.keys(given).some(isFormerName)) return { ...given, f: given.f };
@@ -76,7 +76,7 @@ export function formerPath(path: readonly (string | number)[], plan: Plan): read
  */
 export function withFormerNames(plan: Plan): Plan {
   const names = isSubjectFile(plan.system) ? callNames : registerNames;
-  // The operations of a user's system may have secrets, and those are hidden only in plain objects.
+  // Operations of a user's system never inherit the names: they may contain secrets, which are redacted only in plain objects.
   const inherits = names === registerNames && plan.operations.length > OWN_NAMES_MAX;
   const inherited = inherits ? Object.defineProperties({}, names) : null;
   const named = (operation: PlanOperation): PlanOperation =>

@@ -17,11 +17,10 @@ export interface Extras {
   readonly warns?: boolean | undefined;
   /** Whether to measure the coverage of the user's code. */
   readonly covers?: boolean | undefined;
-  /** Called after the trial of each request pair. @returns false to skip the remaining pairs */
+  /** Called after each pair of requests has been tested for races. @returns false to skip the remaining pairs */
   readonly afterPair?: ((result: Opaque<"result">) => boolean) | undefined;
 }
 
-/** An operation that has been sent. */
 export interface SentOperation {
   /** The response and its time, or null while the operation is in progress. */
   ended: { readonly answer: OperationAnswer; readonly atUs: number } | null;

@@ -150,8 +150,8 @@ export interface Progress {
 /** Everything that an invariant may know about a finished run. Only runs of programs have `ProgramReports`. */
 export interface RunRecord extends Partial<ProgramReports> {
   /**
-   * The plan. With `progress`, it has the actual phase times, all operations that were called, and the fault kept in the quorum
-   * phase.
+   * The plan of the run. If it has `progress`, it is updated with the actual phase times, all operations that were called, and
+   * the fault that stayed active during the liveness check.
    */
   readonly plan: Plan;
   readonly history: History;
@@ -170,7 +170,10 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly keyEvents?: readonly { readonly event: string; readonly key: string; readonly atUs: number }[];
   /** The commits and elections that machines have reported, compared across machines. Omitted if they reported none. */
   readonly claims?: ClaimsByKind;
-  /** Whether `term` faults have found leaders. It is `ambiguous` if two machines claimed one term. Left out without such faults. */
+  /**
+   * Whether `term` faults, which force elections, have seen a leader. `ambiguous` means that two machines claimed to lead the
+   * same term. Omitted if the plan has no such faults.
+   */
   readonly leadership?: "unseen" | "seen" | "ambiguous";
   /** The order of simultaneous calls and responses in `history`. Without it, they count as concurrent. */
   readonly tieRanks?: TieRanks;
@@ -208,9 +211,9 @@ export interface RunRecord extends Partial<ProgramReports> {
   /** For services: which routes succeeded, and which error responses the others received. */
   readonly routes?: readonly Route[] | undefined;
   readonly blocked?: Blocked;
-  /** For a plan with trials: the result for each pair of requests. */
+  /** For a plan that tests pairs of requests for races: the result of each pair. */
   readonly pairs?: readonly Opaque<"result", { isUntested?: boolean; goneCall?: string }>[];
-  /** Where aimed faults have hit. Left out if none has. */
+  /** The program steps at which `aimed` faults were injected. Omitted if there were none. */
   readonly hits?: readonly Hit[];
   /** The steps that programs took during the fault phase. Set only if the plan has an aimed fault. */
   readonly steps?: readonly StepKind[];
@@ -261,7 +264,7 @@ export interface Violation {
   readonly summary: string;
   /** The counterexample: the few operations that cannot all be right, in time order. */
   readonly operations: readonly Operation[];
-  /** For a trial: the calls that its requests made, in order, one line each. */
+  /** For a trial (a targeted test of a service's requests): the calls that the requests made, in order, one line each. */
   readonly steps?: readonly string[] | undefined;
   /**
    * A description that distinguishes this bug from others, without values, times or line numbers. Default: the kinds of its
@@ -270,7 +273,7 @@ export interface Violation {
   readonly cause?: string | undefined;
   /** The request, pair of requests or job that a trial tested. */
   readonly route?: string | undefined;
-  /** For a trial: the `cause` that older baselines and plans have, which identify findings by route. */
+  /** For a trial: the `cause` under which older baselines and plans saved this violation, when findings were identified by route. */
   readonly formerCause?: string | undefined;
   /** The line of the user's code that is nearest to the bug. */
   readonly source?: { readonly file: string; readonly line: number } | undefined;
@@ -278,7 +281,7 @@ export interface Violation {
   readonly code?: CodeExcerpt | undefined;
   /** For a trial: the damage that the bug did to the service or its users. */
   readonly damage?: Opaque<"damage", string> | undefined;
-  /** For a trial: an observation that determines the severity in place of `damage`. */
+  /** For a trial: an observed effect of the bug. If it is set, it determines the severity instead of `damage`. */
   readonly impact?: Opaque<"impact", string> | undefined;
   /** For a trial: the name of the detection rule that was violated, as it appears in the manual. */
   readonly rule?: string | undefined;
@@ -303,11 +306,17 @@ export interface Evidence {
   readonly checked: number;
   /** The number of operations that were exempt from the check, for a reason such as eviction or an exceeded fault budget. */
   readonly waived: number;
-  /** A fixed text that says why the check cannot see its data, and what to do. Runs that always waive it fail as untested. */
+  /**
+   * A fixed message that says why the check could not see its data, and what to do. If that happens in every run, the verdict is
+   * untested.
+   */
   readonly blindSpot?: string | undefined;
   /** Set if a search gave up, for the reason in `blindSpot`. A single such run makes the verdict untested. */
   readonly isUndecided?: true | undefined;
-  /** Set if the check relies on reports or declarations by the system. If the user requests it, it does not pass without any. */
+  /**
+   * Set if the check needs the system to report or declare something. If the user requested the check and no such data exists, it
+   * does not pass.
+   */
   readonly needsReports?: true | undefined;
 }
 
@@ -337,9 +346,15 @@ export interface Invariant {
   readonly replacedBy?: string;
   /** True if a new plan includes this invariant only when its scenario names it. */
   readonly isOptIn?: boolean;
-  /** True if it checks the implementation rather than a guarantee. A new plan has it if its scenario names it or asks for more `monitors`. */
+  /**
+   * True if the invariant checks the implementation rather than a guarantee. New plans include it only if their scenario names it
+   * or asks for more `monitors`.
+   */
   readonly isInternal?: boolean;
-  /** True if the invariant applies only to trials, so that plans drawn from a scenario omit it. */
+  /**
+   * True if the invariant applies only to trials (targeted tests of a service's requests), so that plans drawn from a scenario
+   * omit it.
+   */
   readonly needsTrials?: boolean;
   /** True if the check needs the internal state of machines, such as their stored records, which only the simulator can see. */
   readonly looksInside?: boolean;

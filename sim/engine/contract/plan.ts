@@ -64,9 +64,15 @@ export const planOperationSchema = z.strictObject({
   id: z.string().min(1).max(128),
   client: clientName,
   atMs: millis,
-  /** With this, a `term` fault decides when the operation is sent and to which machine, and `atMs` is ignored. */
+  /**
+   * Ties the operation to a `term` fault (a forced election), which decides when and to which machine it is sent. `atMs` is then
+   * ignored.
+   */
   during: duringSchema.optional(),
-  /** The operation is not sent until `delayMs` after another one has ended. Ignored if the plan lacks that one, or either has `during`. */
+  /**
+   * Delays the operation until `delayMs` after the named operation has ended. Ignored if the plan lacks the named operation, or
+   * if either of the two has `during`.
+   */
   after: z.strictObject({ operation: z.string().min(1).max(128), delayMs: millis }).optional(),
   /** Think time: the minimum delay after the end of the client's previous operation. */
   afterMs: millis.optional(),
@@ -76,7 +82,7 @@ export const planOperationSchema = z.strictObject({
   f: callName,
   key: z.string().min(1).max(1024),
   input: data.optional(),
-  /** In trials, the number of the user who sends the operation. Default: 1. */
+  /** In a trial (a targeted test of a service's requests), which of the two test users sends the operation. Default: 1. */
   user: z.int().min(1).max(2).optional(),
 });
 
@@ -102,7 +108,8 @@ export const CALLS = "calls";
 
 /** Opt-in behaviours of the simulator. A saved plan lacks the rules added since, so it replays unchanged. */
 const ruleSchema = z.enum([
-  // If the services' first start is slow, databases and disks begin in the state that it leaves: see `ProgramSystem.firstStart`.
+  // If the services' first start is slow, it is skipped: databases and disks begin in the state after it. See
+  // `ProgramSystem.firstStart`.
   "after-first-start",
   // Programs get the environment variable ANTITHESIS_OUTPUT_DIR.
   "antithesis-output",
@@ -112,13 +119,13 @@ const ruleSchema = z.enum([
   "confirmed-recovery",
   // The run ends as soon as the final reads have ended.
   "ends-after-audit",
-  // Aimed faults also hit writes, renames and removals of files, which no sync has covered yet.
+  // `aimed` faults can also be triggered by writes, renames and removals of files that have not been synced yet.
   "file-steps",
   // The background threads of an idle MongoDB, and the polls of `fs.watchFile`, sleep for as long as their work is unobservable.
   "idle-sleep",
-  // Repeated hits of an aimed fault make their own choices, such as the latency of a connection reset.
+  // Each time an `aimed` fault is triggered, it draws new random choices, such as the latency of a connection reset.
   "independent-hits",
-  // A policy's messages are also named by the kinds that it gives them, and aimed faults hit the messages between nodes.
+  // Messages also carry the kind that the policy itself gives them, and messages between nodes can trigger `aimed` faults.
   "message-kinds",
   // With `monitors: "basic"`, the system's internal accounting is not checked either.
   "no-accounting",
@@ -128,7 +135,7 @@ const ruleSchema = z.enum([
   "patient-clients",
   // The clock starts no earlier than the recording that the operations come from, and dates in them are relative to that.
   "recorded-time",
-  // The random numbers of machines come from the seed even if other choices are the mildest. Otherwise all UUIDs would be equal.
+  // Machines draw their random numbers from the seed even with `otherChoices: "mildest"`. Otherwise all UUIDs would be equal.
   "seeded-randomness",
   // An idle Redis does its periodic work only every ten seconds, so that a run can last for days.
   "slow-idle-ticks",
@@ -217,7 +224,10 @@ export const planSchema = z.strictObject({
   sampling: samplingSchema.optional(),
   /** Restricts consistency checks to these keys. `of` is the total number of keys. Default: all keys are checked. */
   keySample: z.strictObject({ keys: z.array(text).min(1).max(KEYS_MAX), of: z.int().min(1) }).optional(),
-  /** Describes the trials that the system drives by itself. Operations then have no times. `SystemLoader.planSchema` validates it. */
+  /**
+   * Describes the trials: targeted tests of requests, which the system schedules by itself. The plan's operations then have no
+   * times. `SystemLoader.planSchema` validates this field.
+   */
   trials: opaqueTrials.optional(),
   faults: z.array(faultSchema).max(100_000),
   /**
@@ -311,13 +321,16 @@ export const planSchema = z.strictObject({
       /** `fails` for a defect that the simulator must keep finding, `passes` for one that must not return. */
       expected: z.enum(["fails", "passes"]),
       invariant: text,
-      /** The counterexample when the plan was kept: each kind of operation in it, without names. */
+      /** The kinds of operations in the counterexample at the time when the plan was saved, without their ids. */
       shape: z.array(z.string()).min(1),
       /** The kinds of operations that succeeded in the failing run. A fix that merely rejects them does not count as verified. */
       worked: z.array(z.string()).optional(),
       /** The ids of the counterexample's operations that succeeded. A later run tests nothing unless they complete. */
       operations: z.array(z.string()).optional(),
-      /** For trials: the requests in which the finding occurred. A repair that rejects one of them proves nothing. */
+      /**
+       * For trials: the requests in which the bug occurred. A fix that makes the service reject one of them does not count as
+       * verified.
+       */
       routes: z.array(z.string()).optional(),
       /** How many variations of the plan are tried if it does not violate the invariant itself. Default: 0. */
       variations: z.int().min(0).max(10_000).optional(),

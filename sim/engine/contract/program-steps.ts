@@ -1,4 +1,4 @@
-/** The steps of programs, which faults aim at or wait for. */
+/** The steps of programs, such as sending a request, that can trigger a fault. */
 import type { FaultEffect } from "../world/faults/aimed.ts";
 import type { Plan } from "./plan.ts";
 
@@ -24,12 +24,12 @@ export interface StepKind {
   readonly timesUs: number[];
 }
 
-/** Where an aimed fault has hit. */
+/** One injection of an `aimed` fault: the step that triggered it, and when. */
 export interface Hit {
   /** The fault's index in the plan. */
   readonly fault: number;
   readonly target: string;
-  /** The machine of the step, or the busiest one if the fault aims at that. */
+  /** The machine that took the step, or the busiest machine if the fault targets the busiest one. */
   readonly machine: string;
   readonly atUs: number;
   /** To reproduce this hit, a fault must wait from `startUs` for the `number`-th occurrence of the step. */
@@ -43,10 +43,16 @@ export const ANSWER = "the answer to ";
 /** The step name for the response that a node sends when an operation has succeeded. */
 export const CLIENT_RESULT = "a result to its client";
 
-/** The feature `with-fault/EFFECT/STEP` counts the runs with such a hit, and `with-fault//STEP` those that had the step. */
+/**
+ * The prefix of two coverage features. `with-fault/EFFECT/STEP` counts the runs in which that effect was injected at that step,
+ * and `with-fault//STEP` counts the runs in which the step occurred at all.
+ */
 export const HIT_FEATURE = "with-fault/";
 
-/** The parts of the coverage feature names for events that a campaign expects to see: see `sim/campaign/search/assertion-tally.ts`. */
+/**
+ * The name parts of the coverage features for events that a campaign expects to see. One feature says that the event is wanted,
+ * and another that it happened. See `sim/campaign/search/assertion-tally.ts`.
+ */
 export const WATCH = { prefix: "watch/", wanted: ": wanted", happened: ": happened" } as const;
 
 export function watchFeature(kind: string, name: string, hasHappened: boolean): string {

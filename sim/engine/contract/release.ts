@@ -10,7 +10,6 @@ export const releaseSchema = z.strictObject({
    * the command was started.
    */
   path: z.string().min(1),
-  /** The version in the package's `package.json`. */
   version: z.string().min(1).max(100).optional(),
   /** A hash of the release's code. */
   content: z.string().regex(/^[0-9a-f]{16}$/, "16 hexadecimal digits"),
@@ -18,7 +17,6 @@ export const releaseSchema = z.strictObject({
 
 export type Release = z.infer<typeof releaseSchema>;
 
-/** Releases by the names that the scenario uses. */
 export type Releases = Readonly<Record<string, Release>>;
 
 /** The paths of releases, by the names that a scenario or a plan uses. */

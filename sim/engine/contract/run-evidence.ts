@@ -13,8 +13,8 @@ export interface FaultEvidence {
   /** How many planned faults happened. The others were never triggered, or were blocked by the fault budget. */
   readonly happened: number;
   /**
-   * How many faults happened of each kind that waits for a step, a crash point or a process. Campaigns omit it for shipped
-   * scenarios.
+   * For each fault kind that waits for a trigger (a step, a crash point or a process), how many such faults happened. Campaigns
+   * omit this for the package's own scenarios.
    */
   readonly triggered?: Readonly<Record<string, number>> | undefined;
   /** Set if the faults come from the user's own scenario. */
@@ -36,7 +36,6 @@ export interface RunEvidence {
 /** This many misses without a hit, in a single run, cannot be explained by chance or by a fault. */
 export const MANY_MISSES = 10;
 
-/** The checks and faults that the user has explicitly asked to test. */
 export interface Requested {
   readonly invariants?: readonly string[] | undefined;
   /** True for a scenario shipped with the package. It serves all policies, so its fault triggers need not apply to each one. */

@@ -81,7 +81,6 @@ interface FaultTargets {
   reportsStatus?(plan: Plan): boolean;
 }
 
-/** The settings that a plan may vary. */
 interface Tuning {
   /** Intervals and durations that a plan's `timing` may set, by name, each with a sentence that explains it. */
   readonly timings?: Readonly<Record<string, string>>;
@@ -106,7 +105,6 @@ interface Tuning {
   readonly wallStartMs?: number | undefined;
 }
 
-/** Adapts the checks to a system. */
 interface Checking {
   /** The invariants that can be checked. Default: those of the registry. */
   readonly invariants?: readonly Invariant[];
@@ -251,13 +249,16 @@ export interface SystemHooks {
   readonly needs?: Readonly<Partial<Record<string, string>>>;
 }
 
-/** The ranges from which a small world draws the settings of a system, by name. Times are in milliseconds. */
+/**
+ * The ranges from which a scenario with `worlds: small` draws the system's settings for each seed, by name. Times are in
+ * milliseconds.
+ */
 export interface SmallWorld {
   readonly timing: Readonly<Record<string, Range>>;
   readonly thresholds: Readonly<Record<string, Range>>;
-  /** Whether the system supports TTLs on monotonic clocks. If so, some small worlds use them. */
+  /** Whether the system supports TTLs on monotonic clocks. If so, some seeds of a scenario with `worlds: small` use them. */
   readonly hasRelativeTtl?: boolean;
-  /** Realistic names for machines and keys, which some worlds use in place of n1, s1 and k1. */
+  /** Realistic names for machines and keys, which some seeds use in place of n1, s1 and k1. */
   readonly names?: { readonly machines: readonly string[]; readonly keys: readonly string[] };
 }
 
@@ -275,9 +276,7 @@ export interface SystemEvent {
  */
 export type DescribeEvent = (event: SystemEvent) => string | null;
 
-/** Another release of the system than the present one. */
 export interface LoadedRelease {
-  /** The release's path, for error messages. */
   readonly path: string;
   /** The exports of the release's module. */
   readonly module: object;

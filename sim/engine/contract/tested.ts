@@ -49,7 +49,7 @@ export function mergeTested(a: Tested | undefined, b: Tested | undefined): Teste
   };
 }
 
-/** Whether the reason that blocked one run also holds for all the runs that are merged in `tested`. */
+/** Whether the reason why one run did no real work (see `Blocked`) also applies to all the runs that are merged in `tested`. */
 export function isBlocked(reason: string, tested: Tested | undefined): boolean {
   if (tested === undefined) return false;
   if (reason === "no-write") return !tested.successes.includes("write");

@@ -17,7 +17,7 @@ export interface OperationRequest {
   readonly input: Data;
   /** How long the system may take to respond. */
   readonly deadlineMs: number;
-  /** The number of the user who sends the request. Set only in trials, which have two users. */
+  /** Which of the two test users sends the request. Set only in trials, the targeted tests of a service's requests. */
   readonly user?: number | undefined;
 }
 
@@ -66,7 +66,6 @@ export interface Round {
   readonly isBurst: boolean;
 }
 
-/** The name and input of an operation. */
 export type OperationChoice = Pick<PlanOperation, "f" | "input">;
 
 /** Defines the operations that the clients of a system send. */
@@ -106,9 +105,15 @@ export interface Workload {
   evened?(): Workload;
   /** Changes a plan that has just been drawn, for example to add a last operation. Pure. */
   complete?(plan: Plan): Plan;
-  /** The id of an operation with a generous deadline. A run of programs ends soon after it, without waiting for `endMs`. */
+  /**
+   * The id of an operation that marks the end of the workload, and has a long deadline. A run of programs ends soon after that
+   * operation, without waiting for `endMs`.
+   */
   readonly endsWith?: string;
-  /** Tries simpler inputs for an operation. The plan keeps the last one with which it still fails. */
+  /**
+   * Shrinks an operation's input by passing simpler inputs to `stillFails`. The plan keeps the last input with which the run
+   * still fails.
+   */
   shrinkInput?(operation: PlanOperation, stillFails: (input: Data) => Promise<boolean>): Promise<void>;
   /** Says what is wrong with the operations of a plan. Without it, all are accepted. */
   problems?(operations: readonly PlanOperation[]): readonly OperationProblem[];
@@ -117,7 +122,6 @@ export interface Workload {
 }
 
 export interface OperationProblem {
-  /** The index of the operation that has the problem. */
   readonly index: number;
   /** The path within the operation, such as `["input", "ttlMs"]`. */
   readonly path: readonly (string | number)[];

@@ -1,6 +1,5 @@
 /** The environment variables that a command with `--container` passes to the command that it starts in the container. */
 
-/** This variable is set inside the container. */
 export const CONTAINER_VARIABLE = "CACHE_SIM_CONTAINER";
 
 /** The arguments as JSON. They may hold passwords, so they are not on the command line of Docker. */

@@ -36,15 +36,15 @@ const BLOCK_BYTES = 4096;
 const CHECKSUM_BYTES = 32;
 
 /**
- * The key of an entry: JSON data with all inputs of an entry, except the versions of the simulator and Node.js, which are added
+ * The key of an entry: JSON data with all the inputs that determine it. The versions of the simulator and Node.js are added
  * automatically.
  */
 export type EntryKey = readonly unknown[];
 
 export interface EntryOptions {
   /**
-   * True for the output of an external tool, such as a compiler. Its key is complete, so it is shared by all builds of the
-   * simulator.
+   * True for the output of an external tool, such as a compiler. Such an entry does not depend on the simulator's version, so all
+   * builds share it.
    */
   readonly isOfTool?: boolean;
   /** True if the entry must not be shared with other processes. */
@@ -56,7 +56,6 @@ const START_FOLDER = process.cwd();
 export const hashOf = (data: string | Uint8Array): string =>
   createHash("sha256").update(data).digest("hex").slice(0, 32);
 
-/** The folder of the store, or null if the store is disabled. */
 export function cacheFolder(): string | null {
   const { [CACHE_VARIABLE]: chosen = "", XDG_CACHE_HOME } = process.env;
   if (/^(?:off|no|false|0)$/i.test(chosen)) return null;
@@ -104,7 +103,7 @@ function firstIn<T>(places: readonly (() => string | null)[], work: (folder: str
       const result = folder === null ? undefined : withoutPool(() => work(folder));
       if (result !== undefined) return result;
     } catch {
-      // Try the next folder.
+      // A disk error counts as a miss, so try the next folder.
     }
   }
   return undefined;
@@ -113,8 +112,8 @@ function firstIn<T>(places: readonly (() => string | null)[], work: (folder: str
 /** Reads a stored entry. Returns undefined if it is missing or damaged. */
 export function readEntry(key: EntryKey, options: EntryOptions = {}): unknown {
   const name = nameOf(key, options);
-  // Look in the temporary folder first: an entry is there if the shared folder rejected it, and is then newer than the shared
-  // one.
+  // Look in the temporary folder first. An entry is only there if writing to the shared folder failed, so it is the newer
+  // version.
   return firstIn([temporaryFolder, cacheFolder], (folder) => {
     const path = join(folder, name);
     if (!existsSync(path) || !isPrivate(folder)) return undefined;
@@ -189,7 +188,12 @@ export function fileWith(key: EntryKey, bytes: Uint8Array): string | undefined {
   });
 }
 
-/** Removes the least recently used files, including drafts left by killed commands, until the folder fits. @returns the bytes freed */
+/**
+ * Removes the least recently used files, including temporary files left by killed commands, until the folder is within
+ * `bytesMax`.
+ *
+ * @returns the bytes freed
+ */
 export function removeOldest(folder: string, bytesMax: number): number {
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).flatMap((name) => {
     const path = join(folder, name);

@@ -1,4 +1,3 @@
-/** Reads files of environment variables, such as `.env.example`. */
 import { readFileSync } from "node:fs";
 import { decodeText, TextError } from "@phyxius/text";
 import { parse } from "dotenv";

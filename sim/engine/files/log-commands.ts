@@ -8,7 +8,6 @@ export const RUNNER_VARIABLES = ["GITHUB_ACTIONS", "TF_BUILD"] as const;
 
 /** Matches the last character of each command prefix: `::`, `##[` or `##vso[`. */
 const PREFIX_END = /(?<=^[\s\u0085]*:):|(?<=##(?:vso)?)\[/gm;
-/** The length of the longest command prefix, `##vso[`. */
 const PREFIX_LENGTH_MAX = 6;
 
 /**

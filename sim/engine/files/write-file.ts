@@ -21,7 +21,6 @@ import { createGzip } from "node:zlib";
 import { outputPieces, outputText } from "./output.ts";
 import { ignoreIfReport } from "./report-folders.ts";
 
-/** A text, or the pieces of a long one. */
 export type FileContent = string | { readonly pieces: Iterable<string>; readonly isGzipped?: boolean };
 
 /**

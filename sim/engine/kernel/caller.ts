@@ -1,4 +1,3 @@
-/** The calling code, as read from a stack trace. */
 export interface Caller {
   /** The nearest frame that belongs neither to Node nor to the kernel, as `file:line:column`. */
   readonly where: string;

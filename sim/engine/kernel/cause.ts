@@ -15,7 +15,10 @@ export interface Cause {
   readonly hash: number;
   /** Returns 0, 1, 2, ... for successive calls with the same `place` (a counter id) within this cause. */
   nextOrdinal(place: number): number;
-  /** The cause of the work that starts when a timer of this cause fires. `place` is the owner of the timer. */
+  /**
+   * Returns the cause for the work that a timer starts, if the timer was set under this cause. `place` identifies the timer's
+   * owner.
+   */
   afterTimer(place: number): Cause;
 }
 
@@ -53,12 +56,12 @@ class OperationCause implements Cause {
   }
 }
 
-/** An offset that gives timers their own counters, so that setting a timer does not shift the ordinals of messages. */
+/** Added to the id of a counter when it counts timers, so that setting a timer does not change the numbering of messages. */
 const TIMER_PLACES = 0x40000000;
 
 /**
- * The cause of background work. Its label is its root plus a hash of the timers since, because that chain may be as long as the
- * run.
+ * The cause of background work. Its label is the event that started the work, plus a hash of the timers that have fired since.
+ * The hash keeps the label short, although the chain of timers may be as long as the run.
  */
 class BackgroundCause implements Cause {
   declare readonly hash: number;

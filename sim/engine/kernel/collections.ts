@@ -1,6 +1,5 @@
 /** Helpers for lists and maps that Node.js 20 lacks. */
 
-/** Appends an item to the list of a key. */
 export function pushTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
   if (lists.get(key)?.push(item) === undefined) lists.set(key, [item]);
 }
@@ -36,7 +35,6 @@ export function compareTexts(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Returns a copy of an object without the given fields. */
 export function without<T extends object, Field extends keyof T>(
   object: T,
   ...fields: Field[]
@@ -46,7 +44,6 @@ export function without<T extends object, Field extends keyof T>(
   ) as Omit<T, Field>;
 }
 
-/** Returns the value of a key, and creates it first if there is none. */
 export function memoized<Key, Value>(
   known: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
   key: Key,

@@ -3,7 +3,10 @@ import { backgroundCause, type Cause } from "./cause.ts";
 import type { Chooser } from "./choices.ts";
 import type { TraceSink } from "./trace-sink.ts";
 
-/** The lane of events that belong to no machine. */
+/**
+ * The lane of events that belong to no machine. A lane is a number that groups the events of one machine, so that a crash can
+ * cancel them all.
+ */
 export const WORLD_LANE = 0;
 
 /** An event in the queue, which serves as a handle for cancelling or rescheduling it. */

@@ -42,7 +42,7 @@ export interface Substitutes {
 
 let substitutes: Substitutes | null = null;
 
-/** Substitutes apply only while an alarm is set. */
+/** Sets the replacements for guarded functions. They apply only while an alarm is set. */
 export function setSubstitutes(next: Substitutes | null): void {
   substitutes = next;
 }
@@ -65,8 +65,8 @@ export function unguarded<T>(work: () => T): T {
 }
 
 /**
- * Calls a substitute with the guards disabled, so that it may call its original, for example to validate arguments. In a stack
- * trace, this function's caller is the guard, whose caller is the guarded code.
+ * Calls a replacement function with the guards disabled, so that it may call the original, for example to validate arguments. In
+ * a stack trace, the frame above this function is the guard, and the next one is the guarded code.
  */
 export function callSubstitute(substitute: Substitute, args: unknown[]): unknown {
   substituteDepth++;
@@ -87,7 +87,8 @@ export function originalOf(value: object): object {
 function raise(what: string, isModule: boolean): void {
   if (alarm === null) return;
   if (substitutes === null) alarm(what, isModule);
-  // Node.js compiles its HTTP parser when a script first uses a class such as `Headers`.
+  // Treat WebAssembly like Node's own modules, because Node compiles its HTTP parser when a script first uses a class such as
+  // `Headers`.
   else if (!substitutes.allowed.test(what)) alarm(what, isModule || what.startsWith("WebAssembly."));
 }
 
@@ -115,7 +116,6 @@ export function guardUse(owner: object | null, property: string, what: string): 
   });
 }
 
-/** Guards a value against reading. */
 export function guardReading(owner: object | null, property: string, what: string): Guard {
   return guardProperty(owner, property, (original) => ({
     configurable: true,
@@ -129,12 +129,10 @@ export function guardReading(owner: object | null, property: string, what: strin
   }));
 }
 
-/** Reads a property through its descriptor, with `self` as the receiver. */
 function read(property: PropertyDescriptor, self: unknown): unknown {
   return "value" in property ? property.value : property.get?.call(self);
 }
 
-/** Guards functions of one of Node's own modules. */
 export function guardModule(name: string, forbidden: RegExp): Guard {
   const module = process.getBuiltinModule(`node:${name}`) as Holder;
   const names = Object.entries(Object.getOwnPropertyDescriptors(module))

@@ -42,7 +42,7 @@ export interface Kernel {
   /** Moves an event in the queue to another time. */
   reschedule(event: Scheduled, dueUs: number, tie?: number): void;
   cancel(event: Scheduled): boolean;
-  /** Drops all events of a lane. Returns how many. */
+  /** Drops all pending events of a lane, which identifies one machine. Returns how many were dropped. */
   cancelLane(lane: number): number;
   /**
    * Records an event if the run is traced. To avoid all cost otherwise, check `isTracing` first.
@@ -58,8 +58,8 @@ export interface Kernel {
    */
   run(untilUs: number): Promise<void>;
   /**
-   * Assigns the rest of the running event to another lane. Use it if the lane is not known when the event
-   * begins.
+   * Attributes the rest of the running event to the machine with this lane number. Use it if the machine is not known when the
+   * event begins.
    */
   enterLane(lane: number): void;
   /**
@@ -70,7 +70,7 @@ export interface Kernel {
   goOn(caller: (...args: never[]) => unknown): Promise<void>;
   /** Runs code of the system with the tripwire set, also outside any event. */
   inspect<T>(code: () => T): T;
-  /** A hash of the time, lane and cause of all events so far. Identical runs have the same digest. */
+  /** A hash of the time, machine (lane) and cause of all events so far. Identical runs have the same digest. */
   digest(): string;
 }
 

@@ -20,7 +20,6 @@ interface Waiting {
   unref(): unknown;
 }
 
-/** The callback-based timers on which the promise-based ones are built. */
 interface Timers {
   readonly setTimeout: (done: () => void, delayMs?: number) => Waiting;
   readonly setInterval: (ring: () => void, delayMs?: number) => Waiting & { close(): unknown };
@@ -113,7 +112,6 @@ function isUsual(options: WaitOptions, delayMs?: number): boolean {
   return signal === undefined || (signal instanceof AbortSignal && !signal.aborted);
 }
 
-/** Rejects with the error that Node gives for an aborted signal. */
 function abortError(signal: AbortSignal | undefined): Promise<never> {
   return real.setImmediate(undefined, signal === undefined ? {} : { signal }) as Promise<never>;
 }

@@ -8,7 +8,6 @@ import { createTimerPromises, type TimerPromises } from "./timer-promises.ts";
 export interface TimerHost extends TimeoutHost {
   /** The timeouts that were converted to a number, by that number. */
   readonly named: Map<number, Timeout>;
-  /** Allocates the id of a new timeout. */
   nextId(): number;
   /** Runs `work` in the next turn of the event loop, in the caller's async context. @returns a function that cancels it */
   nextTurn(work: () => void): () => void;
@@ -28,7 +27,6 @@ export interface Timers {
   readonly promises: TimerPromises;
 }
 
-/** The object that `setImmediate` returns. */
 export class Immediate {
   _destroyed = false;
   private readonly hold: Hold;

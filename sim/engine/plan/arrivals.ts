@@ -62,7 +62,7 @@ export function dueTimesOf(arrivals: ArrivalProcess): (place: number, draw: Draw
   const { rate, clients, operations, untilMs } = arrivals;
   const periods = periodsOf(arrivals);
   return function* (place, draw) {
-    // The next arrival's position in units of the mean interval. The rate is applied only when this is converted to a time.
+    // The next arrival's position, as the expected number of arrivals before it. It is converted to a time with the current rate.
     let intervals = 0;
     let [current, countBefore] = [0, 0];
     for (let index = 0; index < operations; index++) {
@@ -78,7 +78,6 @@ export function dueTimesOf(arrivals: ArrivalProcess): (place: number, draw: Draw
   };
 }
 
-/** The expected number of arrivals. */
 export function arrivalCount(arrivals: ArrivalProcess): number {
   const count = periodsOf(arrivals).reduce((sum, period) => sum + period.count, 0);
   return Math.min(Math.round(count), arrivals.clients * arrivals.operations);

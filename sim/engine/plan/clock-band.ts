@@ -51,7 +51,7 @@ export function clockBandMs(faults: readonly Fault[], excusedStepMs = Number.POS
       toMs = Math.max(toMs, beforeMs, aheadMs);
     }
   }
-  // This rounds up to whole microseconds, but ignores the rounding errors of sums that should be zero.
+  // Round up to whole microseconds. Subtracting 0.001 keeps floating-point errors from adding a microsecond.
   const bandMs = Math.ceil((toMs - fromMs) * 1000 - 0.001) / 1000;
   return wholeMicros(bandMs + (isDrifting ? 2 * ROUNDING_MS : 0));
 }

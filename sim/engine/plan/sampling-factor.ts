@@ -8,8 +8,8 @@ const FACTORS = [10_000, 5000, 2000, 1000, 500, 200, 100, 50, 20, 10, 5, 2];
 /** The minimum sizes that a sample needs to be reliable. */
 const LEAST = { keys: 1000, records: 100, queriesPerTimeout: 10, requestsPerSecond: 10 };
 /**
- * The tolerated error of the hit ratio. Sampled hot keys get only some of their requests, so their expiry causes too large a
- * share of misses.
+ * The largest error of the hit ratio that sampling may cause. A popular key in the sample gets only some of its requests, so its
+ * expiries cause too large a share of misses.
  */
 const HIT_RATIO_ERROR_MAX = 0.005;
 

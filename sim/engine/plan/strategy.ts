@@ -15,10 +15,8 @@ export const GUIDED = "guided";
 
 const DEPTH_USUAL = 3;
 export const DEPTH_MAX = 100;
-/** Matches the name of a strategy, with the optional depth of `pct`. */
 export const STRATEGY = /^(?:random|portfolio|guided|pct(?::([1-9]\d?|100))?)$/;
 
-/** What is wrong with the name of a strategy. Null if it is valid. */
 export function strategyProblem(text: string): Mistake | null {
   if (STRATEGY.test(text)) return null;
   const expected = `random, pct, pct:1 to pct:${DEPTH_MAX}, portfolio, or guided`;

@@ -9,14 +9,14 @@ import { faultKind } from "../world/faults/index.ts";
 /** The weight of a scenario none of whose faults apply to the system. A scenario with applicable faults has weight 1. */
 const CALM_WEIGHT = 0.1;
 /**
- * The weight of `replicas` scenarios for a system without quorums. Its replicas mostly share a database, and `dense` finds more
- * such bugs.
+ * The weight of the scenarios in the set `replicas`, for a system without quorums. Such a system's replicas mostly share one
+ * database, and the set `dense` is better at finding their bugs.
  */
 const PAIR_WEIGHT = 0.5;
 
 /**
- * Limits the clients of a small world, which may have one key and short deadlines. With more clients, so many operations remain
- * indeterminate that the linearizability search cannot decide some runs.
+ * The maximum number of clients with `worlds: small`, where a run may have one key and short deadlines. With more clients, so
+ * many operations remain indeterminate that the linearizability search cannot decide some runs.
  */
 const SMALL_WORLD_CLIENTS_MAX = 4;
 

@@ -1,4 +1,3 @@
-/** Invariants that programs and tests pass to the library. */
 import type { Invariant } from "../contract/invariant.ts";
 import { type NamedInvariant, normalizeInvariant } from "../contract/invariant-file.ts";
 import type { System } from "../contract/system.ts";

@@ -86,7 +86,7 @@ const NOT_RUN: ReadonlySet<string> = new Set(["format", "version", "scenario", "
 function knownOf(plan: Plan, system: System): KnownNames {
   const others = { systems: [plan.system], invariants: plan.invariants };
   if (system.withPolicy === undefined) return { ...others, policies: [subjectBaseName(plan.policy)] };
-  // A plan that was drawn without the system's hook points has no crashes at them.
+  // Also accept the crash point "none", which a plan gets if it was drawn without knowing the system's crash points.
   const names = namesOf({ systems: [system], invariants: [] });
   return { ...names, ...others, crashpoints: [...(names.crashpoints ?? []), "none"] };
 }

@@ -19,8 +19,8 @@ export function adaptSystem(given: System, { systems, invariants, loaders = [] }
 }
 
 /**
- * A user's system may declare TTL modes or have an application, but the public types offer no way to measure expiry or to draw
- * warm values for it. So it gets these capabilities from the registry's first system.
+ * Gives a user's system the functions `meterExpiry` and `drawWarm` of the registry's first system. A system with TTL modes or an
+ * application needs them, but the public types offer no way to supply them.
  */
 function withDefaultCapabilities(system: System, [first]: readonly ConfigurableSystem[]): ConfigurableSystem {
   const needsThem =

@@ -9,7 +9,6 @@ export interface ScenarioOverrides {
   readonly monitors?: MonitorLevel | undefined;
 }
 
-/** Picks the overrides that are set. */
 export function overridesOf({ strategy, monitors }: ScenarioOverrides): {
   strategy?: string;
   monitors?: MonitorLevel;
@@ -23,11 +22,11 @@ export interface Job extends ScenarioOverrides {
   readonly policy: string;
   /** The path of the system file, if the job tests a user's own system. */
   readonly system?: string | undefined;
-  /** The job's share of a hunt or a time budget. Default: the weight of the scenario. */
+  /** The job's share of the running time in a hunt (a long search) or under a time budget. Default: the weight of the scenario. */
   readonly weight?: number | undefined;
   /**
-   * When the job's first run is due in a hunt or a time budget. The unit is the time in which a job of weight 1 earns one average
-   * run.
+   * How long the job waits for its first run, when jobs share time by weight (in a hunt or under a time budget). One unit is the
+   * wait between two average runs of a job with weight 1.
    */
   readonly firstTurn?: number | undefined;
   /** Whether the job's results include coverage of the user's code. */
@@ -79,8 +78,8 @@ export function isChecked(seed: number, seeds: SeedRange): boolean {
 }
 
 /**
- * Whether to fully check a run with aimed faults. It decodes call kinds anyway, so checking costs only 10% more, and the first
- * seeds do it.
+ * Whether the built-in checks run for this seed if its plan has `aimed` faults. Such runs decode call kinds anyway, so the checks
+ * cost only 10% more. They run for the first seeds of a campaign.
  */
 export const isCheckedIfAimed = (seed: number, seeds: SeedRange): boolean =>
   seed - seeds.first < CHECKED.allUpTo;

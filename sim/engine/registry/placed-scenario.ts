@@ -89,7 +89,8 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
       .filter(({ kind }) => kind !== "crash-point" && kindOfFault({ kind }).needsDiscovery !== true)
       .map(placedFault),
     changes: [],
-    // One machine at a time may lose its disk, if the system survives that. Otherwise such faults are left out.
+    // Allow one machine at a time to lose its disk, if the system survives disk loss. Otherwise a budget of 0 removes those
+    // faults.
     budget: { ...scenario.budget, forgetting: losesDisks ? Math.min(1, scenario.budget.forgetting) : 0 },
   };
 }

@@ -123,8 +123,8 @@ export function skipReason(given: Scenario, policy: Declarations): string | null
 const WEIGHTS = { protocolFactor: 7, core: 3, otherMax: 3 };
 
 /**
- * Reweights a shipped scenario for a user's policy. A new protocol has most of its bugs in message handling, unlike the built-in
- * policies.
+ * Reweights a shipped scenario for a user's policy. Message-handling scenarios get more weight, because a new protocol has most
+ * of its bugs there.
  */
 export function weightForPolicy({ isShipped, tags, weight }: Scenario): number {
   if (isShipped !== true) return weight;

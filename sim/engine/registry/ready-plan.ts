@@ -21,7 +21,6 @@ export interface RunSubject {
   readonly invariants?: readonly GivenInvariant[] | undefined;
 }
 
-/** A plan that can run, with everything that it needs. */
 export interface Ready extends Pick<RunOptions, "system" | "invariants" | "exposePlan"> {
   readonly plan: Plan;
   /** The registry, extended by all files that the plan names. */
@@ -74,7 +73,7 @@ export async function readyPlan(
   );
   const named = added.length === 0 ? plan : { ...plan, invariants: [...plan.invariants, ...added] };
   return {
-    // `drawPlan` cannot load a policy file, so it has not seen the declarations.
+    // Apply the policy's durability requirement now, because `drawPlan` cannot load a policy file to read it.
     plan: withRequiredJournal(named, declarationsOf(present, plan.policy)),
     system: found,
     exposePlan: withFormerNames,

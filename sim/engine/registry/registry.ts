@@ -47,7 +47,7 @@ export interface SystemLoader {
   /** Loading may run plans, so it must not be called inside `takeTurn`, which would deadlock. */
   load(file: string): Promise<System>;
   readonly planSchema?: KnownNames["planSchema"];
-  /** Gives a user's system object the capabilities of the loader's own systems, where its hooks need them. */
+  /** Extends a user's system object with the capabilities that this loader's own systems have, if the object's hooks need them. */
   readonly adapt?: (system: System) => System;
 }
 
@@ -58,7 +58,6 @@ export async function loadRegistry(module: URL | string): Promise<Registry> {
   return { systems: loaded.systems, invariants: loaded.invariants ?? [], loaders: loaded.loaders };
 }
 
-/** A subject and the system that has it. */
 export interface FoundSubject {
   readonly system: System;
   readonly guarantees: SubjectGuarantees;

@@ -11,9 +11,7 @@ import { loadSubjectModule } from "./load-module.ts";
 const CONTENT_DIGITS = 16;
 
 interface Code {
-  /** The file to load. */
   readonly entry: string;
-  /** All files of the release. */
   readonly files: readonly string[];
   readonly version?: string | undefined;
 }

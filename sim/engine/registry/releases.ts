@@ -1,4 +1,3 @@
-/** Adds the paths of other releases to scenarios and plans. */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { systemFileOf } from "../contract/subject-file.ts";

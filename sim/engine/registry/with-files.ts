@@ -143,14 +143,12 @@ export async function withInvariantFiles(
   return loaded.length === registry.invariants.length ? registry : { ...registry, invariants: loaded };
 }
 
-/** Adds all files that a job names. */
 export async function withFilesOf(registry: Registry, job: Job): Promise<Registry> {
   const files = [...(job.scenario.invariants ?? []), ...(job.invariantFiles ?? [])];
   const extended = await withInvariantFiles(await withSubjectFiles(registry, [job.policy]), files);
   return withReleases(extended, job.scenario.releases);
 }
 
-/** Adds all files that a plan names. */
 export async function withFilesOfPlan(registry: Registry, plan: Plan): Promise<Registry> {
   const extended = await withInvariantFiles(await withSubjectFiles(registry, [plan.policy]), plan.invariants);
   return withReleases(extended, plan.releases);

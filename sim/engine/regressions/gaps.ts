@@ -57,7 +57,8 @@ export function gapsIn(outcome: Outcome): Gaps {
  */
 function needsAllFaults({ operations, faults, invariants, otherChoices }: Plan): boolean {
   if (operations.length > SMALL.operationCount && invariants.length > 1) return false;
-  // Earlier versions saved faults that never trigger if shrinking stopped before it simplified the random choices.
+  // A plan saved by an earlier version may contain faults that never trigger, if shrinking stopped before it had simplified the
+  // random choices.
   return (
     otherChoices === "mildest" ||
     faults.length <= SMALL.faultCount ||

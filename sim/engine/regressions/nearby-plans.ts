@@ -14,7 +14,10 @@ const LONG_MS = 12_000;
 const WAITS_MS = [30, 300, 1000];
 const SHIFTS_MS = [1, -1, 10, -10, 100, -100];
 
-/** An aimed fault that never hits. It is added because a run records the steps of programs only if it has an aimed fault. */
+/**
+ * An `aimed` fault that is never triggered. It is added because a run records the steps of programs only if it has a fault of
+ * this kind.
+ */
 const PROBE: AimedFault = {
   kind: "aimed",
   effect: "overlap",
@@ -94,7 +97,8 @@ export function shifted(plan: Plan, index: number): Plan[] {
   const { when, startMs } = fault;
   if (fault.kind === "term") return [];
   if (fault.kind === "aimed") {
-    // Slower code reaches the step later, so the fault waits longer, and everything after it moves. Programs use `atSteps`.
+    // Slower code reaches the fault's step later, so extend the fault's wait and move everything after it. For programs,
+    // `atSteps` does this.
     const waiting = runsPrograms(plan) ? [] : WAITS_MS.map((ms) => cut(plan, fault.endMs, -ms));
     return waiting.filter((each) => isFair(plan, each));
   }

@@ -1,4 +1,3 @@
-/** Reads, creates and replays regressions: saved plans with an expected result. */
 import { readPlan } from "../plan/load/load-file.ts";
 import type { Loaded } from "../plan/load/load-problem.ts";
 import type { Violation } from "../contract/invariant.ts";
@@ -70,7 +69,6 @@ export interface RegressionResult {
   readonly gaps?: readonly string[];
 }
 
-/** Runs a regression in this thread. */
 export async function replayRegression(
   plan: RegressionPlan,
   registry: Registry,

@@ -37,7 +37,7 @@ export async function runKept(
   const broken = outcome.violations.map((violation) => {
     return { violation, fingerprint: fingerprintOf(plan.policy, violation, outcome.record.history) };
   });
-  // A variation moves choices on purpose, so those that it did not apply say nothing about the code.
+  // A variation shifts the plan's choices on purpose, so unapplied choices do not indicate that the code has changed.
   const choices = variation > 0 ? { ...outcome.choices, notApplied: [] } : outcome.choices;
   return { broken, choices, gaps: gapsIn(outcome), variation };
 }

@@ -11,7 +11,7 @@ export const SMALL = { faultCount: 3, operationCount: 12 };
 export const plannedIdOf = ({ id }: Pick<Operation, "id">): string => id.replace(/~\d+$/, "");
 
 function lastOfEachKind(operations: readonly PlanOperation[]): PlanOperation[] {
-  // In a drawn plan, most terms end before they have sent all of their operations.
+  // In a large plan, skip the operations of `term` faults, because most terms end before they have sent all of them.
   const sent = operations.filter(
     ({ during }) => during === undefined || operations.length <= SMALL.operationCount,
   );
@@ -47,7 +47,8 @@ export function unfinishedOperations(plan: Plan, record: RunRecord): string[] {
     if (last.returnUs === Infinity) return `${name} had not returned when the plan ended`;
     if (last.result === "ok" || !isDecisive) return [];
     if (plan.regression === undefined && last.error === REFUSED) return [];
-    // A correct system may reject what the buggy one served during a fault. But a crash ends an operation before the system decides.
+    // A failure during a fault is excused, because a fixed system may reject what the buggy one served. An operation that a crash
+    // interrupted is not excused, because the system never got to decide.
     const isInterrupted = last.error === "crashed" || last.machine === "none";
     const hadSucceeded = isKnown || (isSmall && plan.regression !== undefined);
     const isExcused = overlapsFault(last, plan, record) && !(hadSucceeded && isInterrupted);

@@ -120,7 +120,7 @@ function atOtherPace(plan: Plan, spread: number, draw: Draw): Plan {
   function moveFault(fault: Fault, index: number): Fault {
     const moved = { ...fault, startMs: move(fault.startMs), endMs: move(fault.endMs) };
     const own = draw.at(`fault ${index}`);
-    // With other timeouts, a retry may get through where the plan lost only one message.
+    // Sometimes make the message loss persist. With other timeouts, a retry could otherwise get through and hide the bug.
     if (moved.kind === "aimed" && moved.effect === "lose" && own.uniform("persists") < 0.3) {
       const untilMs = Math.min(
         moved.endMs,

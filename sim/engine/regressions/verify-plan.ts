@@ -119,14 +119,15 @@ class NearbySearch {
     const waiting = [...new Map(ordered.map((each) => [JSON.stringify(each.plan.faults), each])).values()];
     const counts = { steps: 0, overlaps: 0, longer: 0, shifted: 0, schedules: 0 };
     const variationEvery = runsPrograms(base) ? 4 : 2;
-    // `verify` must not accept what the regression would reject.
+    // Run at least as many variations as the saved regression would, so that `verify` never accepts a fix that the regression
+    // rejects.
     const { variations = 0 } = base.regression ?? {};
     for (
       let count = 1;
       this.failure === null && (count <= options.runsMax || counts.schedules < variations);
     ) {
       const next = count % variationEvery === 0 || count > options.runsMax ? undefined : waiting.shift();
-      // A moved crash may overlap another crash of its machine.
+      // Skip a plan that has become invalid, for example because a moved crash overlaps another crash of the same machine.
       if (next !== undefined && checkPlan(next.plan, known).length > problemCount) continue;
       counts[next?.kind ?? "schedules"]++;
       count++;
@@ -196,8 +197,8 @@ class NearbySearch {
   }
 
   /**
-   * Returns why the runs tested nothing, if needed operations never succeeded, or else null. A fault may have hidden which ones
-   * the failure needs, so a small plan with faults needs all of them.
+   * Returns why the runs tested nothing (operations that the failure needs never succeeded), or else null. In a small plan with
+   * faults, every operation counts as needed, because a fault may hide which ones matter.
    */
   private refusalIn({ record }: Outcome): string | null {
     const { plan, history } = record;
@@ -217,8 +218,9 @@ class NearbySearch {
 }
 
 /**
- * If a search from seed 1 needed N seeds, the next 10 N miss the same bug about once in 11 times. A seed above 1000 was probably drawn at
- * random, and says nothing about the rate. Runs of programs are too expensive for more than `runsMax`.
+ * How many seeds to search to confirm a fix. If the original search found the bug at seed N, then 10 N further seeds miss it only
+ * about once in 11 times. A seed above 1000 was probably chosen at random, and says nothing about how rare the bug is. Runs of
+ * programs are too expensive for more than `runsMax` seeds.
  */
 function seedCountFor(saved: Plan, runsMax: number): number {
   if (runsPrograms(saved)) return runsMax;
@@ -226,7 +228,7 @@ function seedCountFor(saved: Plan, runsMax: number): number {
   return Math.min(30 * runsMax, Math.max(runsMax, 10 * saved.seed));
 }
 
-/** Re-aims a fault whose target step no longer exists at the nearest step, preferably one of the same program. */
+/** If the step that triggers a fault no longer exists, moves the fault to the nearest step, preferably one of the same program. */
 function aimedAnew(plan: Plan, index: number, steps: readonly StepKind[]): Plan {
   const fault = plan.faults[index];
   const prefix = fault?.kind === "aimed" ? `${fault.target.split(" ", 2).join(" ")} ` : "";

@@ -3,12 +3,15 @@ import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { memoized } from "../kernel/collections.ts";
 
 export interface Anchors {
-  /** Returns null if the operation has to wait, and then calls `resume` when the awaited operation ends. */
+  /**
+   * The earliest time at which an operation may be sent. Returns null if it must wait for another operation, and calls `resume`
+   * when that ends.
+   */
   earliestUs(operation: PlanOperation, resume: () => void): number | null;
   end(id: string, nowUs: number): void;
 }
 
-/** Returns null if no operation of the plan waits for another. */
+/** Creates the tracker for `after` dependencies between operations. Returns null if the plan has none. */
 export function createAnchors({ operations }: Plan): Anchors | null {
   if (operations.every(({ after }) => after === undefined)) return null;
   const ids = new Set(operations.flatMap(({ id, during }) => (during === undefined ? id : [])));

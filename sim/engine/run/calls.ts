@@ -13,7 +13,6 @@ export const CLIENT_PATIENCE_MS = 50;
 
 const REFUSAL: OperationAnswer = { result: "fail", error: "refused" };
 
-/** The interface through which clients reach the machines. */
 export interface Servers {
   /** The system running on a machine, or null while the machine is down. */
   node(machine: string): SystemNode | null;
@@ -54,7 +53,6 @@ interface OpenOperation {
 export class Calls {
   readonly kernel: Kernel;
   readonly plan: Plan;
-  /** The machine of each client, by client id. */
   readonly homes: ReadonlyMap<string, string>;
   /** When each response came that arrived after its client had given up, by operation id. */
   readonly lateAnswersUs = new Map<string, number>();
@@ -168,7 +166,6 @@ export class Calls {
     return all.sort((a, b) => a.callUs - b.callUs || compareTexts(a.id, b.id));
   }
 
-  /** The calls that the system made to the clients' loader functions. */
   loads(): readonly Load[] {
     return this.side.loads();
   }
@@ -248,7 +245,6 @@ export class Calls {
   }
 }
 
-/** The result to record for an operation that received no response. */
 function unanswered(error: string): OperationAnswer {
   return { result: "indeterminate", error };
 }

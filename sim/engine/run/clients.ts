@@ -21,13 +21,12 @@ interface AddedCall {
   readonly machine: string;
 }
 
-/** An operation that is retried until it succeeds. */
 interface Retried {
   readonly clientIndex: number | null;
   readonly first: PlanOperation;
   /** Creates a further attempt with the given id. */
   readonly attempt: (id: string) => PlanOperation;
-  /** Default: the client's own machine, or the next one that is up. */
+  /** The machine to call. Default: the client's own machine, or the next one that is up. */
   readonly machine?: string;
   readonly untilUs: number;
   readonly done: (hasSucceeded: boolean) => void;
@@ -66,7 +65,6 @@ export class Clients extends Calls {
     this.anchors = createAnchors(plan);
   }
 
-  /** Schedules every operation of the plan. */
   start(): void {
     const { plan } = this;
     this.application?.start();
@@ -178,7 +176,6 @@ export class Clients extends Calls {
     return this.demandedIds;
   }
 
-  /** The record of the application's queries to its origin database, or undefined if the plan has no application. */
   originRecord(): OriginRecord | undefined {
     return this.application?.record();
   }
@@ -187,7 +184,8 @@ export class Clients extends Calls {
     const { kernel } = this;
     const { clientIndex, first, attempt, machine, untilUs, done } = retried;
     const nextUs = kernel.nowUs + Math.min(BACKOFF_US.max, BACKOFF_US.first << Math.min(number - 1, 10));
-    // A retry may succeed only because the failed attempt still holds a pool's dead connection, so this rule requires a second success.
+    // The rule `confirmed-recovery` requires a second success after a failure. A retry may succeed only because the failed
+    // attempt still occupies the broken connection of a pool.
     const needsConfirming = followsFailure && hasRule(this.plan, "confirmed-recovery");
     const onResponse = ({ result, error }: OperationAnswer): void => {
       const hasSucceeded = result === "ok" || error === REFUSED;

@@ -1,4 +1,3 @@
-/** Collects the record and the statistics of a simulation that has ended. */
 import { claimsUntil } from "../world/machines/claims.ts";
 import { excusesOf } from "../contract/conditional-promises.ts";
 import type { MachineEnd, RunRecord } from "../contract/invariant.ts";

@@ -29,7 +29,7 @@ export class FaultBudget {
   /** Whether a machine that crashes and keeps its disk also keeps its data. */
   readonly isDurable: boolean;
   private readonly run: BudgetedRun;
-  /** The machines that have lost data, each with the time until which it may lose it again. */
+  /** The machines that have lost their data, each with the time until which its fault may destroy the data again. */
   private readonly chargedUntilMs = new Map<string, number>();
   /** The membership at the last crash, kept because all nodes that knew the latest membership may have crashed since. */
   private membersAtLastCrash: KnownMembers | undefined;
@@ -49,7 +49,6 @@ export class FaultBudget {
     return latestMembers([...views, { members: this.membersAtLastCrash }]);
   }
 
-  /** The machines whose data a fault destroys. */
   victimsOf(fault: Fault): readonly string[] {
     return kindOfFault(fault).forgets(fault, clusterOf(this.run.plan));
   }

@@ -44,7 +44,8 @@ function withOperatorFaults(crashes: Pick<FaultGate, "take">, budget: FaultBudge
   let renamed: string | null = null;
   return {
     take(fault) {
-      // Before a cluster is founded, one old disk beside empty ones looks like a cluster that has lost its majority.
+      // Skip this fault until the cluster has formed. Before that, one old disk among empty ones looks like a cluster that has
+      // lost its majority.
       if (fault.kind === "foreign-disk" && budget.members() === null) return false;
       if (renamed !== null && budget.victimsOf(fault).length > 0) {
         // After a rename, the old name counts as a member without data until the cluster has removed it.
@@ -104,7 +105,8 @@ function createCrashGate(
   const { forgettingMax } = plan;
   const cluster = clusterOf(plan);
   if (forgettingMax === undefined) {
-    // These faults were spaced out when the plan was drawn, but it was unknown then which machines would discard their own data.
+    // Without `forgettingMax`, the faults were spaced out when the plan was drawn. Only machines that have since discarded their
+    // own data were not counted then.
     return {
       take(fault) {
         const forgotten = budget.victimsOf(fault);
@@ -150,7 +152,7 @@ function createCrashGate(
       } else if (forgotten.length > 0 && lacking.length + forgotten.length > forgettingMax) return false;
       for (const machine of machines) {
         const incarnation = kind.isOneCrash === true ? world.machine(machine).incarnation : 0;
-        // A machine that had not caught up yet still lacks that data, even if it keeps its disk.
+        // A machine that was still catching up after an earlier loss continues to lack data, even if this crash keeps its disk.
         lastFaults.set(machine, { incarnation, forgets: forgotten.includes(machine) || lacks(machine) });
       }
       return true;

@@ -86,7 +86,6 @@ const PATIENCE_MS = 3000;
 /** How long the operator waits after a failure before trying the next machine. */
 const RETRY_MS = 250;
 
-/** The interface through which the operator reaches the machines. */
 export interface OperatedMachines {
   /** The node of a machine, or null while the machine is down. */
   node(machine: string): Pick<SystemNode, "administer" | "members"> | null;

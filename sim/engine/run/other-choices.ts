@@ -1,4 +1,3 @@
-/** Creates the chooser for the random choices that a plan does not set explicitly. */
 import { hasRule, type Plan } from "../contract/plan.ts";
 import { type Chooser, createSeededChooser, mildestChooser, type Site } from "../kernel/choices.ts";
 import { strategicChooser } from "../plan/strategy.ts";

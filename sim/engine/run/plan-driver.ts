@@ -120,7 +120,7 @@ async function runByProgress(
   clients.release(Infinity, settledMs - settleMs, micros(settledMs + endMs - settleMs + limitMs));
   await runToEnd(simulation, settledMs - settleMs);
   await runUntilIdle();
-  // Wait again only for the invariants that held before: the others have already used up their time limit.
+  // After the final reads, wait only for the invariants that held before them. The others have already used up their time limit.
   const afterReads = await runUntilMet(
     invariants.filter((each) => !beforeReads.unmet.includes(each)),
     settledMs,

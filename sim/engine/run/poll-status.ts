@@ -1,4 +1,3 @@
-/** Polls the status of every node, as an operator's monitoring does. */
 import type { StatusSample, StatusSamples } from "../contract/node-status.ts";
 import type { SystemNode } from "../contract/system-node.ts";
 import { backgroundCause } from "../kernel/cause.ts";

@@ -1,4 +1,3 @@
-/** Extra clients that check whether a healed quorum makes progress. */
 import { PROGRESS_CLIENT } from "../contract/history.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { createDraw } from "../kernel/draw.ts";
@@ -52,8 +51,8 @@ export function createProgressClients(
   }
 
   /**
-   * Substitutes a read if a machine is full, since it may reject new keys forever. The read uses another key, or it might have to
-   * finish a write.
+   * Returns a read to send instead of a write if some machine is full, because that machine may reject new keys forever. The read
+   * uses an unwritten key, since reading a written one might require completing the write.
    */
   function readIfFull(): Pick<PlanOperation, "f" | "key"> | undefined {
     const { audit } = system.workload;
@@ -66,8 +65,8 @@ export function createProgressClients(
   }
 
   /**
-   * Picks a fresh key, so that the workload's keys stay as the faults left them. Preferably a replica is outside the quorum, but
-   * no primary.
+   * Picks a fresh key, so that the workload's keys stay as the faults left them. It prefers a key that has a replica outside the
+   * quorum, and its primary inside.
    */
   function keyOf(machine: string, outsiders: readonly string[]): string {
     if (!system.workload.isKeyed) return plan.operations[0]?.key ?? "k1";

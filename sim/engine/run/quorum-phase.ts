@@ -14,7 +14,6 @@ import { switchFault } from "./schedule-faults.ts";
 import type { Simulation } from "./simulation.ts";
 
 export interface QuorumPhase {
-  /** The machines that had to serve their clients. */
   readonly quorum: readonly string[];
   /**
    * The fault that stayed active, with its actual times. Null if the policy needs all machines, or no fault of the plan can be
@@ -35,7 +34,10 @@ export async function runQuorumPhase(
   const membersNow = () => system.workload.machines ?? membersAtLast(planNow());
   const { serve, hasServed, isNeeded } = createProgressClients(simulation, planNow, limitUs);
 
-  /** Waits until all members have recovered and joined. Until then, the cluster has no spare machine to lose to the kept fault. */
+  /**
+   * Waits until all members have recovered and joined. Only then can the cluster afford to lose machines to the fault that stays
+   * active.
+   */
   async function waitForAllMembers(): Promise<boolean> {
     if (system.tellsRecovery !== true) {
       const cluster = clusterOf(plan);

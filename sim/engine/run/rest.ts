@@ -10,8 +10,8 @@ import type { Simulation } from "./simulation.ts";
 export type Leftovers = ReadonlyMap<string, readonly Gauge[]>;
 
 /**
- * Runs until each machine has been seen without leftovers once. Background work holds resources briefly, so all may never be
- * clean together.
+ * Runs until each machine has been seen at least once without leftover resources. Background work holds resources briefly, so the
+ * machines may never all be clean at the same moment.
  */
 export async function runUntilClean({ kernel, nodes }: Simulation, limitUs: number): Promise<Leftovers> {
   const leftovers = new Map<string, readonly Gauge[]>();

@@ -27,7 +27,6 @@ export interface RunFingerprint {
   readonly results: number;
 }
 
-/** One output of a machine, such as a sent frame or a disk write. */
 export interface MachineOutput {
   readonly machine: string;
   readonly kind: string;

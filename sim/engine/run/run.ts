@@ -56,7 +56,6 @@ function inIsolation(plan: Plan, system: System, work: () => Promise<Outcome>): 
   });
 }
 
-/** Collects the record of the run, and checks it against the invariants. */
 function checkHistory(simulation: Simulation, phases: Phases, options: RunOptions): Outcome {
   const { plan, system, host, guarantees, tripwire, planChooser, kernel } = simulation;
   if (tripwire.leaks.length > 0) throw new NondeterminismError(tripwire.leaks);

@@ -32,7 +32,10 @@ export function switchFault(
   kindOfFault(fault)[to](world, fault);
 }
 
-/** The machine that claims to lead the key in the latest term. If none does, the placeholder, or another machine if that is down. */
+/**
+ * The machine that claims to lead the key in the latest term. Without a leader, returns the fault's placeholder machine, or any
+ * running machine if the placeholder is down.
+ */
 export function currentLeader(
   { kernel, nodes }: Simulation,
   { key, placeholder }: NonNullable<Fault["leader"]>,
@@ -88,7 +91,8 @@ function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): v
     kernel.schedule(startUs, begin.hash, WORLD_LANE, begin, () => wait(when));
     return;
   }
-  // A step of the fault that is due at its start time may run before the start event, so whichever runs first consults the gate.
+  // The fault's first intermediate step may be due at the start time, and run before the start event. Whichever of the two runs
+  // first asks the budget for permission.
   let isTaken: boolean | undefined;
   const happens = (): boolean => (isTaken ??= gate.take(fault));
   kernel.schedule(startUs, begin.hash, WORLD_LANE, begin, () => {

@@ -42,7 +42,6 @@ import { createDraw } from "../kernel/draw.ts";
 import { createOrigin } from "../world/origin/origin.ts";
 import { planOperationCount } from "../plan/arrivals.ts";
 
-/** The observations that are collected from the machines during a run. */
 export interface Observations {
   readonly audit: AuditLedger;
   readonly health: HealthLedger;
@@ -61,16 +60,19 @@ export interface Observations {
   readonly heldBack: Set<Fault>;
   /** The names of the background processes that a fault has killed. */
   readonly killedProcesses: Set<string>;
-  /** Maps each fault that aimed at the leader to the same fault with the machine that it hit, and each term to what happened in it. */
+  /**
+   * Maps each planned fault that depends on the leader to the fault as it really happened: with the leader's name, or with the
+   * course of the term.
+   */
   readonly atLeader: Map<Fault, Fault>;
   leadership?: RunRecord["leadership"];
   /** The planned outages and those that `mayCrash` has permitted. Undefined until its first call. */
   outages?: Outage[];
   /** Lets a driver follow the faults in a run without a trace. */
   onFault?: ((fault: Fault, to: "start" | "stop") => void) | undefined;
-  /** Receives the events that end `when` and `aimed` faults, if they may safely run before they are due. Only a script sets it. */
+  /** Receives the scheduled end event of a `when` or `aimed` fault, if the fault can safely be ended early. Only scripts set this. */
   onStopScheduled?: ((stop: Scheduled) => void) | undefined;
-  /** Null if the machines run no programs. */
+  /** Collects the assertions and logs of programs. Null if the machines run no programs. */
   readonly reports: ReportCollector | null;
 }
 
@@ -105,7 +107,6 @@ export interface Simulation extends PlanKernel, Pick<RunOptions, "exposePlan"> {
 const EVENTS_MAX = 50_000_000;
 const EVENTS_PER_OPERATION_MAX = 200;
 
-/** Builds the simulation for a plan, without starting any machine. */
 export function buildSimulation(given: Plan, options: RunOptions): Simulation {
   const system: MeteredSystem = options.system;
   const plan = system.revealSecrets?.(given) ?? given;
@@ -298,7 +299,8 @@ function observeNote(simulation: Simulation, machine: string, incarnation: numbe
   const { type, operation, edge, data } = note;
   accounts.note(machine, incarnation, note);
   behaviour.noted(machine, note);
-  // Monitors assume that the faults are within the budget.
+  // Ignore contradictions once the faults have exceeded the budget, because the monitors that report them assume that they have
+  // not.
   if (note.contradiction !== undefined && isWithinBudget(plan, kernel.nowUs))
     contradictions.push(note.contradiction);
   if (note.survived !== undefined) rejections.push({ machine, message: note.survived });

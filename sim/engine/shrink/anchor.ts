@@ -15,7 +15,7 @@ import { wholeMicros } from "../world/quantities/quantity-text.ts";
 import type { Attempts } from "./attempts.ts";
 import { withTimeToFinish } from "./time-to-finish.ts";
 
-/** Anchoring a larger plan is not worth its runs. */
+/** Plans with more operations and faults than this are not anchored to events, because that would take too many runs. */
 const PARTS_MAX = 100;
 
 /**
@@ -105,8 +105,8 @@ function withPatientFaults({ plan, record }: Outcome, healMs: number): Plan {
     if (fault.kind !== "aimed" || hit === undefined || fault.persists || !isNamed(fault.target)) return fault;
     const lastsMs = Math.min(fault.lastsMs, wholeMicros(fault.endMs - hit.atUs / 1000));
     const patient = { ...fault, endMs: healMs, lastsMs };
-    // Count client responses from the start of the run: unlike the number of messages, theirs does not depend on the code's
-    // speed.
+    // Count client responses from the start of the run, because their number, unlike that of messages, does not depend on the
+    // code's speed.
     const results = steps.find(({ name }) => name === fault.target && name.endsWith(CLIENT_RESULT));
     if (results === undefined) return patient;
     return { ...patient, startMs: 0, number: results.timesUs.indexOf(hit.atUs) + hit.number };
@@ -125,7 +125,8 @@ function withPatientFaults({ plan, record }: Outcome, healMs: number): Plan {
 function withOperationsInOrder({ plan, record: { history } }: Outcome): Plan {
   const timedIds = new Set(plan.operations.flatMap(({ id, during }) => (during === undefined ? id : [])));
   const timed = history.filter(({ id }) => timedIds.has(id));
-  // A fault at a fixed time does not move with slower code, so operations must then move as little as possible.
+  // Pauses between operations are kept only if all faults are triggered by steps. A fault at a fixed time does not move with
+  // slower code, so operations must then move as little as possible.
   const keepsPauses = plan.faults.every(({ kind, when }) => kind === "aimed" || when !== undefined);
   const operations = plan.operations.map((operation): PlanOperation => {
     const { callUs = 0 } = timed.find(({ id }) => id === operation.id) ?? {};

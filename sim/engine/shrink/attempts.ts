@@ -103,7 +103,6 @@ export class Attempts {
     return this.current.plan;
   }
 
-  /** The violation in the run of the current plan. */
   get violation(): Violation {
     return this.current.violation;
   }
@@ -211,7 +210,10 @@ function hasItsMachines({ machines }: System, { cluster }: Plan): boolean {
   return machines === undefined || cluster.machines.length > machines.services.length;
 }
 
-/** Whether only the new violation is excused because its guarantee had ended. Such a run no longer shows the bug. */
+/**
+ * Whether the new violation happened after its guarantee had ended, although the original one did not. Such a run no longer shows
+ * the bug.
+ */
 export function isExcusedUnlike(found: Violation, original: Violation): boolean {
   return found.endedBy !== undefined && original.endedBy === undefined;
 }

@@ -37,7 +37,10 @@ export function isFair(before: Plan, after: Plan): boolean {
   return isWithin(outages(after), outages(before));
 }
 
-/** By how many machines the plan's limit on memory loss exceeds a minority. Some plans exceed it on purpose, and check less. */
+/**
+ * How many more machines than a minority may lose their data in this plan. Some plans exceed a minority on purpose, and check
+ * fewer invariants.
+ */
 function forgettingBeyond({ forgettingMax = 0, cluster }: Plan): number {
   return forgettingMax - minorityOf(cluster.replication);
 }

@@ -11,8 +11,8 @@ import { minimize } from "./minimize.ts";
 const CHOICES_MAX = 20_000;
 
 /**
- * Makes every choice of the run as mild as possible, except the few that the failure needs. The plan then
- * contains those, so only the random numbers of programs depend on its seed.
+ * Sets every random choice to its mildest outcome (such as the shortest delay), except the few that the failure needs. Those are
+ * written into the plan, so only the random numbers of programs still depend on its seed.
  */
 export async function milderChoices(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan } = attempts;
@@ -20,7 +20,7 @@ export async function milderChoices(attempts: Attempts, registry: Registry): Pro
     if (!(await attempts.attempt(withChoices(plan, [])))) {
       const taken = await choicesOf(plan, registry);
       if (taken.length > CHOICES_MAX) return;
-      // This run differs from the one before only if something makes choices without stable identities.
+      // The plan with explicit choices should repeat the run exactly. It can differ only if some choices have no stable identity.
       if (!(await attempts.attempt(withChoices(plan, taken)))) return;
     }
   }
@@ -71,7 +71,7 @@ export async function choicesOf(plan: Plan, registry: Registry): Promise<Explici
   return [...taken];
 }
 
-/** Milder quantiles with few digits, the mildest first. */
+/** Round quantiles below the given one, in ascending order. */
 function roundQuantiles(quantile: number): number[] {
   const rounded = [0.5, 0.9, 0.95, 0.99, 0.999, ...[10, 100, 1000].map((n) => Math.floor(quantile * n) / n)];
   return [...new Set(rounded)].filter((each) => each < quantile).sort((a, b) => a - b);

@@ -4,7 +4,6 @@ import type { Plan } from "../contract/plan.ts";
 export interface PlanSize {
   readonly operations: number;
   readonly faults: number;
-  /** The number of membership changes. */
   readonly changes: number;
   readonly machines: number;
   readonly clients: number;

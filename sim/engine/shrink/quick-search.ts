@@ -146,8 +146,8 @@ function warmUpTimeMs({ plan, violation }: Attempts): number {
 const COLD_DELAYS_MS = [2, 5, 10, 20] as const;
 
 /**
- * Tries to remove the warm-up operations. An operation then takes longer to reach the step that a fault hit, so faults are
- * delayed.
+ * Tries to remove the warm-up operations. The remaining operations then take longer to reach the step at which a fault struck, so
+ * the faults are delayed to match.
  */
 async function skipWarmUps(attempts: Attempts): Promise<void> {
   const warmUps = warmUpsOf(attempts);
@@ -170,7 +170,10 @@ async function keepNearFaults(attempts: Attempts): Promise<void> {
 /** Only this many choices are considered. Finding others would take hundreds of runs, so the plan then keeps its seed. */
 const CHOICES_MAX = 32;
 
-/** Makes every choice the mildest, except those that the failure needs. The harshest choices of the counterexample are tried first. */
+/**
+ * Sets every random choice to its mildest outcome (such as the shortest delay), except those that the failure needs. The most
+ * extreme choices of the counterexample's operations are tried first.
+ */
 async function keepHarshChoices(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan, violation } = attempts;
   if (await attempts.attempt(withChoices(plan, []))) return;

@@ -137,7 +137,7 @@ export async function shrink(
   const attempts = new Attempts(outcome, limits);
   let ended: Shrunk["ended"] = "minimal";
   try {
-    // The plan of a race trial is already minimal: it contains only what its two requests need.
+    // A plan that tests two requests for a race is already minimal: it contains only what those requests need.
     if (plan.trials === undefined) {
       await pinTargets(attempts, outcome);
       await pinTimes(attempts, outcome);
@@ -149,7 +149,7 @@ export async function shrink(
     ended = error.reason;
   }
 
-  // Anchoring takes only a few runs, so it is exempt from the limits that the search may have exhausted.
+  // Tying the plan's times to events takes only a few runs, so it is exempt from the limits that the search may have exhausted.
   const result = new Attempts(outcome, { ...limits, ...UNLIMITED }, attempts);
   if (plan.trials === undefined && ended !== "interrupted")
     await anchorToEvents(result, registry, ended !== "time");

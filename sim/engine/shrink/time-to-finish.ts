@@ -22,7 +22,7 @@ export function withTimeToFinish(plan: Plan): Plan {
     Math.max(phases.endMs, healMs),
   );
   if (endMs === phases.endMs) return plan;
-  // A plan with a recovery phase was not ended early, so its terms keep their time.
+  // If the plan still has a recovery phase, it was not cut short, so its `term` faults need no extra time.
   if (phases.healMs < phases.endMs) return { ...plan, phases: { ...phases, endMs } };
   return {
     ...plan,

@@ -10,7 +10,6 @@ import { type Fingerprint, fingerprintOf, isSameFingerprint } from "./signature.
 /** A request to run one candidate plan. It is plain data, like its result, so that it can be sent to a worker thread. */
 export interface CandidateTask {
   readonly candidate: Plan;
-  /** The failure to look for. */
   readonly fingerprint: Fingerprint;
   readonly eventsMax: number;
 }
@@ -60,7 +59,6 @@ export async function runCandidate(
   return { kind: "ran", found: matching(outcome, fingerprint), hasPassed: outcome.violations.length === 0 };
 }
 
-/** Returns the run's violation that has the wanted fingerprint, or null. */
 export function matching({ plan, record, violations }: Outcome, wanted: Fingerprint): Violation | null {
   const isWanted = (violation: Violation): boolean =>
     violation.invariant === wanted.invariant &&

@@ -45,7 +45,7 @@ async function rewriteAimed(attempts: Attempts, registry: Registry): Promise<voi
   const latest = new Map<string, AimedFault>();
   for (const hit of hits) {
     const fault = plan.faults[hit.fault];
-    // Each fault is handled once, at its last hit.
+    // A fault may have been triggered several times. Handle it only once, at its last injection.
     if (fault?.kind !== "aimed" || hit !== hits.findLast((each) => each.fault === hit.fault)) continue;
     const timed = atFixedTime(fault, hit, plan);
     if (timed !== null) await replace(attempts, [fault], timed);

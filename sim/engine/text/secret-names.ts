@@ -41,7 +41,8 @@ const wordsOf = (name: string): string =>
 /** @param outer the secrecy of the object that has this name as a field */
 export function secrecyOf(name: string, outer: Secrecy = SECRECY.never): Secrecy {
   if (outer === SECRECY.never && !HAS_SECRET_WORD.test(name)) return outer;
-  // MongoDB's ids look random, and its errors quote them under `keyValue`.
+  // MongoDB's object ids are not secret, although they look random and its errors quote them under the secret-sounding name
+  // `keyValue`.
   if (name === "$oid" && outer !== SECRECY.always) return SECRECY.never;
   const [least, most] = boundsOf(name);
   return Math.min(Math.max(least, outer), most) as Secrecy;

@@ -17,7 +17,10 @@ interface Piece {
 
 /** Each encoded form of a value is indexed by consecutive pieces of this length. Shorter values are not searched for. */
 const PIECE_LENGTH = 6;
-/** The minimum length at which part of a secret is hidden by itself: if it is the beginning, or if it looks random. */
+/**
+ * The minimum length from which a fragment of a secret is hidden: one limit for the secret's beginning, and one for any
+ * random-looking part.
+ */
 const PART_LENGTH_MIN = { beginning: 8, random: 16 };
 /** Below this length, a match that contains a space is treated as different text: `redis 1` is not `redis1`. */
 const SPACED_LENGTH_MIN = 12;
@@ -32,7 +35,6 @@ const ESCAPE = new RegExp(
 );
 const ENTITIES: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
 
-/** Decodes one escape sequence. */
 function unescaped(escape: string): string {
   if (/^(?:%|\\+x)/.test(escape)) {
     const bytes = escape.split(/%|\\+x/).slice(1);
@@ -94,11 +96,12 @@ export function readableText(text: string): {
 const bytesOf = (text: string): Buffer => Buffer.from(new TextEncoder().encode(text).buffer);
 
 function formsOf(value: string): Set<string> {
-  // A value that was found in a URL or in JSON still has its escapes.
+  // The value may have been found in a URL or in JSON, with escapes. Search for its decoded form too.
   const decoded = value.replaceAll(ESCAPE, (escape) => (/^[%\\]/.test(escape) ? unescaped(escape) : escape));
   const encoded = [...new Set([value, decoded])].flatMap((text) => {
     const hex = bytesOf(text).toString("hex");
-    // In base64 the value may start at any of three alignments. Keep only the characters that depend on the value alone.
+    // Inside longer base64 text, the value may start at any of three byte alignments. For each, keep only the characters that do
+    // not depend on neighbouring bytes.
     const base64 = [0, 1, 2].map((shift) => {
       const bytes = bytesOf(" ".repeat(shift) + text);
       return bytes.toString("base64").slice(Math.ceil((shift * 4) / 3), Math.floor((bytes.length * 4) / 3));
@@ -157,7 +160,7 @@ export class SecretSearch {
           form[offset - before - 1] === simple[at - before - 1]
         )
           before++;
-        // This match was already found through an earlier piece.
+        // The match extends a whole piece to the left, so the search has already found it from there.
         if (before === PIECE_LENGTH) continue;
         while (offset + length < form.length && form[offset + length] === simple[at + length]) length++;
         if (length < PIECE_LENGTH) continue;

@@ -40,7 +40,10 @@ export class Secrets {
     for (const name of names) this.names.add(name);
   }
 
-  /** Notes that a value is secret. Returns it, or `[hidden]` if it is too common to be hidden later. */
+  /**
+   * Registers a secret value. Returns the value if later output can be searched for it. Returns `[hidden]` if it is too common
+   * for that.
+   */
   add(value: string): string {
     if (this.areShown) return value;
     if (isCommon(value) || value.includes("[hid")) return HIDDEN;
@@ -106,7 +109,7 @@ export class Secrets {
     return this.base?.isKept(value) === true;
   }
 
-  /** Notes the secrets that a text has by name or shape, and returns their spans. */
+  /** Registers the secrets that can be recognized in a text by their name or shape, and returns their positions. */
   private learn(text: string, name: string, secrecy: Secrecy): readonly Span[] {
     const isWhole = isSecret(name, text, secrecy);
     const named = findSecrets(text);

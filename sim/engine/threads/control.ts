@@ -22,7 +22,6 @@ export interface Control {
   allProgress(): readonly SlotProgress[];
 }
 
-/** The progress of the batch in a slot. */
 export interface SlotProgress {
   readonly seed: number;
   readonly doneCount: number;

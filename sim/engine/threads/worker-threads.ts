@@ -7,7 +7,6 @@ import { WorkerStartError } from "./worker-start-error.ts";
 
 /** Threads that perform several tasks at once. The tasks may end in any order. */
 export interface WorkerThreads<Task, Result> {
-  /** How many tasks can run at once. */
   readonly slotCount: number;
   /**
    * @param signal ends the thread that performs the task, because code that never yields cannot be stopped in
@@ -15,7 +14,6 @@ export interface WorkerThreads<Task, Result> {
    * @throws WorkerStartError if the threads cannot be started; all other tasks then reject too
    */
   perform(task: Task, signal?: AbortSignal): Promise<Result>;
-  /** Ends the threads together with their tasks. */
   close(): Promise<void>;
 }
 

@@ -37,7 +37,7 @@ export interface Mismatch {
 export interface Twice {
   readonly first: RunEnding;
   readonly second: RunEnding;
-  /** Null if the runs were equal. */
+  /** The difference between the two runs, or null if they were equal. */
   readonly mismatch: Mismatch | null;
 }
 
@@ -190,7 +190,6 @@ function unlocated(difference: string, why: string): Mismatch {
   return { summary: `two runs of the same plan are not the same: ${difference}; ${why}`, divergence: null };
 }
 
-/** Runs a plan, and returns its outcome or the error that it threw. */
 export async function runToItsEnd(
   plan: Plan,
   options: RunOptions,

@@ -13,7 +13,6 @@ export interface Divergence {
   readonly second: TraceEvent | null;
 }
 
-/** How many events to show before the first difference. */
 const BEFORE_MAX = 5;
 /** The maximum number of run pairs to compare. With real randomness, each pair may diverge at a different event. */
 const PAIRS_MAX = 6;
@@ -53,7 +52,6 @@ export function compareRecordings(first: WindowRecording, second: WindowRecordin
   };
 }
 
-/** @returns the index of the first element that differs, or -1 */
 function firstDifference<T>(
   a: readonly T[],
   b: readonly T[],

@@ -1,4 +1,3 @@
-/** A difference between two values of plain data. */
 export interface JsonChange {
   /** The property names and indices that lead to the difference. Empty if the values differ as a whole. */
   readonly path: readonly string[];

@@ -18,7 +18,6 @@ export function createRecording(): Recording {
   };
 }
 
-/** Passes every event to several sinks. */
 export function teeSinks(...sinks: readonly TraceSink[]): TraceSink {
   return {
     event(event) {

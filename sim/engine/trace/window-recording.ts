@@ -11,14 +11,12 @@ export const BLOCK_EVENTS = 1024;
  * of each block of other events.
  */
 export interface WindowRecording extends TraceSink {
-  /** Index of the first event of the window. */
   readonly from: number;
   /** The largest number of events in the window. */
   readonly size: number;
   readonly events: readonly TraceEvent[];
   /** The fingerprint of each {@link BLOCK_EVENTS} events, without those in the window. */
   readonly blocks: readonly number[];
-  /** The number of events of the whole run. */
   readonly eventCount: number;
 }
 

@@ -3,10 +3,8 @@ export type Reading<T = void> = Generator<void, T, void>;
 
 /** Buffers the bytes that one side of a connection has written, until a decoder consumes them. */
 export class Input {
-  /** The number of bytes consumed so far. */
   position = 0;
   isEnded = false;
-  /** The number of bytes that are buffered. */
   length = 0;
   private chunks: Buffer[] = [];
 

@@ -39,7 +39,6 @@ export interface Outgoing {
   readonly prolong?: (() => void) | undefined;
 }
 
-/** Where a fault hits a step, and until when. */
 export interface Injection {
   readonly machine: string;
   readonly message: Outgoing | undefined;

@@ -6,7 +6,6 @@ import { runToItsEnd } from "../../engine/trace/determinism.ts";
 import { planWith } from "./build.ts";
 import { type BuildDifference, differenceBetween } from "./difference.ts";
 
-/** The two builds to compare: the earlier one and the current one. */
 export type Builds = readonly [before: Release, now: Release];
 
 export interface BothPlans {

@@ -71,7 +71,6 @@ async function compareSeed<J extends Job>(
   }
 }
 
-/** A seed that ran with two builds. */
 export interface Compared<J extends Job> {
   readonly job: J;
   readonly seed: number;
@@ -82,13 +81,11 @@ export interface Compared<J extends Job> {
 export interface ComparedRow<J extends Job> {
   readonly job: J;
   readonly seedCount: number;
-  /** How many seeds differ, by kind. */
   readonly counts: Readonly<Record<DifferenceKind, number>>;
   /** The first seed that shows the most visible kind of difference, or null if no seed differs. */
   readonly first: { readonly seed: number; readonly difference: BuildDifference } | null;
 }
 
-/** One row for each job that has run. */
 export function tallyDifferences<J extends Job>(
   jobs: readonly J[],
   compared: readonly Compared<J>[],

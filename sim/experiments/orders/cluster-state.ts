@@ -20,7 +20,10 @@ export interface StateSpace {
   inputOf(state: ClusterState, call: ScopedCall): MachineInput;
 }
 
-/** Whether a message is a response that is no longer awaited, or a read whose response would not be. */
+/**
+ * Whether a message can have no effect, because the requesting machine no longer awaits it. That applies to responses and to read
+ * requests.
+ */
 export function isNeedless({ purpose }: MachineInput, machines: readonly MachineState[]): boolean {
   if (purpose === null) return false;
   const { parts, awaited } = machines[purpose.asker] as MachineState;
@@ -48,8 +51,8 @@ export function createStateSpace(scope: SearchScope, transitions: Transitions): 
     inputOf,
     inputsOf(state) {
       const { machines, underWay, clients } = state;
-      // Deliver resets, and inputs for a crashed machine, without branching: the machine reacts the same at any time, and peers
-      // learn of it at once.
+      // Resets, and inputs for a crashed machine, are delivered first without trying other orders. A crashed machine reacts the
+      // same at any time, and its peers learn of the crash at once.
       const urgent = underWay.find(({ kind, to }) => kind === "reset" || machines[to]?.isDown);
       if (urgent !== undefined) return [urgent];
       // Try calls last, so that interleavings with more precedence constraints are searched first.

@@ -4,7 +4,6 @@ import { STEPS_MAX } from "./scope.ts";
 import { arrivalOf, callOf, type SearchScope, type OrderStep, type StepName } from "./step.ts";
 import type { MachineInput, MachineState, Transition, Transitions } from "./transitions.ts";
 
-/** The progress of a search through all interleavings. */
 export interface OrderSearch {
   /** The number of interleavings with distinct end states. Each of them has been run. */
   readonly orders: number;

@@ -38,8 +38,8 @@ export interface Transition {
 }
 
 /**
- * The part of a machine's state that determines its responses to requests. It remembers the responses that did not affect the other
- * part.
+ * The part of a machine's state that determines its responses to requests. `served` remembers the result of each request that
+ * left the rest of the state unchanged.
  */
 interface ServingState {
   readonly served: Map<
@@ -60,7 +60,6 @@ export function createTransitions(machines: readonly string[]): Transitions {
 }
 
 export class Transitions {
-  /** The number of known transitions. */
   size = 0;
   readonly fingerprint = createFingerprints();
   /** The state of each machine before the first step. */
@@ -166,8 +165,8 @@ export class Transitions {
   }
 
   /**
-   * Derives a transition for a request that was already served in the same `kept` state. The machine's own operations do not
-   * affect it.
+   * Derives a transition without a run, if the machine has served the same request in the same `kept` state before. The state of
+   * the machine's own operations does not affect its response.
    */
   private servedBefore(state: MachineState, input: MachineInput): Transition | undefined {
     const served = state.parts?.kept.served.get(input);

@@ -5,7 +5,6 @@ import { changedEnv } from "../../engine/run/changed-env.ts";
 import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import type { StepOutput } from "./step.ts";
 
-/** Observes the messages and states of the machines in one run. */
 export interface MachinesWatch {
   /** The instrumented system, which the run must use in place of the original. */
   readonly system: System;

@@ -58,7 +58,6 @@ export class ControlSocket implements ProgramLink {
     });
   }
 
-  /** Makes a background process of the program fail. */
   fail(process: string): void {
     this.send({ kind: "fail", process });
   }

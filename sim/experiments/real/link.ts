@@ -8,7 +8,6 @@ import type { OperationAnswer, OperationRequest } from "../../engine/contract/wo
 /** The file descriptor on which a program blocks at a hook point, until the simulator writes a byte to let it continue. */
 export const GO_ON = 3;
 
-/** A message from the program to the simulator. */
 export type ToSimulator =
   | { readonly kind: "connect"; readonly id: number; readonly host: string; readonly port: number }
   | { readonly kind: "lookup"; readonly id: number; readonly host: string }
@@ -32,7 +31,6 @@ export type FromInside =
     }
   | { readonly kind: "note"; readonly note: SystemNote; readonly waits: boolean };
 
-/** A message from the simulator to the program. */
 export type ToProgram =
   | { readonly kind: "reached"; readonly id: number; readonly port: number; readonly problem: string | null }
   | {
@@ -68,7 +66,6 @@ export async function joinSimulator<Message>(
   return socket.unref();
 }
 
-/** Parses the JSON lines that arrive on a socket, and calls back with each message. */
 export function receiveMessages<Message>(socket: Socket, heard: (message: Message) => void): void {
   let rest = "";
   socket.setEncoding("utf8").on("data", (text) => {

@@ -109,7 +109,6 @@ export function possiblePlan(plan: Plan, programs: Programs): PossiblePlan {
   };
 }
 
-/** Returns why a kind of fault cannot be injected, or null if it can. */
 function whyNot(kind: string, hasInside: boolean): string | null {
   if (kind === "full-disk") return ownDiskProblem();
   if (INSIDE.has(kind)) return hasInside ? null : "it happens inside a program";

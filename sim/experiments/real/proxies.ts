@@ -12,7 +12,6 @@ const HOST = "127.0.0.1";
 const MEETING_MS = 10_000;
 const CONNECTION = { allowHalfOpen: true, noDelay: true } as const;
 
-/** The simulated machine behind the proxies. */
 export interface SimulatedSide {
   /** The simulated sockets of the current incarnation. Null while the machine is down. */
   readonly sockets: SocketsPort | null;
@@ -55,7 +54,6 @@ function reach(
 }
 
 export interface Proxies {
-  /** The address of the machine's proxy. */
   readonly proxy: string;
   /** Opens a local port that forwards to one port of another machine. */
   open(to: SocketAddress): Promise<SocketAddress>;

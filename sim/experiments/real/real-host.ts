@@ -161,7 +161,6 @@ async function changeMembers(
   return remove.length === 0 ? null : ((await machines.get(asked)?.inside.remove(remove)) ?? null);
 }
 
-/** The faults that can be applied to the disk of a real process. */
 interface DiskFaults {
   fill(isFull: boolean): void;
   /** Flips a stored bit while the machine is down. */

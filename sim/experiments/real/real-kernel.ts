@@ -78,7 +78,6 @@ export class RealKernel extends EventQueue implements Kernel {
     };
   }
 
-  /** Ends the run with an error. */
   fail(error: unknown): void {
     if (!this.isOver) this.end(error);
   }

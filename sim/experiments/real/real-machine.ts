@@ -23,13 +23,11 @@ import { memoized } from "../../engine/kernel/collections.ts";
 export interface RealMachineOptions {
   readonly id: string;
   readonly lane: number;
-  /** The temporary folder of the run. */
   readonly folder: string;
   readonly plan: Plan;
   readonly programs: Programs;
   readonly kernel: RealKernel;
   readonly reaper: Reaper;
-  /** Called when the machine has taken a protocol step. */
   readonly stepped: (verb: StepVerb, name: string) => void;
   /** Called when the program has exited by itself. If it has left its cluster, it must not be restarted. */
   readonly ended: (hasLeft: boolean) => void;
@@ -40,7 +38,6 @@ export interface RealMachineOptions {
 const LOOK_MS = 20;
 /** If a program exits this many times before it becomes ready, the run gives up on it. */
 const ENDINGS_MAX = 3;
-/** How many lines of output an error shows. */
 const LINES_MAX = 6;
 
 export class RealMachine {
@@ -59,9 +56,7 @@ export class RealMachine {
   private ending: Promise<void> = Promise.resolve();
   private controller = new AbortController();
   private membership: "in" | "leaving" | "out";
-  /** The error that prevented the program from starting. */
   private failure: unknown;
-  /** How often the program has exited by itself. */
   private endings = 0;
 
   constructor(options: RealMachineOptions) {
@@ -169,7 +164,6 @@ export class RealMachine {
     this.process?.signal(isStopped ? "SIGSTOP" : "SIGCONT");
   }
 
-  /** Fills the disk, or frees its space again. */
   fill(isFull: boolean): void {
     const { kernel } = this.options;
     this.disk?.fill(isFull).catch((error: unknown) => kernel.fail(error));

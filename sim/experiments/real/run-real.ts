@@ -1,4 +1,3 @@
-/** Runs a plan with processes in place of simulated programs. */
 import type { Plan } from "../../engine/contract/plan.ts";
 import { REAL_TIME } from "../../engine/run/real-time.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
@@ -10,7 +9,6 @@ import { type Replay, replay } from "../../engine/trace/replay.ts";
 import { type PossiblePlan, possiblePlan } from "./possible-plan.ts";
 import { inProcesses } from "./real-host.ts";
 
-/** A plan that real processes can run, with the functions that run it. */
 export interface RealRun extends PossiblePlan {
   /** Names of invariants that only the simulator can check. */
   readonly unchecked: readonly string[];

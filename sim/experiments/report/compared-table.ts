@@ -18,7 +18,6 @@ const EXAMPLES_MAX = 8;
 export interface ComparedOptions<J extends Job> {
   /** The command that shows the difference of one seed. */
   readonly commandOf: (job: J, seed: number) => string;
-  /** Whether the command was interrupted. */
   readonly isPartial: boolean;
 }
 

@@ -1,4 +1,3 @@
-/** Renders the text output of `cache-sim orders`. */
 import { isOrdered } from "../orders/ordered-run.ts";
 import type { Row } from "../orders/row.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";

@@ -1,4 +1,3 @@
-/** Renders the text output for runs of a plan with real processes. */
 import { namedLines } from "../../campaign/report/text/columns.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { estimate } from "../../engine/check/measures/measure.ts";
@@ -48,7 +47,6 @@ export function renderRealIntro(
   ];
 }
 
-/** Renders the result of one run as one line. */
 export function renderRealResult(
   result: RealResult,
   { index, times }: { readonly index: number; readonly times: number },

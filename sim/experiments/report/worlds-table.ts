@@ -6,7 +6,6 @@ import { titledLines } from "../../campaign/report/text/columns.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 
-/** The runs of one scenario in the simulator, and with real processes. */
 export interface ComparedWorlds {
   readonly scenario: string;
   readonly simulated: readonly Outcome[];

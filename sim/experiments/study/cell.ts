@@ -37,7 +37,6 @@ export interface CellTask {
   readonly policy: string;
   readonly firstSeed: number;
   readonly lastSeed: number;
-  /** The names of the measures to take. */
   readonly measures: readonly string[];
 }
 

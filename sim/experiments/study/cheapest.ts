@@ -10,7 +10,7 @@ import { allowsNoException, seedsToDecide, type BoundOutcome, verdictOf } from "
 /** The cheapest candidate that meets every bound, and why the others do not qualify. */
 export interface BoundVerdict {
   readonly cost: string;
-  /** Null if no candidate both meets all bounds and has a cost. */
+  /** The name of the cheapest candidate that meets all bounds. Null if there is none, or none of them has a cost. */
   readonly cheapest: string | null;
   /** True if fresh seeds have confirmed the recommendation, and false if it is provisional. Older reports lack this field. */
   readonly isConfirmed?: boolean;

@@ -6,7 +6,6 @@ import type { Promised } from "./promised.ts";
 /** A candidate's guarantees over a whole study, whether it kept them, and which other invariants it violated. */
 export interface Conduct {
   readonly policy: string;
-  /** The number of runs that finished. */
   readonly runCount: number;
   /** The candidate's guarantees, without those that a stronger one implies. */
   readonly commitments: readonly Commitment[];
@@ -20,7 +19,6 @@ export interface Conduct {
 }
 
 export interface Commitment extends Promised {
-  /** The conditions under which the guarantee is given. */
   readonly conditions: readonly string[];
   readonly isEverywhere: boolean;
   readonly isKept: boolean;
@@ -118,7 +116,8 @@ export function risksOf({ rows }: StudyReport, conducts: readonly Conduct[], pol
     const isBroken = broken.some((each) => each.invariant === invariant && each.isPromised);
     const isLasting = ours.some(({ until }) => until.length === 0);
     const after = isLasting ? [] : [...new Set(ours.flatMap(({ until }) => until))];
-    // Faults beyond the policy's budget can violate even a guarantee that no probe ends.
+    // Also list the conditions in which an unconditional guarantee was violated, as happens when faults exceed the policy's
+    // budget.
     const under = own
       .filter(
         (row) =>

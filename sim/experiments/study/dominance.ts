@@ -10,7 +10,10 @@ export interface Dominance {
   readonly condition: string;
   readonly better: string;
   readonly worse: string;
-  /** The measures in which the dominating policy is significantly better: the intervals do not overlap, and the table shows no "=". */
+  /**
+   * The measures in which the dominating policy is significantly better: the confidence intervals do not overlap, and the
+   * report's table does not show the two as equal.
+   */
   readonly by: readonly string[];
 }
 

@@ -31,7 +31,6 @@ export interface StudyReport {
   readonly sweeps?: readonly Sweep[];
   /** The composition of a year from normal operation and incidents. Set only in a study with frequencies. */
   readonly years?: readonly Year[];
-  /** The options of the safe-load search. */
   readonly safeLoad?: SafeLoadOptions;
   /** The result rows, ordered by condition and then by candidate. */
   readonly rows: readonly StudyRow[];
@@ -216,8 +215,8 @@ function seedGroups(first: number, last: number): [number, number][] {
 }
 
 /**
- * Finds the widest interval. The interval of a share below a tenth is compared with a tenth, because rare
- * events would need too many runs. Other values that are zero in all runs are ignored.
+ * Finds the widest confidence interval, relative to its value. A share below 10% counts as 10%, because measuring rare events
+ * more precisely would need too many runs. Other values that are zero in all runs are ignored.
  */
 function precisionOf(study: Study, rows: readonly StudyRow[], wanted: number): ReachedPrecision {
   let reached = 0;

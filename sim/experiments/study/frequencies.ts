@@ -48,7 +48,6 @@ export function composeYears(
   return { years, findings };
 }
 
-/** The entries of a condition that can have a frequency. */
 function entriesOf({ faults, workload, sweep, point }: StudyCondition): string[] {
   return [faults, workload, sweep === undefined ? ONLY : `${sweep} ${point}`];
 }

@@ -2,7 +2,6 @@ import type { Invariant } from "../../engine/contract/invariant.ts";
 import { promisesOf } from "../../engine/contract/subject-text.ts";
 import type { SubjectGuarantees, SubjectParameters } from "../../engine/contract/system.ts";
 
-/** A guarantee that a policy gives for the runs of a scenario. */
 export interface Promised {
   readonly invariant: string;
   /** The probes that end the guarantee in a run if they fire, such as the probe for a failover. Empty if it is unconditional. */

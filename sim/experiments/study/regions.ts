@@ -1,4 +1,3 @@
-/** The latency that the clients of each region see. */
 import { type Figure, estimate, type Measure } from "../../engine/check/measures/measure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { readLatency, writeLatency } from "../../engine/check/measures/availability.ts";
@@ -6,7 +5,6 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { asHistogram } from "../../engine/check/measures/histogram.ts";
 
-/** The latency samples of one region's clients in one run. */
 export interface RegionSamples {
   readonly region: string;
   readonly reads: Figure;

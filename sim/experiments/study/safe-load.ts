@@ -59,7 +59,6 @@ export interface RateLimit {
   readonly passed: number | null;
   /** The lowest rate that failed. Null if none did. */
   readonly failed: number | null;
-  /** Why the search ended early. */
   readonly problem?: string;
 }
 
@@ -163,8 +162,8 @@ export async function bisectRate(
 }
 
 /**
- * Lowers a safe rate step by step until it also passes with fresh seeds. Bisection ends at the very limit of what its own seeds
- * survive.
+ * Lowers a safe rate step by step until it also passes with fresh seeds. This is needed because bisection finds the very highest
+ * rate that its own few seeds survive.
  */
 export async function confirmRate(
   { from, precision }: Pick<SafeLoadOptions, "from" | "precision">,

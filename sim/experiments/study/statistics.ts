@@ -48,7 +48,6 @@ export interface PerRun {
 }
 
 export interface CpuModel {
-  /** Where the CPU costs come from. */
   readonly cpu: "calibrated" | "assumed" | "none";
   /** The relative error of the throughput ratio between two policies. */
   readonly error: number;

@@ -12,7 +12,6 @@ import type { RegionLatency } from "./regions.ts";
 export interface StudyRow {
   readonly condition: string;
   readonly parts: ConditionParts;
-  /** The name of the candidate. */
   readonly policy: string;
   /** The arguments that select this row's runs on the command line. */
   readonly ranAs: RanAs;

@@ -135,12 +135,10 @@ export const studySchema = z.strictObject({
     .describe('What has to be met, such as "read-p99 < 20ms" or "lost-writes = 0 in zone-outage".'),
 });
 
-/** A study as its file contains it, with defaults. */
 export type StudyInput = z.infer<typeof studySchema>;
 
 /** What a study compares: a policy with settings. */
 export interface StudyCandidate {
-  /** The candidate's name in reports. */
   readonly name: string;
   /** The policy with its parameters. */
   readonly policy: string;
@@ -167,7 +165,6 @@ export interface Year {
   readonly incidents: readonly { readonly condition: string; readonly perYear: number }[];
 }
 
-/** A study that is ready to run: every policy under every condition. */
 export interface Study {
   readonly name: string;
   readonly story: string;
@@ -188,7 +185,6 @@ export interface Study {
   readonly bounds: readonly Bound[];
 }
 
-/** The names of the entries that make up a condition. */
 export type ConditionParts = Omit<StudyCondition, "scenarios">;
 
 /** Whether a bound applies to a condition. */

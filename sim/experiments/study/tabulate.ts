@@ -1,4 +1,3 @@
-/** Turns the runs of a study into the rows of its report. */
 import { mergeEvidence } from "../../engine/contract/run-evidence.ts";
 import { type Figure, type Measure, quantilesOf } from "../../engine/check/measures/measure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
@@ -79,7 +78,7 @@ export function tabulate(
     const base = cells.find(
       ({ condition, candidate }) => condition === cell.condition && candidate.name === study.baseline,
     ) as StudyCell;
-    /** The figures of `ours`, blanked for the seeds that `theirs` could not finish. */
+    /** The figures of `ours`, with no value for the seeds that `theirs` could not finish, so that both cover the same seeds. */
     const paired = (ours: StudyCell, theirs: StudyCell, index: number): readonly Figure[] =>
       theirs.runs.every(({ error }) => error === null)
         ? figures(ours, index)

@@ -4,7 +4,7 @@ import { measureByName } from "../../engine/check/measures/index.ts";
 import { withCalibrationError } from "./model-error.ts";
 import { type Estimate, seedsToSeparate, seedsToShrinkUnseen, withFailures } from "./statistics.ts";
 
-/** Only "met" can lead to a recommendation. */
+/** The verdict on a bound. Only a candidate whose bounds are all "met" can be recommended. */
 export type BoundOutcome = "met" | "missed" | "undecided" | "no-evidence";
 
 /** Judges an estimate against a bound. If the runs ended too early, the bound is met only if longer runs would meet it too. */

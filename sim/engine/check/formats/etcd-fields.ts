@@ -112,7 +112,6 @@ export function valueOf(value: Data | undefined): string {
   return bytes.length < HASHED_LENGTH ? text : `#${fnv1a(bytes)}`;
 }
 
-/** The 32-bit FNV-1a hash. */
 function fnv1a(bytes: Uint8Array): number {
   let hash = 0x811c9dc5;
   for (const byte of bytes) hash = Math.imul(hash ^ byte, 0x01000193);

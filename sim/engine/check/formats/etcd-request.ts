@@ -1,6 +1,5 @@
 import type { Data, RecordedOperation } from "./recorded-history.ts";
 
-/** One step of an etcd request. */
 export interface EtcdStep {
   readonly f: "get" | "put" | "delete" | "grant" | "revoke";
   /** A key, or the name of a lease. */
@@ -40,10 +39,9 @@ export interface EtcdResponse {
   readonly revision?: number;
 }
 
-/** A recorded operation with a parsed etcd request and response. */
 export interface EtcdOperation extends Omit<RecordedOperation, "f" | "input" | "output"> {
   readonly request: EtcdRequest;
-  /** Null if the outcome of the request is unknown. */
+  /** The response, or null if the outcome of the request is unknown. */
   readonly response: EtcdResponse | null;
   readonly callUs: number;
   readonly returnUs: number;
@@ -55,7 +53,6 @@ export interface EtcdChange extends Pick<EtcdStep, "key" | "value"> {
   readonly revision: number;
 }
 
-/** Whether the request is read-only. */
 export function isEtcdRead({ then, else: otherwise = [] }: EtcdRequest): boolean {
   return [...then, ...otherwise].every(({ f }) => f === "get");
 }

@@ -1,7 +1,7 @@
 import { countEach, groupBy } from "../../kernel/collections.ts";
 import type { EtcdChange, EtcdOperation, EtcdRequest, EtcdResponse } from "./etcd-request.ts";
 
-/** With more unexplained revisions per request than this, we do not try to match them to requests without a response. */
+/** Requests without a response are matched to unexplained revisions only if there are at most this many such revisions per request. */
 const FREE_RATIO_MAX = 2;
 
 /** Limits the total size of the `within` lists of all requests. */
@@ -58,7 +58,6 @@ function withoutUnread({ then, ...request }: EtcdRequest, read: ReadonlySet<stri
   return { ...request, then: steps };
 }
 
-/** Collects the key-value pairs that appear in any response. */
 function findRead(operations: readonly EtcdOperation[]): ReadonlySet<string> {
   const results = operations.flatMap(({ response }) => response?.results ?? []);
   return new Set(

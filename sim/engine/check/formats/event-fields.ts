@@ -4,7 +4,6 @@ import type { Data } from "./recorded-history.ts";
 /** The fields of an event, under their Jepsen names. */
 export interface EventFields {
   readonly names: readonly string[];
-  /** Returns null if the field is missing. */
   value(name: string): Data;
   has(name: string): boolean;
   /** The event's timestamp in nanoseconds, or undefined if it has none. */
@@ -30,7 +29,6 @@ const PLAIN_NAMES: ReadonlySet<string> = new Set([
   ..."process type f value key time ttl-ms found index error exception node link debug final?".split(" "),
 ]);
 
-/** Returns the key of an event, or null if it has none. */
 export function keyOf(fields: EventFields): Data {
   const name = fields.names.includes("key")
     ? "key"
@@ -43,7 +41,6 @@ export function otherValueName({ names }: EventFields): string | undefined {
   return names.includes("value") ? undefined : names.find((name) => OTHER_VALUE_NAMES.has(name));
 }
 
-/** The names of ignored fields that might matter to the verdict. */
 export function ignoredFields({ names }: EventFields): readonly string[] {
   return names.every((name) => PLAIN_NAMES.has(name)) ? NONE : names.filter((name) => !PLAIN_NAMES.has(name));
 }

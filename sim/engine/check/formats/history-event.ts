@@ -18,7 +18,6 @@ export interface HistoryEvent {
   readonly ttlMs?: number;
   readonly isAbsent?: boolean;
   readonly isFinal?: boolean;
-  /** The event's `:index` field, if it has one. */
   readonly index?: number;
   /** True for a failure that carries an `:error`, which may be unrelated to the state of the object. */
   readonly hasReason?: boolean;
@@ -73,7 +72,7 @@ export function eventOf(fields: EventFields, line: number): HistoryEvent | typeo
   // Elle histories may omit `:f`, because all their operations are transactions.
   const called = name ?? (transactionOf(value) === null ? null : "txn");
   if (typeof called !== "string") throw new HistoryProblem(line, "no :f field (the name of the operation)");
-  // An event without a process, whose function no client calls, comes from a nemesis.
+  // An `info` event without a process is taken to come from the nemesis, unless it names a known client operation.
   if (process === null && type === "info" && !isKnownOperation(called) && !isTransaction(value))
     return NEMESIS_EVENT;
 

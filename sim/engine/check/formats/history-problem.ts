@@ -15,7 +15,6 @@ export class HistoryProblem extends Error {
 
 const SHOWN_LENGTH_MAX = 60;
 
-/** Quotes and truncates text for an error message. */
 export function excerpt(text: string): string {
   return JSON.stringify(text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX - 3)}...` : text);
 }

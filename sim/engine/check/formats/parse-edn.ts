@@ -115,7 +115,6 @@ export function createFieldReader(): (text: string, firstLine: number) => EdnFie
 
 /** A recursive descent parser, which is reused for one text after another. */
 class EdnReader {
-  /** The offset of the next character to read. */
   at = 0;
   private text = "";
   private firstLine = 1;
@@ -136,7 +135,6 @@ class EdnReader {
     return this.form();
   }
 
-  /** Fails if any text remains. */
   end(): void {
     this.skipSpace();
     if (this.at < this.text.length)
@@ -279,7 +277,7 @@ class EdnReader {
     const { text } = this;
     const from = this.at++;
     const names: string[] = [];
-    /** The set is built only for large maps, because searching a short array is faster. */
+    /** A set of the keys seen so far. It is built only for large maps, because searching a short array is faster. */
     let known: Set<string> | null = null;
     for (this.skipSpace(); text.charAt(this.at) !== "}"; this.skipSpace()) {
       const name = nameOf(this.form(depth + 1));

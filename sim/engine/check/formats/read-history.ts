@@ -28,7 +28,6 @@ export interface ReadHistoryOptions {
 /** The number of characters used to guess the format. They must include at least the first operation. */
 const BEGINNING_LENGTH = 65_536;
 
-/** Reads all operations of a history that `openHistory` has opened. */
 export async function readOpened(
   { chosen, likely, text }: OpenedHistory,
   file: string,

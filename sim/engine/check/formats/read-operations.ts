@@ -7,7 +7,6 @@ import type { RecordedHistory, RecordedOperation } from "./recorded-history.ts";
 import type { ReadOptions } from "./remarks.ts";
 import type { Model } from "../models/model.ts";
 
-/** The part of `HistoryFormat` that `readOperations` needs. */
 interface StreamedFormat {
   readonly name: string;
   readonly isTimed?: boolean;

@@ -29,7 +29,7 @@ function recorded(operation: Operation, index: number, hasTtls: boolean): Record
   const { client, kind, key, ttlMs, callUs, returnUs, effect, found = null, expected = null } = operation;
   if (kind === "call") return recordedCall(operation, index);
   const isOnlyLook = readsInsteadOfComparing(operation);
-  // Register checkers cannot judge a cas from nil where values expire, so it is a plain write there.
+  // If values can expire, register checkers cannot judge a compare-and-set that expects nil, so it is recorded as a plain write.
   const hasCondition = expected !== null || (!isOnlyLook && !hasTtls);
   const isSwap = kind === "compareAndSet" && effect !== "found" && hasCondition;
   const isRead = kind === "get" || effect === "found" || isOnlyLook;

@@ -6,7 +6,6 @@ import { counted } from "../wording.ts";
 import { defineInvariant, type Counterexample } from "../counterexample.ts";
 import { pushTo } from "../../kernel/collections.ts";
 
-/** The maximum number of operations listed in one violation. */
 const SHOWN_MAX = 3;
 
 /**

@@ -52,7 +52,8 @@ export function createLinearizable({ misses = "strict" }: LinearizableOptions = 
       const allowanceUs = expiryAllowanceUs(run);
       const violations = checkKeys(run.history, (operations, key) => {
         const ordered = breakTies(operations, run.tieRanks);
-        // Moving the call of a write also moves its expiry, so the second check allows one more microsecond.
+        // `breakTies` moves calls by up to a microsecond, and expiry times move with them. So the second check allows one more
+        // microsecond.
         const conflict =
           findRegisterConflict(operations, misses, allowanceUs) ??
           (ordered && findRegisterConflict(ordered, misses, allowanceUs + 1));
@@ -130,12 +131,10 @@ function describeMisses(key: string, { misses, sources, removed, operations }: M
   return { summary, operations, notes };
 }
 
-/** The value that a set wrote or a get returned, formatted for a message. */
 function content({ value }: Operation): string {
   return value === null ? "nothing" : quoted(value);
 }
 
-/** Describes the effect of a write, for a message. */
 function effect(write: Operation): string {
   if (write.kind === "set") return `wrote ${content(write)}`;
   return write.kind === "delete" ? "removed it" : "found nothing";
@@ -158,7 +157,7 @@ function describeZone(cluster: Cluster): string {
       `to the call of ${named(latestCall)}.`
     );
   }
-  // If the interval begins with the call of a read, the write itself may have taken effect earlier.
+  // If the last call is a read, name that read: the write itself may have taken effect before the interval began.
   const event =
     cluster.links === undefined && latestCallUs > write.callUs
       ? `the key held ${content(write)}, which ${named(latestCall)} read`

@@ -68,7 +68,6 @@ function hasOutlived({ machine, callUs }: Operation, write: RegisterOperation, r
   return clockTimeUs(machine, returnUs, callUs) > usedUntilUs(write) - returnUs;
 }
 
-/** Indexes by value the writes that have a TTL and may have taken effect. */
 function limitedWrites(operations: readonly RegisterOperation[]): Map<string, RegisterOperation> {
   const writes = new Map<string, RegisterOperation>();
   for (const operation of operations) {

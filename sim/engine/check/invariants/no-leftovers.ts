@@ -24,7 +24,7 @@ export const noLeftovers = defineInvariant({
 
 const RECENT_US = 3_000_000;
 
-/** A plan with fixed phases does not wait for the system to go idle, so each of its last operations may leave one item behind. */
+/** The operations that ended shortly before the run did. Each may leave one item behind if the run did not wait for an idle system. */
 function recentIn({ history, endUs }: RunRecord): History {
   return history.filter(({ returnUs }) => returnUs > endUs - RECENT_US);
 }

@@ -145,7 +145,6 @@ function isExcused(
   return nextCrashUs !== undefined && nextCrashUs <= Math.min(returnUs, dueUs);
 }
 
-/** When each machine crashed, in ascending order. */
 function crashTimes(run: RunRecord): Map<string, number[]> {
   const times = new Map<string, number[]>();
   for (const [incarnationId, us] of run.crashedAtUs) {
@@ -167,7 +166,7 @@ function describe(kind: string, operations: readonly Operation[], run: RunRecord
   return {
     summary: `${place}${placed(first)}${subject}, due by ${time(first.deadlineUs)}${programTroubles(run, first)}`,
     ...certificate,
-    // Without a distinct cause, shrinking could drift to an unrelated operation that has no response.
+    // Give this failure its own cause. Otherwise shrinking could replace it by an unrelated operation that got no response.
     ...(!isPlanned(first) &&
       isDemanded(first, run) && { cause: `no ${first.f ?? first.kind} succeeds in a healed quorum` }),
     notes: [...attemptNotes(first, run), ...certificate.notes],

@@ -129,7 +129,7 @@ function mayBeLast(write: Operation, operations: readonly Operation[]): boolean 
 
 interface State {
   readonly machine: string;
-  /** Undefined if the machine has no record of the key. */
+  /** The machine's record of the key, or undefined if it has none. */
   readonly entry: ReplicaEntry | undefined;
 }
 

@@ -1,4 +1,3 @@
-/** Measures of availability and latency. */
 import type { Operation } from "../../contract/history.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import type { Plan } from "../../contract/plan.ts";
@@ -12,7 +11,6 @@ import {
   workloadOperations,
 } from "./workload-operations.ts";
 
-/** The share of operations that got a successful response, including misses. */
 export function availability({ record }: Outcome): Figure {
   return answeredOf(workloadOperations(record));
 }
@@ -94,11 +92,10 @@ function answeredOf(operations: readonly Operation[]): Figure {
   return ratio(operations.filter(isAnswered).length, operations.length);
 }
 
-/** The share of successful reads that found a value. */
 export function hitRatio({ record }: Outcome): Figure {
   const reads = workloadOperations(record).filter(isRead);
   const answered = reads.filter(isAnswered);
-  // With an origin, it is the misses that fail under overload. Leaving them out would raise the ratio during a collapse.
+  // With an origin, failed reads count too. Misses fail first under overload, so omitting failures would raise the hit ratio.
   return ratio(answered.filter(isHit).length, (record.plan.origin === undefined ? answered : reads).length);
 }
 

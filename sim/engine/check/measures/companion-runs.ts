@@ -1,6 +1,6 @@
 /**
- * Three things cannot be seen in the run of a workload: the loss of a write that is overwritten or expires, the cost of an idle
- * cluster, and how well the system would have done without faults. Each gets a further run with the same seed.
+ * Three things cannot be measured in a workload's own run: the loss of a write that is later overwritten or expires, the cost of
+ * an idle cluster, and the performance without faults. Each is measured in a companion run with the same seed.
  */
 import { type Plan, withFixedPhases } from "../../contract/plan.ts";
 import type { Outcome } from "../../run/outcome.ts";
@@ -33,7 +33,7 @@ export async function withCompanionRuns(
   const probed = needs("probed-writes") ? probedPlan(withoutApplication(outcome), system) : null;
   const isCompared =
     needs("control") || (needs("control-with-origin") && outcome.record.origin !== undefined);
-  // A control run can only excuse failures, so an immediate recovery needs none.
+  // The control run (the same seed without faults) can only shorten the recovery time, so skip it if that time is already 0.
   const control = isCompared && (timeToRecoverUs(outcome) ?? 0) > 0 ? controlPlan(outcome, source) : null;
   return {
     ...outcome,

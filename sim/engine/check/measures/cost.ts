@@ -70,7 +70,6 @@ export function cpuSkew(outcome: Outcome): Figure {
   return skewOf(workOf(outcome).cpuUs);
 }
 
-/** The maximum divided by the mean. */
 function skewOf(amounts: readonly number[]): Figure {
   const total = sumOf(amounts, (amount) => amount);
   return value(total === 0 ? null : (Math.max(...amounts) * amounts.length) / total);

@@ -6,7 +6,6 @@ import { measureByName } from "./index.ts";
 import type { Measure, Need } from "./measure.ts";
 import { CRASHES, hasTriggers } from "./triggers.ts";
 
-/** The parts of a scenario that determine which measures apply to it. */
 export type Measured = Pick<Scenario, "faults" | "policies" | "workload" | "cpu" | "origin">;
 
 /**
@@ -39,7 +38,6 @@ export function whyUnmeasurable(name: string, scenario: Measured): string | null
   return unmet === undefined ? null : NEEDS[unmet].why;
 }
 
-/** A bound of a scenario, together with its measure. */
 export interface Expectation {
   readonly bound: Bound;
   readonly measure: Measure;

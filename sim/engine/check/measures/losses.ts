@@ -41,7 +41,6 @@ function testedKeyCount(history: History): number {
   ).length;
 }
 
-/** The share of keys for which a value was served after its TTL had passed. */
 export function expiredKeys(outcome: Outcome): Figure {
   const record = withoutCalls(outcome.record);
   const keys = new Set(noExpiredHit.check(record).map(({ key }) => key));
@@ -49,7 +48,6 @@ export function expiredKeys(outcome: Outcome): Figure {
   return ratio(keys.size, Math.max(keys.size, tested));
 }
 
-/** The share of keys that are not linearizable. */
 export function brokenKeys(outcome: Outcome): Figure {
   const record = withoutCalls(outcome.record);
   const broken = linearizable.check(record).length;

@@ -47,7 +47,7 @@ function recoveryUs(outcome: Outcome): number | null {
   const periods = recoveryPeriods(outcome, dueUsOf(last));
   const healUs = outcome.plan.faults.length > 0 ? healUsOf(outcome) : periods[0]?.fromUs;
   if (healUs === undefined || dueUsOf(last) < healUs) return null;
-  // A successful last request may be just a hit, so with an origin `neverRecovers` is checked too.
+  // With an origin, the last request may succeed as a hit while the origin is still overloaded, so check `neverRecovers` too.
   if (!isAnswered(last) || (outcome.record.origin !== undefined && neverRecovers(outcome))) return Infinity;
   return attempts
     .filter((each) => !isAnswered(each))
@@ -72,7 +72,8 @@ export function convergenceTime(outcome: Outcome): Figure {
   for (const operations of byKey(history).values()) {
     for (const { read } of staleReads(operations)) lastUs = Math.max(lastUs, read.callUs);
   }
-  // A stale final read shows that replicas still differ. A fresh one does not show since when they agree.
+  // A stale final read proves that replicas still differ. A fresh final read is no evidence, because it does not show when they
+  // converged.
   const isObserved =
     lastUs > healUs || attemptsOf(outcome).some((each) => isHit(each) && each.callUs >= healUs);
   return value(isObserved ? (lastUs - healUs) / 1000 : null);
@@ -158,7 +159,7 @@ function longestGapUs(outcome: Outcome): number {
   const { record, plan } = outcome;
   const attempts = attemptsOf(outcome).filter((operation) => !isRead(operation));
   const lastSuccess = attempts.findLast(isAnswered);
-  // If a key's last write failed before this time, the key was merely not retried, so its gap does not count as endless.
+  // A gap counts as endless only if a write of the key still failed after this time. An earlier failure was simply never retried.
   const endlessFromUs = Math.min(healUsOf(outcome), lastSuccess === undefined ? 0 : dueUsOf(lastSuccess));
   const startsUs = new Set([
     ...plan.faults.map(({ startMs }) => Math.round(startMs * 1000)),

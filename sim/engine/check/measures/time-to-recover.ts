@@ -68,15 +68,19 @@ export function timeToRecoverUs(outcome: Outcome): number | null {
   return longestUs < Infinity && timesUs.includes(null) ? null : longestUs;
 }
 
-/** Ends a period before the failed requests that were open when the next trigger came, since that may have caused their failure. */
+/**
+ * Shortens a period to exclude failed requests that were still in progress at the next trigger, which may have caused their
+ * failure.
+ */
 function beforeNextTrigger({ fromUs, untilUs }: Period, requests: readonly Operation[]): Period {
   const open = requests.find((each) => !isAnswered(each) && receivedUsOf(each) >= untilUs);
   return { fromUs, untilUs: open === undefined ? untilUs : Math.min(untilUs, dueUsOf(open)) };
 }
 
 /**
- * The time until the first observation after which the running share of bad observations is never excessive. This needs no bucket
- * size, and a stray failure long after the recovery does not change it. Null if nothing was tried after a failure.
+ * Returns the time from the start of the period until the system has recovered for good. The system has recovered at the first
+ * observation from which the share of bad observations, counted up to any later point, is never excessive. This definition needs
+ * no time buckets, and ignores a stray failure long after the recovery. Returns null if nothing was tried after a failure.
  *
  * @param usualShare the share of bad observations in the control run
  */

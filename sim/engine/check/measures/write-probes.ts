@@ -176,7 +176,10 @@ function overwriteInFault(write: Operation, writes: readonly Operation[], plan: 
   return plan.faults.some(({ startMs, endMs }) => startMs <= atMs && atMs < endMs) ? last : undefined;
 }
 
-/** Returns the read that replaced the overwrite, if it found nothing or a value older than the probe. */
+/**
+ * The probe run reads where the original run overwrote the key. Returns that read if it found nothing, or a value older than the
+ * probe.
+ */
 function blindOverwriteOf(probe: Operation, succeeded: readonly Operation[]): Operation | undefined {
   const read = succeeded.find(({ id }) => id === OVERWRITE + probe.key);
   if (read === undefined || read.callUs < probe.returnUs) return undefined;

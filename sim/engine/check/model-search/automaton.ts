@@ -12,13 +12,12 @@ export interface Automaton {
   step(state: number, call: number): number;
   /** Formats a state for a message. */
   describe(state: number): string;
-  /** The estimated memory of the states and transitions seen so far; see held-bytes.ts. */
+  /** The estimated memory of the states and transitions seen so far, in bytes; see held-bytes.ts. */
   heldBytes(): number;
 }
 
 export const ILLEGAL = -1;
 
-/** The part of `ModelSpec` that an automaton needs. */
 interface Behavior<State> {
   readonly queries: readonly string[];
   step(state: State, call: Call): State | undefined;

@@ -7,7 +7,7 @@ export type Decision = (
   | SearchOutcome
   | {
       readonly kind: "unknown";
-      /** The budget that ran out. */
+      /** Which search budget ran out. */
       readonly lacks: "steps" | "memory";
       /** The operation whose return the search had reached, and the number of configurations that it held. */
       readonly operation: number;
@@ -25,7 +25,6 @@ const FIRST_TURN_STEPS = 1000;
 /** The number of steps between checks of the memory budget. */
 const STEPS_PER_MEMORY_CHECK = 64;
 
-/** Limits on the steps and the memory of a search. */
 export interface SearchBudget {
   readonly stepsMax?: number | undefined;
   /** The maximum estimated memory of both searches together, in bytes; see held-bytes.ts. */

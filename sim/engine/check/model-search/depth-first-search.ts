@@ -200,7 +200,7 @@ function createMemory(operations: readonly SearchedOperation[], kindCount: numbe
       if (operation < first) first = operation;
       while (last >= 0 && isDone[last] === 0) last--;
     },
-    /** The extra steps charged for storing a set, whose encoding grows while an early operation stays unlinearized. */
+    /** The extra search steps charged for storing the set. Its encoding grows for as long as an early operation is not linearized. */
     cost: (): number => Math.max(0, last - first) >>> 8,
     isNew(state: number): boolean {
       let bits = "";

@@ -13,7 +13,7 @@ import {
 /** One way in which the history so far may have been linearized. */
 interface Configuration {
   readonly state: number;
-  /** A bit for each slot, set if the open operation in that slot has taken effect. */
+  /** A bit mask with one bit per slot (the place of an open operation). The bit is set if that operation has taken effect. */
   readonly done: bigint;
   readonly uses: OptionalCounts;
 }
@@ -278,7 +278,6 @@ function createMinimalCounts(): MinimalCounts {
   };
 }
 
-/** Whether every count in `a` is at most the corresponding count in `b`. */
 function isWithin(a: OptionalCounts, b: OptionalCounts): boolean {
   for (let kind = 0; kind < a.length; kind++) {
     if ((a[kind] as number) > (b[kind] ?? 0)) return false;

@@ -11,7 +11,10 @@ export interface SearchedOperation {
   /** The call's number in the automaton. */
   readonly call: number;
   readonly callAt: number;
-  /** `Infinity` for an indeterminate operation, which may take effect at any time after its call, or never. */
+  /**
+   * The position of the return. `Infinity` for an indeterminate operation, which may take effect at any time after its call, or
+   * never.
+   */
   readonly returnAt: number;
 }
 
@@ -23,7 +26,6 @@ export type SearchOutcome =
       readonly operation: number;
       /** Some of the states that the object may have been in before that operation, in the order in which they were found. */
       readonly states: readonly number[];
-      /** The total number of such states. */
       readonly stateCount: number;
     };
 
@@ -39,7 +41,6 @@ export interface Search {
   advance(stepsMax: number, isFull?: () => boolean): SearchOutcome | null;
 }
 
-/** The maximum number of states shown in a counterexample. */
 export const STATES_SHOWN_MAX = 8;
 
 export function isOptional({ returnAt }: SearchedOperation): boolean {

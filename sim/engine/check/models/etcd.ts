@@ -13,7 +13,7 @@ import { defineModel, type Model } from "./model.ts";
 
 interface Entry {
   readonly value: string;
-  /** The revision of the key's last write. `version` counts the writes since the key was created. */
+  /** The store's revision at the key's last write. The field `version` counts the writes since the key was created. */
   readonly revision: number;
   readonly version: number;
   readonly lease: string | undefined;

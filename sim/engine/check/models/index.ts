@@ -27,7 +27,6 @@ export function modelByName(name: string): Model | undefined {
 /** Operations that the checkers in ../workloads support but no model does. */
 export const WORKLOAD_OPERATIONS: readonly string[] = ["generate", "echo", "drain", "transfer"];
 
-/** Whether any model or workload supports an operation of this name. */
 export function isKnownOperation(f: string): boolean {
   return models.some(({ names }) => Object.hasOwn(names, f)) || WORKLOAD_OPERATIONS.includes(f);
 }

@@ -7,7 +7,7 @@ import { defineModel, type Model } from "./model.ts";
 /** The key's string, or null if it is unset. An unset key may be read as null or as the empty string. */
 type State = string | null;
 
-/** Represents every string that is not a prefix of any read. Such strings are indistinguishable until the next put. */
+/** A placeholder for all strings with which no read result begins. No read can tell such strings apart before the next put. */
 const UNREAD = "\0unread";
 
 export const keyValue: Model = defineModel<State>({
@@ -54,7 +54,6 @@ export const keyValue: Model = defineModel<State>({
   found: ({ f, output }) => (f === "get" ? output : undefined),
 });
 
-/** Whether the value is a string or null. */
 function isText(value: Data): boolean {
   return value === null || typeof value === "string";
 }

@@ -6,7 +6,6 @@ import { isKnownOperation, models, WORKLOAD_OPERATIONS } from "./index.ts";
 import type { Model } from "./model.ts";
 import { createOddOperations } from "./odd-operations.ts";
 
-/** Guesses the model from a stream of operations. */
 export interface ModelGuess {
   note(operation: RecordedOperation): void;
   /**
@@ -54,7 +53,7 @@ export function createModelGuess(): ModelGuess {
       if (noted.push(operation) === NOTED_MAX) sift();
     },
     choose({ model, initial } = {}) {
-      // A custom model may define what a transaction does.
+      // A user's own model may define transactions itself, so histories with transactions are not rejected for it.
       const isOwn = model !== undefined && !models.includes(model);
       if (transactionLine !== null && !isOwn) throw transactionProblem(transactionLine);
       if (model !== undefined) return model;

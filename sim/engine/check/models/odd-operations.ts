@@ -17,7 +17,7 @@ type Oddity = "question" | "refusal" | "number" | "answers" | "rows";
 
 /** Operations that return a value and take no argument. */
 const ASKING: ReadonlySet<string> = new Set(["read", "get", "dequeue"]);
-/** Operations for which a result of `false` means "not found" instead of "rejected". */
+/** Operations whose result `false` means that the item was absent, and not that the operation was rejected. */
 const REPEATABLE: ReadonlySet<string> = new Set(["delete", "remove", "contains"]);
 
 export function createOddOperations(): OddOperations {

@@ -7,7 +7,6 @@ import { defineModel, type Flaw, type Model, type ModelSpec, type PlacedCall } f
 /** The queue's entries as canonical text, oldest first. */
 type State = readonly string[];
 
-/** The parts that the FIFO and the unordered queue models share. */
 const QUEUE = {
   names: { enqueue: "enqueue", dequeue: "dequeue" },
   queries: [],
@@ -83,7 +82,8 @@ export const unorderedQueue: Model = defineModel<State>({
     // If every entry may already have been taken, another marker adds no information.
     if (!isAnswered) return mayBeEmpty(state) ? state : [...state, TAKEN];
     if (output === null) return mayBeEmpty(state) ? [] : undefined;
-    // Remove the last of several equal entries, since more markers could have taken the earlier ones.
+    // Of several equal entries, remove the last. The earlier ones precede more `TAKEN` markers, so they are more likely to be
+    // gone already.
     const at = state.lastIndexOf(canonicalText(output));
     return at === -1 ? undefined : state.toSpliced(at, 1);
   },

@@ -3,7 +3,6 @@ import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 import { type Call, callOf, canonicalText } from "./call.ts";
 import { defineModel, type Model, type ModelSpec } from "./model.ts";
 
-/** The state of an empty register. */
 const NOTHING = "null";
 
 const spec = {
@@ -58,7 +57,6 @@ export const casRegister: Model = defineModel({
   names: { ...NAMES, cas: "cas", "compare-and-set": "cas" },
 });
 
-/** Splits the input of a compare-and-set into the expected value and the new value. */
 export function pairOf(input: Data, line: number): readonly [Data, Data] {
   if (Array.isArray(input) && input.length === 2) return [input[0] ?? null, input[1] ?? null];
   throw new HistoryProblem(line, `cas needs two values, [expected new], got ${canonicalText(input)}`);

@@ -9,11 +9,17 @@ import type { Span } from "./window-cover.ts";
 
 /** An index of when one key may be absent; see register-misses.ts. It takes O(n log n) to build and O(log n) to query. */
 export interface Absences {
-  /** The writes that can each make the key absent at any one instant of their span, outside of all forward zones. */
+  /**
+   * The writes that can make the key absent. Each may do so at any one instant of its span at which no value is known to be
+   * present.
+   */
   readonly sources: readonly AbsenceSource[];
   /** The interval in which some source must remove the value to explain a miss. Null if the initial state or an expiry explains it. */
   windowOf(miss: Operation): MissWindow | null;
-  /** The cluster that replaces a value when that is scheduled as late as possible, or null if nothing has to replace it. */
+  /**
+   * The cluster whose write overwrites this cluster's value, if overwriting happens as late as possible. Null if no write has to
+   * follow.
+   */
   replacementOf(cluster: Cluster): Cluster | null;
 }
 
@@ -38,8 +44,8 @@ export function createAbsences(clusters: readonly Cluster[], allowanceUs: number
   const { sources, blips } = sortBackwardZones(clusters, zones, allowanceUs);
   const values = [...blips, ...zones.all];
 
-  // Every value that was certainly stored before a miss was called must be removed or expire before that miss. The one with the
-  // latest call determines when that can happen.
+  // A value that was certainly stored before a miss must be removed or expire before that miss. Among such values, the one whose
+  // cluster has the latest call gives the earliest time at which the key can be absent.
   const lastToRemove = runningBest(
     values,
     ({ earliestEndUs }) => earliestEndUs,
@@ -87,14 +93,13 @@ export function createAbsences(clusters: readonly Cluster[], allowanceUs: number
   };
 }
 
-/** The write whose value a cluster leaves in the register. */
 function lastOf({ write, last = write }: Cluster): RegisterOperation {
   return last;
 }
 
 interface ForwardZones {
   readonly all: readonly Cluster[];
-  /** The first forward zone that begins at `us` or later. */
+  /** The first forward zone (an interval in which the key must have held one value) that begins at `us` or later. */
   firstFrom(us: number): Cluster | null;
   /** Returns the beginning of the zone that strictly contains `us`, or `us` if there is none. */
   beginOrSame(us: number): number;
@@ -124,7 +129,10 @@ function layForwardZones(clusters: readonly Cluster[]): ForwardZones {
   };
 }
 
-/** Splits the backward zones into `sources`, which can make the key absent, and `blips`, which store a value. */
+/**
+ * Splits the clusters that can take effect at a single instant into `sources`, which make the key absent, and `blips`, which
+ * store a value.
+ */
 function sortBackwardZones(clusters: readonly Cluster[], zones: ForwardZones, allowanceUs: number) {
   const sources: AbsenceSource[] = [];
   const blips: Cluster[] = [];
@@ -134,7 +142,8 @@ function sortBackwardZones(clusters: readonly Cluster[], zones: ForwardZones, al
     const expiry = expiryOf(lastOf(cluster), allowanceUs);
     const isDelete = write.kind === "delete";
     const absentFromUs = isDelete ? write.callUs : expiry.fromUs;
-    // If expiry is not final, hits of the value may come after its first miss.
+    // If machines expire the value at different times, hits may follow its first miss, so the absence may begin before the last
+    // hit.
     const fromUs = zones.endOrSame(
       isDelete || expiry.isFinal ? Math.max(latestCallUs, absentFromUs) : absentFromUs,
     );

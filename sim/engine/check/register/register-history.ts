@@ -5,7 +5,6 @@ import { pairOf } from "../models/register.ts";
 import { effectEndUs, expiresFromUs, mayExpire } from "../operation-times.ts";
 import type { RegisterOperation } from "./register-operation.ts";
 
-/** A recorded operation together with its model call. */
 export interface PreparedOperation {
   readonly recorded: RecordedOperation;
   readonly call: Call;

@@ -46,7 +46,6 @@ export function witnesses(cluster: Cluster): readonly RegisterOperation[] {
   return [cluster.write, cluster.earliestEnd, cluster.latestCall, ...(cluster.links ?? [])];
 }
 
-/** The cluster of a write whose value nobody read. */
 export function loneCluster(write: RegisterOperation): Cluster {
   return {
     write,

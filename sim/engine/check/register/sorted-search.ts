@@ -1,5 +1,3 @@
-/** Binary searches in sorted arrays. */
-
 /** The number of elements that are below `limit`. */
 export function countBelow<T extends number | string>(ascending: readonly T[], limit: T): number {
   let low = 0;

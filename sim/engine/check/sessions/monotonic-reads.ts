@@ -30,7 +30,7 @@ function findReversal({ key, sessions, writeOf }: KeySessions): Counterexample |
   for (const session of sessions) {
     /** The most recently written value that this client has read so far. */
     let newest: Seen | null = null;
-    /** Reads that may still be concurrent with the next one, which a client can call at the instant when they return. */
+    /** Earlier reads that do not yet strictly precede the current read. A call at the instant of a return counts as concurrent. */
     let pending: readonly Seen[] = [];
     for (const read of session) {
       if (!isHit(read)) continue;

@@ -30,7 +30,10 @@ export const readYourWrites = defineInvariant({
 function findStaleRead({ key, sessions, writeOf }: KeySessions): Counterexample | null {
   for (const session of sessions) {
     let own: Operation | null = null;
-    /** Writes that may still be concurrent with the next operation, which a client can call at the instant when they return. */
+    /**
+     * Earlier writes that do not yet strictly precede the current operation. A call at the instant of a return counts as
+     * concurrent.
+     */
     let pending: readonly Operation[] = [];
     for (const operation of session) {
       own = pending.findLast(({ returnUs }) => returnUs < operation.callUs) ?? own;

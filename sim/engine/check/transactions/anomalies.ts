@@ -15,7 +15,6 @@ export type DirectAnomaly =
 export interface DirectFinding {
   readonly anomaly: DirectAnomaly;
   readonly key: number;
-  /** The transactions involved. */
   readonly transactions: readonly number[];
   readonly summary: DirectSummary;
 }

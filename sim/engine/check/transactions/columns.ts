@@ -8,7 +8,6 @@ export function createColumn(capacity = 64): Column {
   return { data: new Int32Array(capacity), length: 0 };
 }
 
-/** @returns the index of the appended value */
 export function push(column: Column, value: number): number {
   if (column.length === column.data.length) {
     const larger = new Int32Array(2 * column.length);

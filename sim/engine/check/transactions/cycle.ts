@@ -17,6 +17,5 @@ export const ORDERS: readonly Order[] = ["none", "process", "realtime"];
 export interface Cycle {
   readonly anomaly: CycleAnomaly;
   readonly order: Order;
-  /** The graph edges of the cycle, in path order. */
   readonly edges: readonly number[];
 }

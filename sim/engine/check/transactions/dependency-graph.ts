@@ -7,10 +7,12 @@ export const WR = 1;
 export const RW = 2;
 export const PROCESS = 3;
 export const REALTIME = 4;
-/** The kind of an edge that leaves a junction: an auxiliary node that represents many edges of the kind that enters it. */
+/**
+ * The kind of an edge that leaves a junction. A junction is an auxiliary node that replaces many direct edges between
+ * transactions, and the edge that enters it has their real kind.
+ */
 export const ON = 5;
 
-/** The bit of an edge kind in a mask of kinds. */
 export const bit = (kind: number): number => 1 << kind;
 export const ALL_KINDS = 0xff;
 export const ORDER_KINDS: Readonly<Record<Order, number>> = {

@@ -57,7 +57,6 @@ export function gatherEvidence(log: TransactionLog): Evidence {
   return { log, writers, listOrders, isCommitted, ...linkSameKeys(log) };
 }
 
-/** Whether a write belongs to an aborted transaction. */
 export function isAborted({ log }: Evidence, part: number): boolean {
   return part > NOBODY && log.results[at(log.owners, part)] === "fail";
 }

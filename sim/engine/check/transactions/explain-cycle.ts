@@ -7,7 +7,6 @@ import { APPEND, FOUND_VALUE } from "./transaction-log.ts";
 import type { DependencyKind, ShownStep } from "./transaction-report.ts";
 import { isWrite } from "./writers.ts";
 
-/** Assigns display names to transactions, and records which ones were mentioned. */
 export interface TransactionNames {
   readonly nameOf: (transaction: number) => string;
   readonly mentioned: readonly number[];

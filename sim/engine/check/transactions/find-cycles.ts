@@ -91,7 +91,7 @@ function singleCycle(component: Component, order: number): number[] | null {
     if (shortest !== null && (shortest.length <= 2 || finder.steps > STEPS_MAX)) break;
     const reader = at(component.from, edge);
     const writer = at(component.to, edge);
-    // Every path that is not on a cycle leads to lower heights, so nodes below the reader cannot reach it.
+    // Outside cycles, edges lead only to lower heights. So a node that is lower than the reader has no path to the reader.
     const floor = height[reader] as number;
     if (of[reader] === -1 && (height[writer] as number) < floor) continue;
     const isAbove = (node: number): boolean => (height[node] as number) >= floor;

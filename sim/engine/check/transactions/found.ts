@@ -21,7 +21,6 @@ export function foundList(
   return other === undefined ? NOTHING : { data: other, length: other.length };
 }
 
-/** The value that a part read or wrote. */
 export function valueOf(log: TransactionLog, part: number): Data {
   const kind = at(log.kinds, part);
   if (kind === FOUND_NOTHING) return log.initial;

@@ -11,7 +11,10 @@ import { isWrite, NOBODY } from "./writers.ts";
 /** The source of a read that returned the initial value. */
 const BEGINNING = -1;
 
-/** A constraint that `seen` precedes `source`: a transaction read from `seen`, but got another of its keys (`read`) from `source`. */
+/**
+ * Transaction `seen` must precede transaction `source`: a reader saw one write of `seen`, but its `read` of another key that
+ * `seen` wrote returned the value of `source`.
+ */
 interface Demand {
   readonly read: number;
   readonly seen: number;

@@ -102,7 +102,6 @@ export function levelNamed(text: string): IsolationLevel | undefined {
   return isolationLevels.find((level) => level.name === name);
 }
 
-/** The error message for an unknown isolation level. */
 export function whyNoLevel(name: string): string {
   const names = FAMILIES.map((family) => family.name);
   const known = [...names, levelName("serializable", "realtime")];

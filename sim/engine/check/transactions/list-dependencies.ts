@@ -68,7 +68,7 @@ class ListLinker {
   private readonly log: TransactionLog;
   private readonly isUnusableRead: Uint8Array;
   private readonly findings: DirectFindings;
-  /** For each key and list index, the committed transaction that appended that element, or else the next such element. */
+  /** For each key and list index, the transaction that appended the first committed element at or after that index. */
   private readonly nextOwners: readonly Int32Array[];
   /** For each key, the transactions that read its whole list. */
   private readonly lastReaders: (Column | undefined)[];

@@ -10,7 +10,6 @@ export interface PathFinder {
    * @param isOpen which nodes the path may use
    */
   find(from: number, to: number, kinds: number, isOpen?: (node: number) => boolean): number[] | null;
-  /** The number of edges visited so far. */
   readonly steps: number;
 }
 

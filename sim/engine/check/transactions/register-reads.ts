@@ -62,7 +62,7 @@ export function readRegisters(evidence: Evidence, findings: DirectFindings): Reg
     const key = at(keys, part);
     const reader = at(owners, part);
     if (kind === FOUND_NOTHING) {
-      // A write of the same value cannot be told apart from the initial state.
+      // If some transaction also wrote the initial value, the read could have seen either, so no dependency is recorded.
       if (writers.find(key, initial) === NOBODY) add(part, INITIAL);
       return;
     }

@@ -8,7 +8,6 @@ const DONE = 2;
 
 /** Simulates registers on which transactions take effect one after another, with undo. */
 export class RegisterStore {
-  /** The number of transactions that are not done. */
   left: number;
   private readonly versions: Versions;
   private readonly instants: Instants;

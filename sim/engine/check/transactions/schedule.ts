@@ -21,7 +21,7 @@ export type ScheduleResult =
 /** The maximum number of moves without progress. */
 const MOVES_MAX = 300_000;
 
-/** The cost added to an ordering each time it is tried, in history positions. */
+/** Each time the scheduler tries an ordering, that ordering's cost rises by this many history positions. */
 const TRIED_COST = 20;
 
 /** The number of deadlocks without progress before a restart. Each further restart undoes `BACK` more entries of the undo log. */
@@ -138,7 +138,7 @@ class Scheduler {
     while (!store.isWaiting(later)) store.takeBack();
   }
 
-  /** The next transaction to schedule. It prefers one that rules out no order by proceeding at once. */
+  /** Picks the next transaction to schedule. Prefers a transaction that can run now without ruling out any valid order. */
   private choose(): number | undefined {
     const { store } = this;
     let whole: number | undefined;
@@ -200,7 +200,8 @@ class Scheduler {
       }
       const first = this.firstToEnd(begins[each] as number);
       if (first !== -1) return { for: first, option: null };
-      // No version is overwritten before all its readers have run, so an absent version has not been written yet.
+      // A version is never overwritten before all its readers have run. So if the version is not current, it has yet to be
+      // written.
       const absent = store.absentVersion(each);
       if (absent !== -1) return { for: at(owners, absent), option: null };
       const holder = this.scheduling.instants === "two" ? store.holderFor(each) : -1;

@@ -12,7 +12,7 @@ const KEYS_MAX = 500;
 
 export type SerialOrder =
   | { readonly kind: "found" | "unknown" }
-  /** No serial order exists. `transaction` is the first one whose end no order gets past. */
+  /** No serial order exists. Every attempted order failed by the time `transaction` ended. */
   | { readonly kind: "none"; readonly transaction: number };
 
 /**

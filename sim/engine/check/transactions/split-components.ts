@@ -12,7 +12,6 @@ export interface Component extends Edges {
   readonly origins: readonly number[];
 }
 
-/** Wraps the whole graph as a single component. */
 export function wholeGraph({ transactionCount, nodeCount, from, to, kind, key }: DependencyGraph): Component {
   const { length } = from;
   return {

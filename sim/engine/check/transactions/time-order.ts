@@ -15,7 +15,7 @@ export function linkClients(
     const client = clients[transaction] as number;
     const before = latest[client] as number;
     if (before !== -1) addEdge(graph, before, transaction, PROCESS, NO_KEY);
-    // An indeterminate transaction may take effect after its client's later ones, so it gets no outgoing edge.
+    // An indeterminate transaction may take effect after later transactions of its client, so it gets no outgoing edge.
     if (ends[transaction] !== Number.POSITIVE_INFINITY) latest[client] = transaction;
   }
 }

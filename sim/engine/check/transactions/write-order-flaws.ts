@@ -41,7 +41,10 @@ export const MILDEST: Readonly<Record<Instants, CycleAnomaly>> = {
   one: "G2-item",
   two: "G-nonadjacent-item",
 };
-/** The branch budget of a search. It shrinks with the number of pairs, since each branch takes time in proportion to them. */
+/**
+ * The maximum number of backtracking branches. Each takes time in proportion to the number of write pairs, so more pairs get
+ * fewer.
+ */
 const branchesMax = (pairCount: number): number =>
   Math.max(10, Math.min(1000, Math.floor(40_000 / (pairCount + 1))));
 
@@ -103,7 +106,7 @@ export function findAppendOrderFlaws(
   return findWriteOrderFlaws(graph, component, pairs, isSettled);
 }
 
-/** Whether a flaw of the first kind also violates `level`. */
+/** Whether a history that violates the level `flaw` also violates `level`. */
 export function isImplied(flaw: Level, level: Level): boolean {
   const isWorse = flaw.anomaly !== "G2-item" || level.anomaly === "G2-item";
   return isWorse && ORDERS.indexOf(flaw.order) <= ORDERS.indexOf(level.order);

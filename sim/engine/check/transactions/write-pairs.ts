@@ -4,7 +4,6 @@ import type { UnseenAppends } from "./list-dependencies.ts";
 import type { RegisterReads } from "./register-reads.ts";
 import { WRITE } from "./transaction-log.ts";
 
-/** A committed write and the transactions that read it. */
 export interface Version {
   readonly writer: number;
   readonly readers: readonly number[];

@@ -5,7 +5,6 @@ export const NOBODY = -1;
 /** Marks a value that several transactions may have written, so that a read of it implies no dependency. */
 export const SEVERAL = -2;
 
-/** An index from a key and a value to the write that stored it. */
 export interface Writers {
   /** The part that wrote a value to a key, or `NOBODY` or `SEVERAL`. */
   find(key: number, value: number): number;

@@ -20,7 +20,10 @@ export interface BankFlaw {
   readonly breaks: (level: IsolationLevel) => boolean;
 }
 
-/** A wrong total results from a lost update or a fractured read, so it violates the levels that forbid both. */
+/**
+ * A wrong total is caused by a lost update or a fractured read. So it violates only the isolation levels that forbid both
+ * anomalies.
+ */
 const isConsistent: BankFlaw["breaks"] = ({ forbids }) =>
   forbids.includes("lost-update") && forbids.includes("fractured-read");
 
@@ -63,7 +66,7 @@ export function findReadFlaw(
   return flaw(
     "negative-balance",
     `T1 found ${balances[overdrawn] as number} in account ${overdrawn}; if transfers may overdraw an account, say --overdraft`,
-    // Two transfers that each see enough money overdraw an account only where updates can be lost.
+    // Concurrent transfers that each see enough money can overdraw an account only if the isolation level allows lost updates.
     ({ forbids }) => forbids.includes("lost-update"),
   );
 }
@@ -106,7 +109,8 @@ export function findUncommittedBalances({ accounts, initial, reads, transfers, s
     if (base === null) continue;
     const changeOf = ({ to, amount }: BankTransfer): bigint =>
       (scale.unitsOf(amount) as bigint) * (to === account ? 1n : -1n);
-    // Without initial balances, the first read may have seen a transfer that another one missed.
+    // Without initial balances, the first read is the baseline. It may include a transfer that another read lacks, so try both
+    // signs.
     const sumsOf = (some: readonly BankTransfer[]) =>
       subsetSums(some.map(changeOf).flatMap((change) => (initial === null ? [change, -change] : [change])));
     const isCommitted = sumsOf(own.filter(({ operation }) => operation.result !== "fail"));

@@ -11,7 +11,6 @@ import {
 } from "./order-transfers.ts";
 import type { Balances, Bank } from "./read-bank.ts";
 
-/** The result of searching for a valid order of a bank's operations. */
 export interface BankOrder {
   /** Whether an order was found that proves the level. */
   readonly keeps: (level: IsolationLevel) => boolean;
@@ -39,8 +38,8 @@ const TIMELESS_MAX = 60;
 const SHOWN_MAX = 12;
 
 /**
- * Transfers write all that they read, so a bank has no write skew: snapshot isolation and serializability allow the same
- * histories.
+ * Whether proving a level needs a serial order. A transfer writes every account that it reads, so write skew cannot occur, and
+ * snapshot isolation allows the same bank histories as serializability.
  */
 const needsOrder = ({ cycle }: IsolationLevel): boolean =>
   cycle === "G2-item" || cycle === "G-nonadjacent-item";

@@ -250,7 +250,6 @@ interface Place {
   isPolled: boolean;
 }
 
-/** Where a client last sent or polled. */
 interface Position {
   readonly offset: number;
   readonly operation: RecordedOperation;

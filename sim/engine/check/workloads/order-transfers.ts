@@ -12,7 +12,7 @@ import { pushTo } from "../../kernel/collections.ts";
 
 export interface Interval {
   readonly callAt: number;
-  /** `Infinity` for an indeterminate transfer. */
+  /** The position of the return, or `Infinity` for an indeterminate transfer. */
   readonly returnAt: number;
 }
 
@@ -50,12 +50,12 @@ export interface Ordering {
 }
 
 interface State {
-  /** The reads before this index are already ordered, and so are those in `placed`. */
+  /** All reads before this index have been ordered. `placed` lists the later reads that have been ordered too. */
   readonly first: number;
   readonly placed: readonly number[];
   /** The read whose balances are being matched; -1 between reads. */
   readonly read: number;
-  /** Acknowledged transfers before this index are applied, and so are those in `early`. */
+  /** All acknowledged transfers before this index have been applied. `early` lists the later ones that have been applied too. */
   readonly ended: number;
   readonly early: readonly number[];
   /** A bit for each indeterminate transfer that is applied. */
@@ -296,7 +296,7 @@ function apply(balances: number[], { from, to, amount }: Transfer): number[] {
   return balances;
 }
 
-/** Lists the intervals from an index on that begin before a time, without scanning all the others. */
+/** Returns the indexes, `from` or higher, of the intervals that begin earlier than `before`. It does not scan the other intervals. */
 type OpenFinder = (from: number, before: number) => number[];
 
 function createOpenFinder(intervals: readonly Interval[]): OpenFinder {

@@ -1,7 +1,6 @@
 import { excerpt, HistoryProblem } from "../formats/history-problem.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 
-/** A message in the log of a key. */
 export interface Message {
   readonly key: string;
   /** The message's offset, or null if none was reported. */

@@ -11,7 +11,6 @@ import {
 } from "./workload.ts";
 import { memoized } from "../../kernel/collections.ts";
 
-/** All operations on one queue value. */
 interface Entry {
   /** The enqueues of the value, in call order. */
   readonly enqueues: RecordedOperation[];

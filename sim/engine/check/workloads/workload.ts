@@ -42,7 +42,6 @@ export interface Findings {
   report(): { readonly transactions: TransactionReport; readonly notes: readonly string[] };
 }
 
-/** The maximum number of findings reported for each anomaly. */
 export const FINDINGS_MAX = 3;
 const DID_LENGTH_MAX = 100;
 

@@ -2,7 +2,6 @@ import { wholeMicros } from "../../world/quantities/quantity-text.ts";
 import type { Plan, PlanOperation } from "../../contract/plan.ts";
 import { AUDIT_SLACK_MS } from "../scenario/scenario-check.ts";
 
-/** The longest interval between two reads. */
 const STEP_MS_MAX = 50;
 /** If a client would have less time than this between two final reads, its reads are divided among several clients. */
 const ALONE_MS_MIN = 50;
@@ -17,8 +16,8 @@ export interface AuditOptions {
   readonly settleMs: number;
   readonly endMs: number;
   /**
-   * Reads each key through only one machine. Set for plans with leader terms, which have already read it back under several
-   * leaders.
+   * If true, each key is read through only one machine. Set for plans with `term` faults, which have already read each key under
+   * several leaders.
    */
   readonly readsOnce?: boolean;
 }

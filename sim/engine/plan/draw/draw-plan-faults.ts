@@ -20,7 +20,6 @@ export interface DroppedFault {
 
 type OnDropped = ((dropped: DroppedFault) => void) | undefined;
 
-/** The inputs that are shared by the draws of all faults. */
 export interface FaultDraws {
   readonly seed: number;
   readonly draw: Draw;
@@ -85,7 +84,7 @@ export function withOverBudget(plan: Plan, scenario: Scenario): Plan {
   withinBudget(plan.faults, scenario, ({ fault }) => (overBudget.forgettingFromMs ??= fault.startMs));
   withinSkew(plan.faults, scenario, ({ fault }) => (overBudget.clocksFromMs ??= fault.startMs));
   if (Object.keys(overBudget).length === 0) return plan;
-  // If some machines are not members, the run recounts the losses, so the plan must record a budget that differs from the
+  // If the membership changes, the run counts the data losses again. It then needs the scenario's budget, unless that is the
   // default.
   const { forgetting } = scenario.budget;
   const isUnusual = hasOutsiders(plan) && forgetting !== minorityOf(scenario.cluster.replication);
@@ -123,7 +122,7 @@ function drawSpec(
         ? at.between("start", spec.at.min, spec.at.max)
         : drawStartMs(at, bursts, fromMs, toMs - lengthMs),
     );
-    // Rounding twice may add a microsecond too many.
+    // The start and the length were rounded separately, so their sum may exceed `toMs` by a microsecond.
     const endMs = Math.min(wholeMicros(startMs + lengthMs), toMs);
     const { catchUpMs, clockSkewMs } = budget;
     const releases = Object.keys(scenario.releases ?? {});
@@ -184,7 +183,7 @@ function withinBudget(
   );
   let impairments: readonly Impairment[] = [];
   return faults.filter((fault, index) => {
-    // The leader may be any machine, so it counts as one that no other fault hits.
+    // It is not known yet which machine will lead, so count the leader as a separate machine that no other fault hits.
     const counted = fault.leader === undefined ? fault : withLeader(fault, `leader ${index}`);
     const forgotten = forgottenBy(counted);
     const own = downBy(counted).map((outage): Impairment => {
@@ -229,7 +228,7 @@ function withinSkew(faults: readonly Fault[], scenario: Scenario, onDropped: OnD
 function fitsBudget(all: readonly Impairment[], added: readonly Impairment[], forgetting: number): boolean {
   const isMet = ({ startMs, untilMs }: Impairment): boolean =>
     added.some((own) => own.startMs <= untilMs && startMs <= own.untilMs);
-  // The worst moment is always the beginning of an impairment.
+  // The number of impaired machines can rise only when an impairment begins, so only those moments are checked.
   return all.filter(isMet).every((one) => {
     const current = all.filter(({ startMs, untilMs }) => startMs <= one.startMs && untilMs >= one.startMs);
     const isDownTwice = current.some(

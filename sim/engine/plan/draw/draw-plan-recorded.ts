@@ -4,7 +4,6 @@ import type { RecordedTrace } from "../recorded/recording.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { WORKLOAD_KINDS, type WorkloadKind } from "../workload-kinds.ts";
 
-/** One row of a recorded trace, for one operation. */
 export interface TraceRow {
   readonly key: string;
   /** The kind of operation, or undefined if the trace has no such column. */
@@ -12,7 +11,6 @@ export interface TraceRow {
   readonly atMs: number | undefined;
 }
 
-/** The part of a recorded trace that a seed uses. */
 export interface TraceExcerpt {
   /** The distinct keys of this excerpt, in the order of appearance. */
   readonly keys: readonly string[];

@@ -10,7 +10,7 @@ import type { Scenario } from "../scenario/scenario.ts";
 const BURST_DELAYS = 4;
 
 /**
- * In a hasty workload, the fraction of rounds that are short. `SHORT_BURSTS` gives their length, as a multiple of a burst's
+ * The fraction of rounds that are short, in a workload with `isHasty`. `SHORT_BURSTS` is their length, as a multiple of a burst's
  * length.
  */
 const SHORT_SHARE = 0.7;
@@ -48,8 +48,8 @@ export function drawRounds({ workload, network, phases }: Scenario, draw: Draw):
 }
 
 /**
- * Draws round lengths for a hasty workload. Most rounds are very short, so that operations overlap unfinished earlier ones. The
- * remaining rounds share the rest of the time.
+ * Draws round lengths for a workload with `isHasty`. Most rounds are very short, so that operations overlap unfinished earlier
+ * ones. The remaining rounds share the rest of the time.
  */
 function drawHasty(operations: number, activeMs: number, burstMs: number, draw: Draw): number[] {
   const { min, max } = SHORT_BURSTS;

@@ -8,21 +8,24 @@ import { checkMembersStay } from "../load/load-changes-check.ts";
 import { namesFrom } from "../scenario/scenario-names.ts";
 import { minorityOf, type Scenario } from "../scenario/scenario.ts";
 
-/** The probability that a setting keeps its default. Both values are needed: one bug takes a small page, another a large one. */
+/**
+ * The probability that a setting keeps its default instead of being drawn. Some bugs need a tiny page size, for example, and
+ * others a large one.
+ */
 const USUAL_SHARE = 0.5;
 const OPERATION_SHARE = 0.5;
 const FIXED_SHARE = 0.6;
 /**
- * The fraction of fixed-membership worlds that may have fewer machines than the replication factor. Tiny clusters take special
- * code paths.
+ * Among seeds without membership changes, the fraction that may have fewer machines than the replication factor. Tiny clusters
+ * take special code paths.
  */
 const FEW_SHARE = 0.15;
 /**
- * The fraction of fixed-membership worlds with a single machine. They are cheap to run, and their clock may be set back by any
- * amount.
+ * Among seeds without membership changes, the fraction with a single machine. Such runs are cheap, and their clock may be set
+ * back by any amount.
  */
 const ALONE_SHARE = 0.2;
-/** The largest factor by which a world multiplies an operation's weight in the scenario's mix. */
+/** The largest factor by which a seed multiplies an operation's weight in the scenario's mix. */
 const WEIGHT_FACTOR_MAX = 6;
 /**
  * The range of median latencies, in milliseconds. A slow network delivers responses from earlier incarnations, and reorders
@@ -32,23 +35,23 @@ const MEDIAN_RANGE = { min: 1, max: 15 };
 const TAIL_FACTOR_MAX = 20;
 const SLOWEST_MS = 50;
 const REPLICATION_MAX = 5;
-/** The fraction of worlds in which most rounds of operations follow each other without a pause. */
+/** The fraction of seeds in which most rounds of operations follow each other without a pause. */
 const HASTY_SHARE = 0.4;
-/** The fraction of worlds with all clients on one or two machines, which may then serve one request with the result of another. */
+/** The fraction of seeds with all clients on one or two machines. A machine may then serve one request with the result of another. */
 const CROWDED_SHARE = 0.3;
 /**
- * The fraction of worlds in which spare machines have clients too, whose reads check the data that a spare takes over when it
+ * The fraction of seeds in which spare machines have clients too. Their reads check the data that a spare takes over when it
  * joins.
  */
 const SPARES_SHARE = 0.5;
-/** The fraction of worlds with two or three zones, each of which must hold a replica of every key. */
+/** The fraction of seeds with two or three zones, each of which must hold a replica of every key. */
 const ZONES_SHARE = 0.3;
 const ZONES_MAX = 3;
-/** The fraction of worlds without faults, in which no operation may fail. */
+/** The fraction of seeds without faults, in which no operation may fail. */
 const QUIET_SHARE = 0.15;
-/** The fraction of worlds that use relative TTLs on monotonic clocks, if the system supports them. */
+/** The fraction of seeds that use relative TTLs on monotonic clocks, if the system supports them. */
 const RELATIVE_SHARE = 0.25;
-/** The fraction of worlds with realistic machine names. The same fraction, drawn independently, has realistic key names. */
+/** The fraction of seeds with realistic machine names. The same fraction, drawn independently, has realistic key names. */
 const NAMES_SHARE = 0.4;
 /** The possible numbers of keys, with their weights. Large numbers are rare, because their final reads take long. */
 const KEY_COUNTS = [
@@ -60,9 +63,9 @@ const KEY_COUNTS = [
 const USUAL_WEIGHT = 4;
 
 /**
- * Draws a small world for one seed: the system's limits and intervals, the replication factor, and the number of keys. Timings
- * and thresholds that the scenario sets are kept. FoundationDB randomizes its configuration in the same way (Zhou et al., SIGMOD
- * 2021).
+ * Draws one seed's "small world": a variant of the scenario with extreme limits and intervals, and its own replication factor and
+ * number of keys. Timings and thresholds that the scenario sets are kept. FoundationDB randomizes its configuration in the same
+ * way (Zhou et al., SIGMOD 2021).
  *
  * @param suits whether the subject supports a replication factor. If not, the scenario's machines and replication are kept
  */
@@ -119,7 +122,7 @@ function keepsEnoughMembers(scenario: Scenario, replication: number, changes: Sc
 }
 
 /**
- * In most worlds, drops the membership changes and shrinks the cluster, possibly until every machine holds every key. It does
+ * For most seeds, drops the membership changes and shrinks the cluster, possibly until every machine holds every key. Does
  * nothing if the scenario names particular machines.
  */
 function withFewerMachines(scenario: Scenario, draw: Draw): Scenario {
@@ -142,8 +145,9 @@ function withFewerMachines(scenario: Scenario, draw: Draw): Scenario {
 }
 
 /**
- * Adapts a single-machine world to test expiry under clock faults, which is about all that can go wrong there. Detours are off:
- * they would slow writes down, and a write in progress during a backward clock step keeps its old expiry time.
+ * Adapts a single-machine scenario to test expiry under clock faults, which is about all that can go wrong there. Detours (forced
+ * rare code paths) are off: they would slow writes down, and a write in progress during a backward clock step keeps its old
+ * expiry time.
  */
 function singleMachineWorldOf(scenario: Scenario): Scenario {
   const { workload, detours } = scenario;

@@ -59,8 +59,10 @@ export function drawSample(real: Scenario, machineOf: (key: string) => string, d
 }
 
 /**
- * @param extraKeys how many keys the sample has gained by splitting hot groups. Capacity is added for them, so that they evict no
- * others
+ * Scales the capacity limits down by the sampling factor.
+ *
+ * @param extraKeys how many additional keys the sample has because popular keys are sampled more densely. Capacity is added for
+ * them, so that they evict no other keys
  */
 function scaledThresholds(
   { thresholds, cluster }: Scenario,
@@ -76,8 +78,8 @@ function scaledThresholds(
 }
 
 /**
- * Scales the rate down, with evenly spaced arrivals: random noise would be magnified by the factor, so the origin adds the real
- * noise itself.
+ * Divides the request rate by the sampling factor, and spaces the arrivals evenly. Random variation in a sample would be
+ * magnified by the factor, so the simulated origin adds the variation of the full traffic instead.
  */
 function scaledRate({ perSecond, changes = [] }: Rate, factor: number): Rate {
   return {
@@ -137,7 +139,10 @@ const STEP = { key: (Math.sqrt(5) - 1) / 2, kind: Math.SQRT2 - 1 };
 /** The low-discrepancy sequence picks only a popularity band with this share of the traffic. The key within the band is random. */
 const BAND_SHARE = 1 / 16;
 
-/** Stratified requests: every short period has nearly the right share of writes, and of popular and rare keys. */
+/**
+ * Generates requests by stratified sampling, so that every short period has nearly the right share of writes, and of popular and
+ * rare keys.
+ */
 function evenRequests(
   keys: readonly string[],
   groups: readonly KeyGroup[],

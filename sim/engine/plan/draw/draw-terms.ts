@@ -12,8 +12,8 @@ const READ_BACK_TERMS = 2;
 /** Overwriting a key hides a lost write, but reveals a repeated or reordered one. This share of the seeds uses only one key. */
 const ONE_KEY_SHARE = 0.1;
 /**
- * Delays for the client that probes during an election. Some protocols elect only while a client waits, but in others it disturbs
- * the new log.
+ * The possible delays before a client sends requests during an election. Some protocols elect a leader only while a client is
+ * waiting. In others, an early request would disturb the new leader's log.
  */
 const PROBE_DELAYS_MS = [0, 1000];
 

@@ -18,7 +18,6 @@ export interface TermCall {
 /** The calls of one client, in order. */
 export type TermSession = readonly [During["stage"], ...TermCall[]];
 
-/** Supplies the workload's keys in rotation. */
 export interface KeyRotation {
   next(): string;
   /** The last keys that were handed out, newest first. */
@@ -29,8 +28,8 @@ interface Pattern {
   readonly fault: TermFault;
   readonly sessions: readonly TermSession[];
   /**
-   * The roles at which clients wait for a leader from the start of the term. Default: the peer, after a delay that the seed
-   * decides.
+   * The machines, by role, to which clients send requests from the start of the term until there is a leader. Default: only the
+   * `peer`, after a random delay.
    */
   readonly waiting?: readonly During["at"][];
 }

@@ -7,7 +7,6 @@ import { changeOf, fewestMembers, membersAtFirst, type Moves } from "../../contr
 import type { Plan } from "../../contract/plan.ts";
 import { minorityOf, type Scenario } from "../scenario/scenario.ts";
 
-/** Finds problems in the membership changes of a plan. */
 export function checkChanges(plan: Plan, steps: Partial<StepNames> | undefined): ContentProblem[] {
   const { changes = [], phases } = plan;
   const late = changes.flatMap(({ atMs }, index): ContentProblem[] => {
@@ -26,7 +25,6 @@ export function checkChanges(plan: Plan, steps: Partial<StepNames> | undefined):
   return [...late, ...asked, ...awaited, ...(moves.length > 0 ? moves : checkAbandonedChanges(plan))];
 }
 
-/** Finds problems in the membership changes of a scenario. */
 export function checkScenarioChanges(
   { cluster, changes, phases }: Scenario,
   steps: Partial<StepNames> | undefined,

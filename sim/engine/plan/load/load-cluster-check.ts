@@ -13,7 +13,6 @@ export function checkReplication(
   return [problem(["cluster", "replication"], message)];
 }
 
-/** Finds settings of a scenario or a plan that contradict its `transport`. */
 export function checkTransport({ cluster, network }: Pick<Plan, "cluster" | "network">): ContentProblem[] {
   const { transport, discovery = false } = cluster;
   const found: ContentProblem[] = [];
@@ -29,7 +28,6 @@ export function checkTransport({ cluster, network }: Pick<Plan, "cluster" | "net
   return found;
 }
 
-/** Finds settings of a cluster that contradict its `ttlMode`. */
 export function checkTtlMode({
   machines,
   ttlMode,

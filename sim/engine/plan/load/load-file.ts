@@ -22,7 +22,6 @@ export function readPlan(file: string, known: KnownNames): Loaded<Plan> {
   return text.ok ? loadPlan(text.value, file, known) : text;
 }
 
-/** Reads the bytes of a file, at most `kind.bytesMax`. */
 export function readBytes(file: string, kind: FileKind): Loaded<Uint8Array> {
   let bytes: Uint8Array | null;
   try {
@@ -34,7 +33,6 @@ export function readBytes(file: string, kind: FileKind): Loaded<Uint8Array> {
   return { ok: true, value: bytes };
 }
 
-/** Reads the text of a file, at most `kind.bytesMax`. */
 export function readTextFile(file: string, kind: FileKind): Loaded<string> {
   const bytes = readBytes(file, kind);
   if (!bytes.ok) return bytes;

@@ -115,8 +115,6 @@ function meantBy(issue: Issue, value: unknown): string {
   return "";
 }
 
-/** Returns the part of a value at a path, or undefined if there is none. */
-
 export function valueAt(root: unknown, path: Path): unknown {
   let value = root;
   for (const part of path) {

@@ -80,7 +80,6 @@ export function withMessages(known: KnownNames, messages: readonly string[] | un
   };
 }
 
-/** Checks a name, and suggests another one if it is unknown. */
 export function checkName(
   path: Path,
   what: string,
@@ -120,7 +119,6 @@ export function checkInvariant(path: Path, invariant: string, known: readonly st
   return isInvariantFile(invariant) ? [] : checkName(path, "invariants", invariant, known);
 }
 
-/** Reports each name that occurs again. */
 export function checkDistinct(path: Path, names: readonly string[]): ContentProblem[] {
   const seen = new Map<string, number>();
   return names.flatMap((name, index) =>

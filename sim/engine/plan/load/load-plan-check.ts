@@ -224,7 +224,7 @@ export function checkFault(plan: Plan, fault: Fault, index: number): ContentProb
   if (cluster.machines.length < kind.machinesMin) {
     found.push(at("kind", `${fault.kind} needs at least ${kind.machinesMin} machines`));
   }
-  // A user's system decides itself what it writes to its disk.
+  // A user's system always counts as having a disk, because it decides for itself what to store there.
   const hasDisk = clusterOf(plan).durability === "journal" || isSubjectFile(plan.system);
   if (kind.needsJournal?.(fault) === true && !hasDisk) {
     const message = `${fault.kind} needs machines with a journal: add cluster.durability "journal", or take it out`;

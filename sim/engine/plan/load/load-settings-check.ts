@@ -2,7 +2,6 @@ import { CALLS } from "../../contract/plan.ts";
 import { checkKey, checkName, type KnownNames } from "./load-names.ts";
 import type { ContentProblem, Path } from "./load-problem.ts";
 
-/** Checks the names and values of the `timing` section. */
 export function checkTiming(
   timing: Readonly<Record<string, number>> = {},
   { timings }: Pick<KnownNames, "timings">,
@@ -16,7 +15,6 @@ export function checkTiming(
   });
 }
 
-/** Checks the names in the `thresholds` section. */
 export function checkThresholds(
   given: Readonly<Record<string, number>> = {},
   { thresholds }: Pick<KnownNames, "thresholds">,
@@ -25,7 +23,6 @@ export function checkThresholds(
   return Object.keys(given).flatMap((name) => checkKey(["thresholds", name], "thresholds", name, thresholds));
 }
 
-/** Checks that the system supports the client protocol. */
 export function checkProtocol(
   path: Path,
   protocol: string = CALLS,

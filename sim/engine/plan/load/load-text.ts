@@ -8,7 +8,6 @@ export interface FileKind {
   /** The kind of file with its article, such as "a scenario". */
   readonly what: string;
   readonly bytesMax: number;
-  /** What to do if the file is empty. */
   readonly hint: string;
 }
 

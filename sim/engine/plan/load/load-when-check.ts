@@ -21,7 +21,6 @@ interface Waiting<Fields> {
   readonly when?: Fields | undefined;
 }
 
-/** Checks the `when` field of a fault in a plan. */
 export function checkWhen(
   path: Path,
   { kind, when }: Waiting<When>,

@@ -6,7 +6,6 @@ export interface CsvRecord {
   readonly problem: string | null;
 }
 
-/** Reads CSV in pieces of any length. */
 export interface CsvReader {
   /** Returns the records that end within this piece. */
   push(piece: string): CsvRecord[];

@@ -98,7 +98,6 @@ function byNames(file: string, tables: readonly Table[], { columns }: ScenarioTr
   );
 }
 
-/** The index of a column, or null if it does not exist. */
 function placeOf(column: string | number | undefined, names: readonly string[]): number | null {
   if (column === undefined) return -1;
   if (typeof column === "number") return column - 1;
@@ -159,7 +158,6 @@ function tableOf(file: string, tables: readonly Table[], columnCountMin: number)
 
 const REGULAR_SHARE_MIN = 0.9;
 
-/** The number of fields that most rows have. */
 function usualWidth(rows: readonly CsvRecord[]): number {
   const counts = countEach(rows.map(({ fields }) => fields.length));
   const [width] = [...counts].reduce((best, next) => (next[1] > best[1] ? next : best), [0, 0]);

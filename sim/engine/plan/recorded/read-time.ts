@@ -58,7 +58,7 @@ export function timeReader(
   }
   const other = fitting.find(({ option, times }) => option === first.option && !areAlike(first.times, times));
   if (other === undefined) {
-    // Formats that agree may still differ in how many rows they can read.
+    // All fitting formats give the same times, so use the one that can parse the most rows.
     return fitting
       .filter(({ option }) => option === first.option)
       .reduce((best, next) => (next.fittingCount > best.fittingCount ? next : best)).read;

@@ -1,8 +1,6 @@
 /** The rows of a recorded trace, packed so that they can be sent to threads. */
 export interface RecordedTrace {
-  /** The number of rows. */
   readonly count: number;
-  /** The distinct keys. */
   readonly keys: readonly string[];
   /** For each row, the index of its key. */
   readonly keyOf: Uint32Array;

@@ -7,7 +7,6 @@ import { type TraceColumn, type CsvDialect, plainName } from "./dialect.ts";
 import type { ReadTime } from "./read-time.ts";
 import { type RecordedTrace, RecordingError } from "./recording.ts";
 
-/** The result of reading a recorded trace. */
 export interface ReadRecording {
   readonly recording: RecordedTrace;
   /** One line about rows that could not be used. Null if there are none. */
@@ -39,7 +38,6 @@ const NAMES_USUAL: Readonly<Record<string, WorkloadKind>> = {
   touch: "touch",
 };
 
-/** Converts CSV records to the rows of a recorded trace. */
 export class RowCollector {
   private readonly file: string;
   private readonly spec: ScenarioTrace;

@@ -4,7 +4,6 @@ import { type CsvDialect, dialectOf, isBlank, withoutSeparatorLine } from "./dia
 import { timeReader } from "./read-time.ts";
 import { type ReadRecording, RowCollector } from "./row-collector.ts";
 
-/** Reads the text of a recorded trace in pieces of any length. */
 export interface RowReader {
   /**
    * @returns true if more text would change nothing

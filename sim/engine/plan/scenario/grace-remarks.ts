@@ -13,7 +13,7 @@ interface GracefulRestart extends FaultSpec {
  * faults still happen, and services keep their disks, so the same scenario suits them.
  */
 export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario): string[] {
-  // A small world draws its own machines and budget.
+  // With `worlds: small`, each seed draws its own machines and budget, so nothing can be said in advance.
   if (worlds === "small") return [];
   const { forgetting, catchUpMs } = budget;
   return faults.flatMap((spec, index) => {
@@ -21,7 +21,7 @@ export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario
     const { grace, down, lasts, among } = spec;
     const count = machinesAt(createPlaces(cluster.machines, cluster.zones), among).length;
     if (count <= forgetting) return [];
-    // Each machine must catch up before `forgetting` more machines have been restarted.
+    // The time that the whole restart needs if at most `forgetting` machines may be without their data at once.
     const needMs = (downMs: number): number => (count * (grace + downMs + catchUpMs)) / forgetting;
     const isNever = lasts.max <= needMs(down.min);
     if (!isNever && lasts.min >= needMs(down.max)) return [];

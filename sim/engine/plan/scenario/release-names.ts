@@ -1,7 +1,6 @@
 import { PRESENT } from "../../world/machines/release.ts";
 import type { Scenario } from "./scenario.ts";
 
-/** The names of the other releases that a scenario uses. */
 export function releaseNamesOf({ cluster, faults }: Pick<Scenario, "cluster" | "faults">): string[] {
   const names = [cluster.release, ...faults.map(({ release }) => release)];
   return [...new Set(names.filter((name) => name !== undefined && name !== PRESENT))] as string[];

@@ -279,7 +279,7 @@ function keysMax({ keys, trace, clients, operations }: Scenario["workload"]): nu
 }
 
 function checkBudget({ budget, cluster, invariants }: Scenario): ContentProblem[] {
-  // A scenario that names its invariants can leave out those that need a surviving copy.
+  // A scenario that lists its invariants may lose all replicas, because it can omit the invariants that need a surviving copy.
   const forgettingMax = invariants === undefined ? minorityOf(cluster.replication) : cluster.replication;
   if (budget.forgetting <= forgettingMax) return [];
   const message =

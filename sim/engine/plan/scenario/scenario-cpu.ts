@@ -1,4 +1,3 @@
-/** CPU costs as a scenario writes them. */
 import { z } from "zod";
 import { CORES_MAX, type CpuCosts } from "../../world/machines/cpu-costs.ts";
 import { duration } from "../../world/quantities/quantity.ts";

@@ -12,8 +12,6 @@ import {
 } from "../../world/network/latency-distribution.ts";
 import { duration, exactDuration, share } from "../../world/quantities/quantity.ts";
 
-/** Latency models as a scenario writes them. */
-
 const minimum = exactDuration.prefault("0ms");
 const shape = z
   .number()

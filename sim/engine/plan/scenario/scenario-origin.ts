@@ -1,4 +1,3 @@
-/** The origin and the application, as a scenario writes them. */
 import { z } from "zod";
 import { applicationSchema, type Retries, RETRIES_MAX } from "../../contract/application.ts";
 import { ORIGIN_CONCURRENCY_MAX, originSchema } from "../../world/origin/origin-settings.ts";

@@ -67,7 +67,6 @@ function workloadProfile(name: string): WorkloadProfile | undefined {
 
 const workloadProfiles = Object.keys(TWITTER_CLUSTERS).map((cluster) => `${SOURCE}${cluster}`);
 
-/** What is wrong with the name of a profile. Null if it is valid. */
 function profileProblem(name: string): Mistake | null {
   if (workloadProfile(name) !== undefined) return null;
   return {
@@ -118,8 +117,8 @@ const mix = z.strictObject({
     .default(0)
     .describe("Subscribes to changes, and compares the notifications with the actual changes."),
   crowd: weight.default(0).describe("Writes many keys that expire at the same time."),
-  // The following weights have no default, which would change every scenario's digest and keep hunts of earlier releases from
-  // resuming.
+  // The following weights have no default on purpose. A default would change every scenario's digest, and hunts (long searches)
+  // saved by earlier releases could then not be resumed.
   own: weight
     .optional()
     .describe(
@@ -262,7 +261,6 @@ export const scenarioWorkload = z
   })
   .meta({ dependencies: { arrivals: ["rate"] } });
 
-/** Converts the workload from a file to the form that code uses. */
 export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurement: boolean) {
   const trace: ScenarioTrace | undefined = input.trace;
   return {
@@ -283,7 +281,7 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
     trace,
     /** Milliseconds between rounds. Undefined if the rounds are spread evenly. */
     gap: input.gap,
-    /** Whether most rounds follow each other without a pause. Only small worlds set it, and `gap` overrides it. */
+    /** Whether most rounds follow each other without a pause. Only `worlds: small` sets this, and `gap` overrides it. */
     isHasty: undefined as boolean | undefined,
     /** How many members have clients. Undefined if all do. */
     clientMachines: undefined as number | undefined,

@@ -1,4 +1,3 @@
-/** The published properties of a cluster's operations. */
 export interface TwitterCluster {
   /** The operation mix in percent. `gets` counts as get; add, prepend and incr count as set; cas counts as compareAndSet. */
   readonly mix: Readonly<Partial<Record<"get" | "set" | "delete" | "compareAndSet", number>>>;

@@ -39,7 +39,6 @@ function vary(plan: Plan, world: Scenario, source: Source): Plan {
   return { ...plan, ...varied, faults: withinLimits(faults, world, plan.forgettingMax !== undefined) };
 }
 
-/** The sources from which a variation takes new operations and faults. */
 interface Source {
   readonly draw: Draw;
   /** A plan with the same cluster and clients, and with other operations and faults. */

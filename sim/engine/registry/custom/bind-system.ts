@@ -1,4 +1,3 @@
-/** Binds a user's own system to the simulator. */
 import { noUnhandledRejection } from "../../check/invariants/no-unhandled-rejection.ts";
 import { createIsolation } from "../../check/invariants/isolation.ts";
 import { createLinearizableByModel } from "../../check/invariants/linearizable-by-model.ts";
@@ -100,7 +99,7 @@ function invariantsOf(file: string, own: OwnSystem, levels: readonly IsolationLe
       );
     }
     const bound = invariantOf(`${file} (${name})`, { invariant });
-    // Each variant decides whether breaking the invariant is a failure.
+    // The invariant is not unconditional: each variant's `promises` decide whether a violation is a failure.
     const check: Invariant["check"] = (run) => bound.check(run).map((each) => ({ ...each, invariant: name }));
     return { ...bound, name, isUnconditional: false, check };
   });
@@ -150,7 +149,6 @@ function describeEvent({ kind, data }: SystemEvent): string | null {
   return type === null ? "a message" : `a message "${type}"`;
 }
 
-/** Returns the `type` field of a message description, or null if there is none. */
 function typeOf(described: unknown): string | null {
   if (typeof described !== "object" || described === null) return null;
   const { type } = described as { readonly type?: unknown };

@@ -1,7 +1,6 @@
 import type { Data } from "../../contract/history.ts";
 import type { OperationAnswer } from "../../contract/workload.ts";
 
-/** The maximum nesting depth of an operation's input or output. */
 const DEPTH_MAX = 32;
 
 /** Whether a value is JSON data, without functions, infinite numbers or undefined values. */

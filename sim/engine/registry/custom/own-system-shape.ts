@@ -126,7 +126,6 @@ export function levelsOf(file: string, own: OwnSystem): readonly IsolationLevel[
   return [...new Set(levels)];
 }
 
-/** The isolation level that a variant guarantees. */
 export function levelOf({ isolation }: OwnSystem, variant?: OwnVariant): IsolationLevel | undefined {
   const name = variant?.isolation ?? isolation;
   return name === undefined ? undefined : levelNamed(name);

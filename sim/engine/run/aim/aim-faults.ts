@@ -41,7 +41,8 @@ export function aimFaults(simulation: Simulation): void {
   const awaited = plan.faults.flatMap(({ when }) => (when && stepOf(when)) ?? []);
   const nameOf = system.createMessageNamer?.();
   const senders: string[] = [];
-  // Hits with the same label share one cause, which numbers its choices, so that no two hits draw the same choice.
+  // Injections with the same label share one cause object. It numbers their random choices consecutively, so that no two draw the
+  // same choice.
   const causes = new Map<string, Cause>();
   const causeOf = hasRule(plan, "independent-hits")
     ? (label: string) => memoized(causes, label, () => backgroundCause(label))
@@ -149,8 +150,8 @@ function noteFileSteps({ system, world }: Simulation): void {
 }
 
 /**
- * Records a hit. Its start time is halfway from the step's previous occurrence, so it still hits if shrinking moves the step
- * slightly.
+ * Records that a fault was injected at a step. `startUs` is halfway between the step's previous occurrence and this one, so that
+ * a fault waiting from then still hits this occurrence if shrinking moves it slightly.
  */
 function hitOf(fault: number, machine: string, { name, timesUs }: StepKind, fromUs: number): Hit {
   const atUs = timesUs.at(-1) as number;

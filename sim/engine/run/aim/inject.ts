@@ -9,7 +9,10 @@ import type { Injection, Outgoing } from "../../world/moments.ts";
 import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 
-/** A message that is held already has its time of arrival, and a process that was asked to terminate must get its whole grace period. */
+/**
+ * The effects that cannot be ended early. A held message already has its arrival time, and a process that got SIGTERM is entitled
+ * to its whole grace period.
+ */
 const CANNOT_END_EARLY: ReadonlySet<FaultEffect> = new Set(["delay", "overlap", "stall", "terminate"]);
 
 export function carryOut(

@@ -36,8 +36,8 @@ const RARE_COUNT_MAX = 3;
 const PATIENCE = 0.3;
 
 /**
- * The maximum hits per fault. Crashes get few: one at a startup step triggers the next at once, and each restart costs much CPU
- * time.
+ * How often one fault may be triggered. Crashes are limited more: a crash at a startup step triggers the next one at once, and
+ * each restart costs much CPU time.
  */
 const hitsMax = (effect: FaultEffect): number => (CRASHING.includes(effect) ? 4 : 100);
 
@@ -108,8 +108,8 @@ function createRequestMatcher({ effect, pick = 0, share = 1, lastsMs }: AimedFau
 }
 
 /**
- * Hits just after a client receives a success, which must be durable from then on. Such hits keep pace with failovers of any
- * length.
+ * Triggers the fault just after a client has received a success, when the write must already be durable. Because it waits for
+ * successes, it adapts to failovers of any length.
  */
 function createResultMatcher({ effect, pick = 0, share = 1 }: AimedFault): Matcher {
   const draw = createDraw(pick);

@@ -11,7 +11,6 @@ export interface Behaviour {
   readonly transitions: readonly number[];
 }
 
-/** One machine's part of the cluster's abstract state. */
 interface MachineState {
   isUp: boolean;
   /** 1 for its first incarnation, 2 for all later ones. */

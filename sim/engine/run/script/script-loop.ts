@@ -21,12 +21,11 @@ export interface ScriptLimits {
 export interface ScriptStep {
   readonly what: string;
   readonly stack?: string;
-  /** When a timer fires. */
   dueUs?: number;
   isRepeating?: boolean;
   /** Whether the step would let a real process exit, as a timer does after `unref()`. */
   isBackground?: () => boolean;
-  /** A sleep in `Promise.race` is a timeout, and is meant to be left behind. */
+  /** True for a sleep inside `Promise.race`. It serves as a timeout, so the script need not wait for it. */
   isRaced?: boolean;
 }
 
@@ -92,7 +91,7 @@ export class ScriptLoop {
   readonly warnings = new Set<string>();
   /** Setup functions that run before the script starts. Each returns its teardown function. */
   readonly setups: (() => () => void)[] = [];
-  /** Set once the script has returned. */
+  /** The state of waiting for open calls and timers. Set once the script has returned. */
   private settling: {
     readonly untilUs: number;
     readonly stepsMax: number;
@@ -135,7 +134,7 @@ export class ScriptLoop {
     const teardowns = this.setups.map((setUp) => setUp());
     try {
       const [error] = await rejectionsDuring(() => runUntil(this.kernel, hasEnded, Infinity));
-      // An assertion that nobody awaits fails with its own diff and line.
+      // Report a failed assertion that the script did not await. Its error already has the diff and the line.
       if (error !== undefined) this.failure ??= { error, isTooLong: false };
     } finally {
       for (const tearDown of teardowns) tearDown();

@@ -9,7 +9,10 @@ export class ElectionTimeout {
   private longestMs = 0;
   private hasTriedFailover = false;
 
-  /** The first leader may be appointed without any timeout, so there is no limit until a leader has been cut off once. */
+  /**
+   * How long a term waits for an election. There is no limit until one failover has been tried, because the first leader may have
+   * been appointed without any election timeout.
+   */
   limitMs(needsElection: boolean): number {
     return needsElection && !this.hasTriedFailover ? Infinity : FACTOR * this.longestMs;
   }

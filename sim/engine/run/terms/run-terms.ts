@@ -17,7 +17,6 @@ const SLOW_DISK_FACTOR = 50;
 const SYNC_START_MS = 1;
 const PROBE_PAUSE_MS = 100;
 
-/** The state that is shared by the successive terms of a run. */
 interface SharedTermState {
   readonly remaining: TermFault[];
   readonly leaders: Leaders;
@@ -227,8 +226,8 @@ class Term {
       world.network.lift(fault);
       for (const machine of victims) world.restart(machine);
       switchFault(simulation, actual, "stop");
-      // Without durable disks, a restarted machine must recover from its peers, so wait: another partition now would only leave
-      // no quorum.
+      // Without durable disks, a restarted machine must recover from its peers. Wait for that, because another partition now
+      // would leave no quorum.
       const hasStarted = victims.length > 0 || fault === simulation.plan.faults.find(isTerm);
       if (hasStarted && !simulation.budget.isDurable)
         stages.interruption.after(simulation.plan.deadlineMs, this.onEnd);

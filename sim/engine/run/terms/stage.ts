@@ -55,7 +55,6 @@ export class TermStage {
     });
   }
 
-  /** Sends the operations of one client, one after the other. */
   send(
     [operation, ...rest]: readonly PlanOperation[],
     roles: Roles,

@@ -19,13 +19,15 @@ export interface HardwareClock {
   wallUs(): number;
   /** The first moment of virtual time at which the track shows `trackUs` or more, if nothing changes. */
   dueUs(track: "mono" | "wall", trackUs: number): number;
-  /** Adds an error to the clock until its owner lifts it. Errors of several owners add up. */
+  /** Adds an error to the clock until `lift` is called with the same owner, usually a fault. Errors of several owners add up. */
   impose(owner: object, error: ClockError): void;
-  /** Removes an owner's clock error. The wall track steps back into line, while the monotonic track keeps any drift that it gained. */
+  /**
+   * Removes the clock error that a fault had imposed. The wall clock jumps back to the correct offset, while the monotonic clock
+   * keeps any drift that it gained.
+   */
   lift(owner: object): void;
 }
 
-/** An offset or a drift that a fault imposes on a clock. */
 export interface ClockError {
   /** How far the wall track is ahead, in whole microseconds. Negative if it is behind. */
   readonly aheadUs?: number;
@@ -86,7 +88,7 @@ export function createHardwareClock(kernel: Kernel, uptimeUs = 0): HardwareClock
       const monoUs = track === "wall" ? trackUs - differenceUs : trackUs;
       if (Math.abs(monoUs) > FAR_US) return monoUs;
       let us = Math.ceil(run.fromUs + (monoUs - run.monoUs) / (1 + run.ppm / MILLION));
-      // The division may be off by one in either direction.
+      // Correct the rounding error of the division, which may be one microsecond in either direction.
       while (shown(run, us) < monoUs) us++;
       while (shown(run, us - 1) >= monoUs) us--;
       return us;

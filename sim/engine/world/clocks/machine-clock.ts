@@ -17,7 +17,6 @@ export const WALL_START_MS = 1_767_225_600_000;
 /** How long clocks freeze if the plan asks for it. */
 const STILL_US = 1000;
 
-/** The parts of a machine's incarnation that its clock needs. */
 export interface ClockOwner {
   readonly lane: number;
   readonly isAlive: boolean;
@@ -64,7 +63,6 @@ class MachineTimer implements RingLink {
     this.scheduled = null;
   }
 
-  /** Inserts this timer into a circular list, just before `next`. */
   linkBefore(next: RingLink): void {
     this.before = next.before;
     this.after = next;

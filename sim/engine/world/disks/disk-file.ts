@@ -12,7 +12,6 @@ export class DiskFile {
     return this.fresh !== null;
   }
 
-  /** A copy of up to `bytesMax` bytes from `offset` on. */
   read(offset: number, bytesMax: number): Uint8Array {
     return this.bytes.slice(offset, Math.min(this.length, offset + bytesMax));
   }
@@ -83,7 +82,6 @@ export class DiskFile {
   }
 }
 
-/** A file that will replace another one. */
 interface NewFile {
   readonly written: Uint8Array[];
   readonly left: Iterator<Uint8Array>;

@@ -44,7 +44,6 @@ export const NO_DISK_STATISTICS: Readonly<DiskStatistics> = {
   bitsFlipped: 0,
 };
 
-/** The parts of a machine that its disk needs. */
 export interface DiskHost {
   readonly id: string;
   readonly lane: number;
@@ -54,7 +53,6 @@ export interface DiskHost {
   readonly cpu?: { append(bytes: number): void; sync(): void } | null;
 }
 
-/** The incarnation of a machine that uses the disk. */
 export interface DiskUser {
   readonly isAlive: boolean;
   /** Counts an action attempted by an incarnation that has already ended. */
@@ -71,7 +69,7 @@ class Call<Result = never> {
   declare readonly cause: Cause;
   declare readonly ordinal: number;
   declare readonly ended: Promise<Result>;
-  /** Null while the caller is still running. Afterwards the result is delivered through this host, once it is free. */
+  /** The machine that receives the result once it is free. Null while the calling code is still running. */
   declare host: DiskHost | null;
   declare private onResult: (result: Result) => void;
   declare private onFailure: (error: unknown) => void;
@@ -139,7 +137,10 @@ export class SimulatedDisk {
   capacityBytes = Infinity;
   /** Incremented when the machine gets another disk. */
   private number = 1;
-  /** Backups, keyed by their owner, and disks from earlier clusters, keyed by the number of resizes. */
+  /**
+   * Saved disk images: backups, keyed by the fault that made them, and disks of earlier clusters, keyed by how often that cluster
+   * was resized.
+   */
   private images: Map<object | number, DiskImage> | null = null;
   private readonly kernel: Kernel;
   private readonly host: DiskHost;
@@ -219,7 +220,7 @@ export class SimulatedDisk {
     return this.works.some(({ isSync, dueUs }) => isSync && dueUs > this.kernel.nowUs);
   }
 
-  /** Arranges a power cut at a random moment of the next sync, unless the owner disarms it first. */
+  /** Arranges a power cut at a random moment of the next sync. It can be cancelled with the same `owner` before then. */
   armPowerCut(owner: object, cut: () => void): void {
     this.powerCut = { owner, cut, event: null };
   }
@@ -263,7 +264,7 @@ export class SimulatedDisk {
     (this.images ??= new Map()).set(owner, takeImage(this));
   }
 
-  /** Restores the owner's backup. The machine must be down. */
+  /** Restores the backup that was made for `owner`. The machine must be down. */
   restoreBackup(owner: object): void {
     this.mount(owner, "disk.older");
   }
@@ -308,7 +309,7 @@ export class SimulatedDisk {
   }
 
   /**
-   * Flips one bit of a file's durable bytes. Milder choices pick a bit closer to the end.
+   * Flips one bit of a file's durable bytes. Lower random values pick a bit closer to the end of the file.
    *
    * @param name a file of the tree; by default the disk's single file
    */
@@ -416,8 +417,8 @@ export class SimulatedDisk {
   }
 
   /**
-   * Draws how many parts of a new file are written when its replacement begins. The rest are read from the machine later, while
-   * it keeps working, as with real files.
+   * Draws how many parts of a new file are written as soon as its replacement begins. The remaining parts are requested from the
+   * program later, while it keeps running, as with real files.
    */
   private partsAtOnce({ cause, ordinal }: Identity): number {
     const quantile = this.kernel.chooser.quantile(this.partsSite, cause, ordinal);
@@ -460,7 +461,7 @@ export class SimulatedDisk {
     return work;
   }
 
-  /** Schedules the completion of a call, in the cause of that call. */
+  /** Schedules the completion of a call, attributed to the operation or background work that made the call. */
   private complete({ dueUs, events }: Work, { cause, ordinal }: Identity, fire: () => void): void {
     const tie = mixInt(fold(this.latencySite.hash, cause.hash), ordinal);
     events.push(this.kernel.schedule(dueUs, tie, this.host.lane, cause, fire));
@@ -531,5 +532,5 @@ function never(user: DiskUser): Promise<never> {
   return new Promise(() => {});
 }
 
-/** An offset that gives disk choices their own ordinal counters within a cause, apart from links, detours and random numbers. */
+/** An offset that numbers a cause's random disk choices separately from its other choices, so that neither shifts the other. */
 const DISK_PLACES = 0x18000000;

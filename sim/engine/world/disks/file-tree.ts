@@ -81,7 +81,6 @@ export class FileTree {
     return { number: ++this.numberCount, mode, createdMs: nowMs, modifiedMs: nowMs, accessedMs: nowMs };
   }
 
-  /** @returns a function that ends the observation */
   observe(observer: FileObserver): () => void {
     (this.observers ??= new Set()).add(observer);
     return () => void this.observers?.delete(observer);

@@ -10,7 +10,6 @@ export interface Attributes {
   modifiedMs: number;
   /** The last access time, with the same precision as on Linux. */
   accessedMs: number;
-  /** The permissions, as in `chmod`. */
   mode: number;
 }
 
@@ -45,7 +44,6 @@ export class StoredFile extends DiskFile {
     this.attributes = attributes;
   }
 
-  /** Returns a fully synced copy of the file. */
   copy(): StoredFile {
     const copy = new StoredFile({ ...this.attributes });
     copy.append(this.read(0, this.length));
@@ -134,7 +132,8 @@ export class StoredFile extends DiskFile {
     this.writeBack(nowUs);
     this.unsafeSinceUs ??= nowUs;
     if (offset >= this.safeLength) return;
-    // This is the first overwrite of durable bytes. Save them, because no byte counts as durable from now on.
+    // This is the first overwrite of durable bytes. Save the old content for a crash to restore, because from now on no byte
+    // counts as durable.
     this.before = this.read(0, this.safeLength);
     this.shortest = this.safeLength;
     this.safeLength = 0;

@@ -28,8 +28,8 @@ export type FaultEffect = (typeof EFFECTS)[number];
 const USUAL: FaultEffect[] = ["lose", "delay", "overlap", "crash", "power-cut", "pause", "isolate", "stall"];
 
 /**
- * The machines that an effect can hit: that of the step, the receiver of its message, all that run its program, or the busiest
- * recent sender.
+ * Which machines an effect hits: the one that took the step, the receiver of its message, all that run the same program, or the
+ * busiest recent sender.
  */
 const VICTIMS = ["self", "receiver", "replicas", "busiest"] as const;
 export type Victim = (typeof VICTIMS)[number];
@@ -184,11 +184,12 @@ export const aimed = {
         share: Math.round(draw.between("share", spec.share.min, spec.share.max) * 1000) / 1000,
       }),
       ...([ANY, INTERNAL, ...SAMPLED].includes(target) && { pick: draw.int("pick", 0, 9999) }),
-      // Offset the step by the effect's index, so that the faults of one run do not all hit the same message.
+      // Add the effect's index to `pick`, so that the faults of one run do not all hit the same message.
       ...(target === EACH && { pick: Math.floor(turn / spec.effect.length) + (turn % spec.effect.length) }),
       number: target === RARE ? draw.int("number", 1, 4) : 1,
       ...(spec.persists === true && { persists: true }),
-      // Races need short effects and timeouts need long ones, so about three in ten last to the end, unless the fault persists.
+      // Races need short effects and timeouts need long ones. So about three in ten effects last to the end of the fault, unless
+      // it has `persists`.
       lastsMs: wholeMicros(
         spec.each === undefined
           ? (endMs - startMs) * Math.min(1, (spec.persists === true ? 0.3 : 2) * length * length)

@@ -1,4 +1,3 @@
-/** Faults that make a machine's clock wrong. */
 import { z } from "zod";
 import { DURATION_MS_MAX, durationText, type Range, wholeMicros } from "../quantities/quantity-text.ts";
 import type { World } from "../world.ts";
@@ -47,7 +46,6 @@ function drawSigned(
   return isMinus && amount > 0 ? -amount : amount;
 }
 
-/** Clamps both ends of a range to at most `most`. */
 function upTo(most: number, { min, max }: Range): Range {
   return { min: Math.min(min, most), max: Math.min(max, most) };
 }

@@ -36,7 +36,6 @@ type Clog = z.infer<typeof faultSchema>;
 
 interface ClogSpec extends AmongSpec, LinksSpec {}
 
-/** Clogs every link of a machine, in both directions. */
 function clogOf(machine: string): LinkCondition {
   return { matches: (from, to) => from === machine || to === machine, isClogged: true };
 }

@@ -1,4 +1,3 @@
-/** Faults of TCP connections. */
 import { z } from "zod";
 import { durationRange, shareRange } from "../quantities/quantity.ts";
 import { wholeMicros } from "../quantities/quantity-text.ts";

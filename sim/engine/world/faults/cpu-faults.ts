@@ -1,4 +1,3 @@
-/** Faults that hold up the work of a machine. */
 import { z } from "zod";
 import { durationRange } from "../quantities/quantity.ts";
 import { amongShape } from "./fault-places.ts";

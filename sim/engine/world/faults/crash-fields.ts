@@ -33,7 +33,6 @@ export function isForgetting({ keepsDisk }: Crash, { durability }: FaultyCluster
   return keepsDisk !== true || durability === "memory";
 }
 
-/** Whether a crash, given by its scenario or plan fields, keeps the disk. */
 export function wantsDisk(fields: DiskSpec | Crash): boolean {
   return "disk" in fields ? fields.disk === "kept" : fields.keepsDisk === true;
 }

@@ -1,4 +1,3 @@
-/** Faults that crash machines once. */
 import { z } from "zod";
 import { countRange, countRangeBetween } from "../quantities/quantity.ts";
 import { amongShape } from "./fault-places.ts";
@@ -85,7 +84,7 @@ export const crashPoint = machineFault({
   fields: {
     /** The name of a crash point in the system's code. */
     point: z.string().min(1).max(128),
-    /** The machine crashes when it reaches the point for this many times. */
+    /** The machine crashes the n-th time that it reaches the point, where n is this number. */
     hits: z.number().int().min(1).max(HITS_MAX),
     ...keepsDiskField,
   },
@@ -122,7 +121,7 @@ export const halfOpen = machineFault({
 const faultSchema = z.strictObject({
   kind: z.literal("power-loss"),
   ...faultWindow,
-  /** Machines that are elsewhere, such as those of a payment provider. */
+  /** The machines that keep their power because they are in another location, such as those of a payment provider. */
   spared: z.array(machineName).optional(),
 });
 

@@ -1,4 +1,3 @@
-/** Helpers for defining fault kinds without repeating their common parts. */
 import { z } from "zod";
 import type { LinkCondition } from "../network/link-conditions.ts";
 import type { World } from "../world.ts";
@@ -33,7 +32,6 @@ type Definition<Spec, Fault extends FaultWindow, Own> = Omit<
   "faultSchema" | "draw" | Defaults
 > &
   Partial<Pick<FaultKind<Spec, Fault>, Defaults>> & {
-    /** Draws the values of `fields`. */
     readonly draw?: (spec: Spec, context: FaultContext) => Own;
   };
 
@@ -108,7 +106,6 @@ interface LinkDefinition<Spec, Own> extends Pick<
   FaultKind<Spec, FaultWindow>,
   "summary" | "needsConnections" | "checkSpec" | "stop"
 > {
-  /** Draws the values of `fields`. */
   readonly draw: (spec: Spec, context: FaultContext) => Own;
   /** @param matches whether the fault affects a link */
   readonly start: (world: World, fault: FaultWindow & Own, matches: LinkCondition["matches"]) => void;

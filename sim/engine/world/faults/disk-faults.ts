@@ -1,4 +1,3 @@
-/** Faults of a machine's disk. */
 import { z } from "zod";
 import { factorRange, shareRange } from "../quantities/quantity.ts";
 import { amongShape } from "./fault-places.ts";

@@ -23,7 +23,6 @@ export function drawFactor(draw: Draw, { min, max }: Range): number {
   return Math.round(draw.between("factor", min, max) * 10) / 10;
 }
 
-/** Draws a duration of at least a microsecond. */
 export function drawPositiveMs(draw: Draw, label: string, { min, max }: Range): number {
   return Math.max(0.001, wholeMicros(draw.between(label, min, max)));
 }

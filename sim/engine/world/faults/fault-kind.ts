@@ -6,7 +6,6 @@ import { DURATION_MS_MAX, type Range } from "../quantities/quantity-text.ts";
 import type { World } from "../world.ts";
 import { type When, whenSchema, type WhenSpec } from "./when.ts";
 
-/** Schemas of fields that several fault kinds use in a plan. */
 export const millis = z.number().min(0).max(DURATION_MS_MAX);
 export const positiveMillis = z.number().min(0.001).max(DURATION_MS_MAX);
 export const periodMillis = z.number().min(1).max(DURATION_MS_MAX);
@@ -38,7 +37,6 @@ export interface FaultyCluster {
   readonly durability: "memory" | "journal";
 }
 
-/** The scenario settings that apply to all of its faults. */
 export interface Setting {
   readonly machines: readonly string[];
   readonly places: Places;
@@ -50,16 +48,14 @@ export interface Setting {
   readonly clockDriftPpm?: number | undefined;
 }
 
-/** The inputs for drawing one occurrence of a fault. */
 export interface FaultContext extends FaultWindow, Setting {
   /** The machines to choose from, for kinds that affect a single machine. Never empty. */
   readonly targets: readonly string[];
-  /** The names of the crash points in the system's code. */
   readonly crashpoints: readonly string[];
   /** The names of the releases other than the present one. Default: none. */
   readonly releases?: readonly string[] | undefined;
   readonly draw: Draw;
-  /** The index of this occurrence of the scenario entry, counted across all seeds. Default: 0. */
+  /** How many faults have been drawn from this scenario entry before, counted across all seeds. Default: 0. */
   readonly turn?: number;
 }
 
@@ -90,7 +86,6 @@ export interface ClockFault extends ClockError {
   readonly staysWrong: boolean;
 }
 
-/** A validation error in one field, which is reported with the field's line. */
 export interface FieldProblem {
   readonly field: string;
   readonly message: string;
@@ -117,7 +112,6 @@ export interface FaultKind<Spec, Fault extends FaultWindow> {
   checkSpec?(spec: Spec & CommonSpec, setting: Setting): readonly FieldProblem[];
   /** Validates the plan fields beyond what the schema can express. */
   checkFault?(fault: Fault): readonly FieldProblem[];
-  /** The minimum number of machines for this fault. */
   readonly machinesMin: number;
   draw(spec: Spec, context: FaultContext): Fault;
   /** The machines that the fault names. A plan that names an unknown machine is rejected. */

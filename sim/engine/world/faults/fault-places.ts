@@ -31,7 +31,6 @@ export const linksShape = {
     .describe('Only on links to this machine, or to the machines of this zone. Default: "*", to all.'),
 };
 
-/** The plan fields `from` and `to`. */
 export const linksFields = { from: placeName.optional(), to: placeName.optional() };
 
 export interface LinksSpec {

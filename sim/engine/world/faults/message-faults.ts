@@ -1,4 +1,3 @@
-/** Faults that lose, damage or delay messages. */
 import { z } from "zod";
 import type { LinkCondition } from "../network/link-conditions.ts";
 import { durationRange, factorRange, shareRange } from "../quantities/quantity.ts";

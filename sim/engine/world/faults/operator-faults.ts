@@ -39,7 +39,7 @@ export const foreignDisk = machineFault({
       .describe("How often the earlier cluster grew and shrank again."),
   },
   fields: {
-    /** How often the earlier cluster grew and shrank again. This makes its membership look newer. */
+    /** How often the cluster that the foreign disk comes from grew and shrank again. Each time makes its membership look newer. */
     resizes: z.number().int().min(0).max(RESIZES_MAX),
   },
   ...shared,

@@ -1,4 +1,3 @@
-/** Faults of the database behind the system under test. */
 import { z } from "zod";
 import { factorRange } from "../quantities/quantity.ts";
 import { defineFault } from "./define-fault.ts";

@@ -28,9 +28,7 @@ export const portProbe = defineFault({
     ...amongShape,
   },
   fields: {
-    /** The machine whose ports are probed. */
     machine: machineName,
-    /** The machine that opens the connections. */
     from: machineName,
     /** The number of probes, which are evenly spaced. */
     calls: z.number().int().min(1).max(CALLS_MAX),

@@ -22,8 +22,8 @@ const faultSchema = z.strictObject({
   /** The machine order that assigns roles. Among the members that do not lead, the first is `peer` and the last is `rival`. */
   order: z.array(machineName).min(2),
   /**
-   * What is cut off first: the old leader, a minority with it, a minority of its followers, or its link to the peer. With `bridge`, two
-   * halves of the followers reach the old leader but not each other.
+   * The partition that starts the term. It cuts off the old leader, the leader with a minority, a minority of followers, or only
+   * the link between the leader and `peer`. With `bridge`, two halves of the followers reach the old leader but not each other.
    */
   cut: z.enum(["leader", "minority", "followers", "link", "bridge"]).optional(),
   /** The partition delays messages until it heals, instead of dropping them. */
@@ -156,7 +156,7 @@ export const term = {
       kind: "term",
       startMs,
       endMs,
-      // `drawTerms` sets these two when it knows all terms of the plan.
+      // `id` and `key` are placeholders, which `drawTerms` replaces once it knows all terms of the plan.
       id: "t1",
       key: "k1",
       order: drawOrder(machines, draw.at("order")),

@@ -51,7 +51,6 @@ export function stepOf(when: Awaited): StepPattern | null {
   return others.length > 0 ? null : (step ?? null);
 }
 
-/** The names of the steps that a system has. */
 export type StepNames = Readonly<Record<StepVerb, readonly string[]>>;
 
 /** A placeholder for a step name that the seed chooses. */
@@ -91,7 +90,6 @@ export const whenSpecSchema = z
 
 export type WhenSpec = z.infer<typeof whenSpecSchema>;
 
-/** A step, and how long a fault or a change waits for it. */
 export interface DrawnStep {
   readonly step: Pick<When, StepVerb | "number">;
   readonly waitsMs: number;

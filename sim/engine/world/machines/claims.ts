@@ -14,7 +14,6 @@ export interface Claim {
   readonly atUs: number;
 }
 
-/** The result of comparing the claims of one kind. */
 export interface ComparedClaims {
   /** When each position was first claimed. */
   readonly firstAtUs: readonly number[];

@@ -61,7 +61,6 @@ export type CpuCosts = z.infer<typeof cpuCostsSchema>;
 export type SystemCosts = z.infer<typeof systemCostsSchema>;
 export type HandlerCosts = z.infer<typeof handlerCostsSchema>;
 
-/** The properties of a message that determine its handling cost. */
 export interface MessageWork {
   readonly kind: string;
   readonly records: number;

@@ -27,7 +27,6 @@ export class MachineStopped extends Error {
   override readonly name = "MachineStopped";
 }
 
-/** The parts of a machine's incarnation that hooks need. */
 export interface HookedIncarnation {
   readonly id: string;
   readonly isAlive: boolean;
@@ -64,7 +63,7 @@ export interface HookBoard {
    */
   arm(owner: object, trap: ArmedCrashPoint): void;
   disarm(owner: object): void;
-  /** Whether this owner has armed a crash point that has not crashed its machine. */
+  /** Whether the crash point that `owner` has armed is still waiting to crash its machine. */
   isUnreached(owner: object): boolean;
 }
 
@@ -80,7 +79,7 @@ interface Trap {
   hitsLeft: number;
 }
 
-/** An offset that gives detours their own ordinal counters within a cause, apart from links and random numbers. */
+/** An offset that numbers a cause's detour choices separately from its other random choices, so that neither shifts the other. */
 const DETOUR_PLACES = 0x08000000;
 const DETOUR_PLACE_MASK = 0x07ffffff;
 

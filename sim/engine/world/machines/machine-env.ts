@@ -55,6 +55,5 @@ export interface MachineEnv {
   journal(entry: JournalNote): void;
 }
 
-/** Helpers that add the lazily created `sockets` and `disk` properties to an environment. */
 export const withSockets = lazyProperty("sockets");
 export const withDisk = lazyProperty("disk");

@@ -20,7 +20,6 @@ import type { SocketsPort } from "../sockets/port.ts";
 import type { WorldSockets } from "../sockets/sockets.ts";
 import { type JournalNote, type MachineEnv, withDisk, withSockets } from "./machine-env.ts";
 
-/** The callbacks through which machines talk to the run. */
 export interface MachineObserver {
   /** Starts the system in a new incarnation. */
   boot(env: MachineEnv): void;
@@ -94,7 +93,7 @@ interface Incarnation extends ClockOwner {
 
 export interface MachineOptions {
   readonly id: string;
-  /** The machine's own lane in the kernel, from 1. */
+  /** The number that tags this machine's events in the kernel, from 1. */
   readonly lane: number;
   readonly peers: readonly string[];
   /** Returns the network, which is created after the machines. */
@@ -112,7 +111,6 @@ export interface MachineOptions {
   /** When the machine's clock freezes; see `createMachineTimers`. */
   readonly stillFromUs: number;
   readonly wallStartMs?: number | undefined;
-  /** The release that the machine runs at first. */
   readonly release: string;
   readonly createProcessor: CreateProcessor;
   readonly createCpuMeter: CreateCpuMeter | null;
@@ -142,7 +140,7 @@ class SimulatedMachine implements Machine {
   private readonly stillFromUs: number;
   private readonly wallStartMs: number | undefined;
   private readonly sockets: () => WorldSockets;
-  /** Null while no program on this machine has used sockets. */
+  /** The socket layer, or null while no program on this machine has used sockets. */
   private usedSockets: WorldSockets | null = null;
   private readonly hooks: HookBoard;
   private readonly observer: MachineObserver;
@@ -424,5 +422,8 @@ class SimulatedMachine implements Machine {
   }
 }
 
-/** An offset that gives a machine's random numbers their own ordinal counters within a cause, apart from links. */
+/**
+ * An offset that numbers a machine's random numbers separately from the network choices of the same cause, so that neither shifts
+ * the other.
+ */
 const RANDOM_PLACES = 0x10000000;

@@ -33,13 +33,16 @@ export type CreateProcessor = (kernel: Kernel, machine: string, lane: number) =>
 export const createProcessor: CreateProcessor = (kernel, machine, lane) =>
   new Processor(kernel, machine, lane);
 
-/** Before everything else that is due at the same moment. */
+/** A tie-break value that runs an event before all others that are due at the same moment. */
 const AT_ONCE = -1;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** A class instead of a closure, so that the processors of all runs share one V8 hidden class; see `kernel.ts`. */
 export class Processor {
-  /** True if there are no burdens, queued events or countdowns. Callers may then run their event directly. */
+  /**
+   * True if no fault slows the processor, no event is queued, and no `countDown` is running. Callers may then run their event
+   * directly.
+   */
   isFree = true;
   /** The CPU time used so far, not counting delays imposed by faults. */
   usedUs = 0;
@@ -56,11 +59,10 @@ export class Processor {
   private costUs = 0;
   /** The CPU cost of each queued event, on top of `costUs`. Null unless the plan has CPU costs. */
   private ownCostsUs: Map<Scheduled, number> | null = null;
-  /** Null if the machine has a core of its own. */
+  /** The cores that this machine shares with others, or null if it has a core of its own. */
   private cores: SharedCores | null = null;
   /** The extra cost of an event that finds the machine idle. */
   private wakeUs = 0;
-  /** When the last event ran. */
   private ranAtUs = 0;
   /** No event begins before this time. See `spend`. */
   private spentUntilUs = 0;
@@ -100,7 +102,8 @@ export class Processor {
     this.usedUs += us;
     this.spentUntilUs = this.endOf(us);
     const event = this.first();
-    // Delay the next queued event. With shared cores it has already booked its time, and must only not end before this work.
+    // Delay the next queued event by this work. With shared cores the event has already booked a core, so it only has to end
+    // after this work.
     if (event !== undefined && event.due !== NEVER)
       kernel.reschedule(event, Math.max(event.due + us, this.spentUntilUs));
     return this.spentUntilUs;
@@ -166,7 +169,7 @@ export class Processor {
     if (isFirst) this.serveNext();
   }
 
-  /** Empties the queue, because the machine has crashed. The burdens stay. */
+  /** Empties the queue, because the machine has crashed. Active pause and slow-CPU faults stay in force. */
   clear(): void {
     for (const event of this.waiting) this.kernel.cancel(event);
     this.ownCostsUs?.clear();
@@ -213,7 +216,7 @@ export class Processor {
     return this.cores === null ? readyUs + us : this.cores.run(readyUs, us);
   }
 
-  /** Applies the present burdens to the first event of the queue. */
+  /** Reschedules the first queued event after a pause or slow-CPU fault has begun or ended. */
   private reweigh(): void {
     const { kernel } = this;
     const event = this.first();

@@ -3,7 +3,6 @@ import { z } from "zod";
 /** The name of the system's release that is built into the harness. Every other name refers to a release that the user supplied. */
 export const PRESENT = "present";
 
-/** The schema of the release name that a restart may switch to. */
 export const releaseName = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/, "a name of letters, digits, '.', '_' or '-'");

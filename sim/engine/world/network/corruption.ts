@@ -51,7 +51,6 @@ export function flipBits(frame: Uint8Array, bits: readonly number[]): Uint8Array
   return damaged;
 }
 
-/** Flips bits of frames on links with a `corrupt` probability. */
 export class Corruption {
   private readonly kernel: Kernel;
   private readonly sites = new Map<Link, CorruptionSites>();

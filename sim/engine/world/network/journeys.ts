@@ -7,7 +7,10 @@ import type { NetworkOptions } from "./network-settings.ts";
 /** Returns the system's name for the kind of message in a frame, or null if the frame cannot be read. */
 export type KindOf = (frame: Uint8Array) => string | null;
 
-/** Delays of a message that depend on more than its link: on its kind, and on which machine is near. */
+/**
+ * Message delays that depend on more than the link: on the kind of message, and on which machine the setting `near` picks as the
+ * closest.
+ */
 export interface Journeys {
   /** The latency of this kind of message, or null if that of the link applies. */
   sampler(frame: Uint8Array): LatencySampler | null;
@@ -37,10 +40,11 @@ export function createJourneys(
         : (samplers.get(ownKindOf?.(frame) ?? "") ?? samplers.get(kindOf(frame) ?? "") ?? null),
     extraUs(from, to, chooser, cause) {
       if (from === to && slowLoopback !== true) return 0;
-      // A message is delayed if its listed end (the receiver, or else the sender) is not the near machine.
+      // Take the receiver if `near.machines` lists it, or else the sender. The message is delayed unless that machine is the near
+      // one.
       const machine = isListed.has(to) ? to : from;
       if (!isListed.has(machine)) return 0;
-      // There is one choice for each cause, so all messages of an operation find the same machine near.
+      // The near machine is drawn once per cause, so it is the same for all messages of an operation.
       const place = Math.floor(chooser.quantile(nearest, cause, 0) * machines.length);
       return machines[place] === machine ? 0 : awayUs;
     },

@@ -17,7 +17,6 @@ export const PARETO_SHAPE_MAX = 1000;
 export const delayMs = z.number().min(0).max(LATENCY_MS_MAX);
 const positive = z.number().positive().max(LATENCY_MS_MAX);
 
-/** The plan schemas of the simple latency models. */
 export const simpleLatencySchemas = [
   z.strictObject({ kind: z.literal("constant"), ms: delayMs }),
   z.strictObject({ kind: z.literal("uniform"), minMs: delayMs, maxMs: positive }),
@@ -34,7 +33,6 @@ export const simpleLatencySchemas = [
 
 export type SimpleLatency = z.infer<(typeof simpleLatencySchemas)[number]>;
 
-/** The 0.99 quantile of the standard normal distribution. */
 const Z_99 = 2.3263478740408408;
 
 /** Mean and standard deviation of the logarithm of a lognormal delay. */

@@ -54,7 +54,6 @@ export interface LinkCondition {
   readonly queueBytes?: number | undefined;
 }
 
-/** The default capacity of a link's send queue, in bytes. */
 export const QUEUE_BYTES_DEFAULT = 64_000;
 
 /** The conditions in force. A link looks them up when it is used next, and not when a condition changes. */

@@ -6,7 +6,7 @@ import type { LinkSettings } from "./network-settings.ts";
 /** A machine as the network sees it: the place where frames arrive. */
 export interface Endpoint {
   readonly id: string;
-  /** The machine's kernel lane, which is unique among the machines. */
+  /** The number that tags this machine's events in the kernel. It is unique among the machines. */
   readonly lane: number;
   readonly isUp: boolean;
   /** True if the machine is down and its operating system does not respond either. */
@@ -21,7 +21,7 @@ export interface Endpoint {
 export interface Link {
   readonly from: Endpoint;
   readonly to: Endpoint;
-  /** The link's number, which causes use as the id of their message counter for this link. */
+  /** The link's number. Each cause (an operation or background work) counts its messages on this link under that number. */
   readonly place: number;
   readonly settings: LinkSettings;
   readonly delaySite: Site;

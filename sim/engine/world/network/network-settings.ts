@@ -28,7 +28,6 @@ const overrides = {
   queueBytes: queueBytes.optional(),
 };
 
-/** The schema of a plan's network settings. */
 export const networkSchema = z.strictObject({
   latency: latencySchema,
   /** Probability that a message is lost. */

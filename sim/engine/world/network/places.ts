@@ -9,13 +9,11 @@ export interface Places {
   zoneOf(machine: string): string | undefined;
   /** Whether the name refers to the machine, or to a group that contains it. */
   covers(name: string, machine: string): boolean;
-  /** Whether any machine or zone has this name. */
   knows(name: string): boolean;
 }
 
 export const ANYWHERE = "*";
 
-/** The zones of a plan, each with its machines. */
 export type Zones = Readonly<Record<string, readonly string[]>>;
 
 export function createPlaces(machines: readonly string[], zones: Zones = {}): Places {

@@ -1,7 +1,6 @@
 import { logNormalParameters, type SimpleLatency } from "./latency-distribution.ts";
 import { normalDensity, normalTail } from "./normal.ts";
 
-/** A simple model within a mixture. */
 export interface NormalizedPart {
   /** The probability of this part. The weights of all parts add up to 1. */
   readonly weight: number;

@@ -5,20 +5,20 @@ import { addFlight, addHeld, type Flight, type Link } from "./link.ts";
 import type { LatencySampler } from "./latency.ts";
 import type { LinkConditions } from "./link-conditions.ts";
 
-/** An offset that gives arrivals their own lanes, so that a machine's crash does not cancel messages in flight. */
+/**
+ * Added to a machine's lane (the tag of its events) for arriving messages. A crash cancels the machine's lane, but must not
+ * cancel messages in flight.
+ */
 export const ARRIVALS = 0x40000000;
 
-/** The lane of the machine at which an event of `lane` happens. */
+/** Maps the lane of an event, which may include the `ARRIVALS` offset, to the lane of its machine. */
 export function machineLane(lane: number): number {
   return lane & (ARRIVALS - 1);
 }
 
-/** The parameters of one message for `depart`. */
 export interface Departure {
   readonly quantile: number;
-  /** Returns milliseconds for the quantile. */
   readonly sample: LatencySampler;
-  /** Added to the sampled latency. */
   readonly extraUs: number;
   /** If true, the message keeps its order with the other ordered messages on its link. */
   readonly isOrdered: boolean;
@@ -99,7 +99,7 @@ export class Transit {
   get longJourneys(): TimeSpan[] {
     const spans = [...this.late]
       .map(([{ due }, fromUs]) => ({ fromUs, untilUs: due }))
-      // `replan` may have moved an arrival forward.
+      // Check the length again, because `replan` may have made an arrival earlier.
       .filter(({ fromUs, untilUs }) => untilUs - fromUs >= this.longUs)
       .sort((a, b) => a.fromUs - b.fromUs);
     const merged: TimeSpan[] = [];
@@ -172,7 +172,7 @@ export class Transit {
 
     const flights = this.stillUnsettled(link);
     flights.sort((a, b) => a.event.due - b.event.due || a.event.sequence - b.event.sequence);
-    // Settled messages were sent before all of these, and arrive before them.
+    // Messages whose arrival time is final were sent before all of these, so these must arrive after them.
     let lastUs = Math.max(nowUs, link.lastSettledDueUs);
     link.flights = [];
     for (const flight of flights) {

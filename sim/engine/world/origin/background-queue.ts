@@ -16,10 +16,10 @@ export interface BackgroundLoad {
 }
 
 export class BackgroundQueue {
-  /** How many queries have entered the queue, and how many have left it for a worker or been dropped. */
+  /** How many queries have entered the queue. `leftCount` is how many have left it, because they were started or dropped. */
   enteredCount = 0;
   leftCount = 0;
-  /** The highest `leftCount` at which a worker was free. A further query at that position would have started. */
+  /** The latest queue position at which a worker was free. A sampled query that waits at this position or earlier can start. */
   reachedCount = 0;
   private readonly settings: OriginSettings;
   private readonly serviceMs: (quantile: number) => number;
@@ -130,7 +130,6 @@ export class BackgroundQueue {
     this.arrivalUs = this.nowUs - Math.log(this.uniform()) / this.load.perUs;
   }
 
-  /** Returns a uniform number strictly between 0 and 1. */
   private uniform(): number {
     return ((finalize(mixInt(this.seed, this.drawnCount++)) >>> 0) + 0.5) / 0x1_0000_0000;
   }

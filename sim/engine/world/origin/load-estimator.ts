@@ -4,7 +4,10 @@
  * estimate missed since the change are made up for. Time is counted in ticks of equal length.
  */
 
-/** The G statistic above which the rate counts as changed: at any time (four standard deviations), or when a change is expected. */
+/**
+ * The G statistic (a likelihood-ratio test) above which the rate counts as changed. `anyTime` equals four standard deviations,
+ * and `expected` applies where a change is likely.
+ */
 const THRESHOLD = { anyTime: 16, expected: 2 };
 /** A change counts as recent for this many queries. */
 const RECENT_QUERIES = 150;
@@ -56,11 +59,12 @@ export function createLoadEstimator(expectedTicks: readonly number[]): (count: n
     now++;
     const change = findChange();
     if (change !== undefined) {
-      // After a long steady period, the difference between the totals is only noise.
+      // If the rate was steady for long before this change, the estimate's earlier errors are only noise, so stop making up for
+      // them.
       if (since(changedAt) - since(change) > RECENT_QUERIES) balancedFrom = change;
       changedAt = windowFrom = change;
     }
-    // A rate that has just jumped usually keeps moving, so only the later half of the time since the change counts.
+    // Average only over the later half of the time since the change, because a rate that has just jumped usually keeps moving.
     while (
       now - windowFrom > WINDOW_TICKS_MIN &&
       (2 * windowFrom < now + changedAt || since(windowFrom) > WINDOW_QUERIES)

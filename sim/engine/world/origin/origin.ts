@@ -24,7 +24,6 @@ export interface Query {
 /** A fault's effect on the origin: a slowdown factor (`Infinity` for a hang), or "down", which fails all queries. */
 type Impairment = number | "down";
 
-/** The time that a query spent in the queue. */
 export interface QueueWait {
   readonly fromUs: number;
   /** When a worker took the query, or it was dropped. `Infinity` if it was still waiting at the end of the run. */

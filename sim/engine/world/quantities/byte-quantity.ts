@@ -34,7 +34,6 @@ const BITS_PER_UNIT: Readonly<Record<string, number>> = { "": 1, k: 1000, m: 1_0
 const SIZE = "bytes with their unit (B, KB, MB, GB, KiB, MiB, GiB), such as 64KB";
 const BANDWIDTH = "bytes per second with their unit (B/s, KB/s, MB/s, GB/s), such as 1MB/s";
 
-/** Splits a text into its number, its unit, and its "per second" suffix. */
 function partsOf(input: Input): { digits: string; unit: string; per: string } | null {
   const match = /^(\d+(?:\.\d+)?)\s*([a-zA-Z]*?)(\/s|\/sec|ps)?$/.exec(String(input).trim());
   if (match === null) return null;

@@ -71,7 +71,6 @@ export const shareRange = quantity(rangeOf(parseShare, "5%..20%"), {
   examples: ["5%..20%"],
 });
 
-/** The schema of an integer from `min` to `max`. */
 export function countBetween(min: number, max: number) {
   return quantity((input) => parseCount(input, min, max), {
     type: ["integer", "string"],
@@ -124,7 +123,6 @@ export const factorRange = quantity(rangeOf(parseFactor, "10..50"), {
   examples: ["10..50"],
 });
 
-/** The schema of a quantity that must be written as a string. `pattern` matches one value. */
 export function textQuantity(
   parse: (input: Input) => Parsed<number>,
   pattern: string,
@@ -133,7 +131,6 @@ export function textQuantity(
   return quantity(parse, { type: "string", pattern: `^\\s*${pattern}\\s*$`, examples });
 }
 
-/** The schema of a range of quantities that must be written as strings. */
 export function textRange(parse: (input: Input) => Parsed<number>, pattern: string, example: string) {
   return quantity(rangeOf(parse, example), {
     type: "string",

@@ -39,7 +39,6 @@ export class DeadEnds {
     this.listeners.set(machine, known.set(`${at.address} ${at.port}`, at));
   }
 
-  /** All addresses on which a machine has ever listened. */
   listeningOn(machine: string): readonly ListenAddress[] {
     return [...(this.listeners.get(machine)?.values() ?? [])];
   }

@@ -61,7 +61,10 @@ export class Flow {
   private readonly underWay = new Set<Segment>();
   /** When a segment last arrived or was lost. */
   private landedUs = -1;
-  /** Delivers a reset that overtook the segments in flight, once they have landed. */
+  /**
+   * A function that delivers a pending reset. It is called once the segments that the reset would have overtaken have arrived or
+   * been lost.
+   */
   private early: (() => void) | null = null;
   private resending: Scheduled | null = null;
   private resendUs = RESEND_US;

@@ -18,7 +18,7 @@ interface Receiver {
   receive(piece: Piece): void;
 }
 
-/** Delivers segments in sending order. One that arrives early waits, and is then handled in its own cause. */
+/** Delivers segments in sending order. A segment that arrives early waits, and stays attributed to the work that sent it. */
 export class InOrder {
   private readonly kernel: Kernel;
   private readonly lane: number;
@@ -43,7 +43,7 @@ export class InOrder {
     let piece = first;
     this.receivedCount++;
     let next = this.takeEarly();
-    // Several pieces that one cause has sent may be delivered as one.
+    // Merge consecutive data segments of the same cause into one delivery.
     while (next?.cause === cause && typeof piece !== "string" && typeof next.piece !== "string") {
       piece = joined(piece, next.piece);
       this.receivedCount++;

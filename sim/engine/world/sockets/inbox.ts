@@ -27,10 +27,7 @@ export interface InboxOptions {
 /** A slow program reads at most this much at a time. */
 const SLOW_BYTES = 4096;
 
-/**
- * Data and events that a program has not read yet. The program reads each in the cause with which it arrived,
- * however long it had to wait.
- */
+/** Data and events that a program has not read yet. Each item stays attributed to the work that sent it, however long it waits. */
 export class Inbox {
   private readonly kernel: Kernel;
   private readonly options: InboxOptions;

@@ -27,9 +27,12 @@ const LOOPBACK_6 = "::1";
 /** All addresses that begin like this belong to the machine itself. */
 const LOOPBACK_NET = "127.";
 const ADDRESS = /^\d+\.\d+\.\d+\.\d+$/;
-/** The lowest second byte of additional addresses. Lower values of that byte count how often a machine has moved. */
+/**
+ * Additional addresses have a second byte of at least this. In a machine's main address, that byte counts how often the machine
+ * has moved.
+ */
 const ADDED_FROM = 200;
-/** An offset that gives DNS lookups their own ordinal counters within a cause, apart from links and random numbers. */
+/** An offset that numbers a cause's DNS lookups separately from its other random choices, so that neither shifts the other. */
 const LOOKUPS = 0x18000000;
 
 /** Simulates DNS: the addresses of machines, and the names that resolve to them. A lookup takes time and may fail. */
@@ -40,7 +43,6 @@ export class Names {
   private readonly addresses = new Map<string, string>();
   /** The addresses of machines before they were moved. */
   private readonly former = new Map<string, string>();
-  /** All addresses that a machine has ever had. */
   private readonly assigned = new Set<string>();
   /** Former addresses that now belong to another host, which refuses connections. */
   private readonly taken = new Set<string>();

@@ -61,7 +61,7 @@ export interface Socket {
   readonly waitingBytes: number;
   /** Whether there is data that the program has not read. */
   readonly hasUnread: boolean;
-  /** For faults: the next write breaks the connection, or what is written leaves no earlier than this time. */
+  /** Injects a fault. With "lost", the next write breaks the connection. With a time, written bytes are held back until then. */
   hinder?(untilUs: number | "lost"): void;
   /** Starts reading. Earlier data is kept until then. */
   open(reader: SocketReader): void;

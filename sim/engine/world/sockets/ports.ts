@@ -13,14 +13,12 @@ export interface Listener {
 
 /** The ephemeral port range, as defined by IANA. */
 const FREE_PORTS = { first: 49_152, count: 16_384 };
-/** An offset that gives port choices their own ordinal counters within a cause, apart from links, random numbers and lookups. */
+/** An offset that numbers a cause's port choices separately from its other random choices, so that neither shifts the other. */
 const PORTS = 0x1c000000;
 
-/** Tracks which machine listens on which port, and allocates free ports. */
 export class Ports {
   private readonly kernel: Kernel;
   private readonly names: Names;
-  /** The listeners, keyed by machine and port. */
   private readonly listeners = new Map<string, readonly Listener[]>();
   private readonly sites = new Map<Endpoint, Site>();
 
@@ -59,7 +57,6 @@ export class Ports {
     return this.listeners.has(keyOf(machine, port));
   }
 
-  /** The ports at which a machine listens. */
   openAt(machine: Endpoint): readonly number[] {
     return [...this.listeners.values()].flatMap(([first]) =>
       first?.host.endpoint === machine ? [first.at.port] : [],
@@ -82,7 +79,7 @@ export class Ports {
     else this.listeners.delete(keyOf(machine, port));
   }
 
-  /** Chooses a free port by the cause that needs it, so that it does not depend on other requests. */
+  /** Draws a free port. The draw depends only on the operation or background work that needs the port, and not on other requests. */
   free(endpoint: Endpoint, taken: ReadonlySet<number>): number {
     const { cause, chooser } = this.kernel;
     let place = this.sites.get(endpoint);

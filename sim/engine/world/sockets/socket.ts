@@ -7,7 +7,6 @@ import { Keepalive } from "./keepalive.ts";
 import type { KeepaliveSettings, Socket, SocketAddress, SocketProblem, SocketReader } from "./port.ts";
 import { RESEND_US, RESEND_US_MAX, type Wire } from "./wire.ts";
 
-/** The parts of a machine's incarnation that connections need. */
 export interface SocketHost {
   readonly endpoint: Endpoint;
   /** Runs code of the program as soon as the machine is free. Never runs it after the end of the incarnation. */
@@ -152,7 +151,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
     this.hasProgram = false;
     this.waiting = [];
     this.waitingBytes = 0;
-    // Send the FIN now. The program may have queued its own behind the bytes that were just dropped.
+    // Send the FIN now. If the program had already ended the stream, its FIN was waiting behind the bytes that were just dropped.
     this.endedBy ??= this.options.wire.kernel.cause;
     this.pump();
     // Finish the close, in case both directions had already ended.
@@ -229,7 +228,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
     }
   }
 
-  /** Sends as many queued bytes as the window allows, each in the cause that wrote them. */
+  /** Sends as many queued bytes as the window allows. Each write stays attributed to the operation or background work that made it. */
   private pump(): void {
     const { out } = this;
     if (out === null) return;
@@ -270,7 +269,10 @@ export class SimulatedSocket implements Socket, FlowEnd {
     kernel.schedule(kernel.nowUs, 0, lane, kernel.cause, () => host.enter(work));
   }
 
-  /** Notifies the sender that its bytes were read: instantly if it has nothing queued, and otherwise with a packet. */
+  /**
+   * Tells the sender that its bytes were read, which frees its send window. This takes a packet if the sender has bytes queued,
+   * and is instant otherwise.
+   */
   private sendWindowUpdate(bytes: number, againUs = RESEND_US): void {
     const { peer } = this;
     if (peer === null || !peer.isKnown) return;

@@ -18,21 +18,21 @@ export interface Packet {
   readonly lose: () => void;
   /** Called to retransmit the packet after a random loss. By default it is simply sent again. */
   readonly repeat?: () => void;
-  /** When the packet was first sent. */
   sentUs?: number;
   /** The packet's random choices, which are drawn when it is first sent and kept for retransmissions. */
   choices?: PacketChoices;
 }
 
 interface PacketChoices {
-  /** The quantile of the link's latency. */
   readonly quantile: number;
-  /** The extra delay from jitter. */
   readonly lateUs: number;
-  /** The number of random losses so far, and the probability of losing that many in a row. */
+  /** How often the packet has been lost at random. `lossShare` is the probability of that many losses in a row. */
   losses: number;
   lossShare: number;
-  /** One quantile decides on all repetitions: the probability of at least n losses is loss^n. Drawn when first needed. */
+  /**
+   * One random number that decides all retransmissions of the packet: it is lost at least n times with probability loss^n. Drawn
+   * when first needed.
+   */
   lossQuantile?: number;
 }
 

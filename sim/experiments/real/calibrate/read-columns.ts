@@ -6,7 +6,6 @@ export interface TableColumn {
   readonly name: string;
   /** The column's number, counted from 1. */
   readonly place: number;
-  /** The column's non-empty cells. */
   readonly cells: readonly { readonly line: number; readonly text: string }[];
 }
 

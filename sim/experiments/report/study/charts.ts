@@ -6,7 +6,6 @@ import { type Chart, chartFigure } from "../../../campaign/report/html/charts/dr
 import { timePlotsOf } from "./plots.ts";
 import { percent } from "./figures.ts";
 
-/** Renders the charts of one condition as HTML. */
 export function chartsOf(report: StudyReport, condition: string): string {
   const rows = report.rows.filter((row) => row.condition === condition);
   return [
@@ -77,7 +76,7 @@ function shareDuringRun(
   what: string,
 ): Chart {
   const faulty = rows[0]?.curves.faulty ?? [];
-  // The timeline includes the time that a run with an origin adds for its last requests.
+  // A run with an origin lasts longer than planned, to finish its last requests. Only the timeline includes that extra time.
   const { timeline, durationMs: plannedMs } = rows[0] ?? {};
   const durationMs =
     timeline?.origin === undefined ? plannedMs : timeline.intervalMs * timeline.faults.length;

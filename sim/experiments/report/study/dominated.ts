@@ -16,7 +16,6 @@ interface Outperformance {
   readonly loss: string;
 }
 
-/** Describes the guarantees that the better policy of a pair lacks. */
 type LossOf = (pair: Pick<Dominance, "better" | "worse">) => string;
 
 /**

@@ -173,7 +173,6 @@ export function studyCsv(report: StudyReport): string {
   return `${[header, ...lines].join("\n")}\n`;
 }
 
-/** Renders the whole study report as JSON. */
 export function studyJson(report: StudyReport): string {
   return `${JSON.stringify({ format: "cache-sim/study-report", version: 1, ...report }, null, 1)}\n`;
 }

@@ -19,7 +19,6 @@ import { basisOf, summaryOf } from "./summary.ts";
 import { legend } from "./table.ts";
 import { type BrokenRun, brokenRunOf, brokenTexts, replayOf } from "./violations.ts";
 
-/** The information that the page needs to link to, or replay, the runs with violations. */
 export interface ShownRuns {
   /** The study's file, as commands name it. */
   readonly studyFile: string;
@@ -111,7 +110,6 @@ ${table}
 ${remarks.map((remark) => `<p class="quiet">${withCode(escapeHtml(remark))}</p>`).join("")}</section>`;
 }
 
-/** Turns text between backticks into `<code>` elements. */
 function withCode(html: string): string {
   return html.replaceAll(/`([^`]*)`/g, "<code>$1</code>");
 }

@@ -7,7 +7,6 @@ import { scaleOf } from "../../../campaign/report/html/charts/scale.ts";
 import { modelsText, type Series } from "./series.ts";
 
 export interface Plot extends Chart {
-  /** The name of the plot's SVG file. */
   readonly file: string;
 }
 

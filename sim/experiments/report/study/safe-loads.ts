@@ -6,7 +6,6 @@ import { counted } from "../../../campaign/report/text/units.ts";
 import { percent } from "./figures.ts";
 import type { NotedTable } from "./series.ts";
 
-/** One table for each condition that was searched. */
 export function safeLoadTables({ safeLoad: options, conditions, rows }: StudyReport): NotedTable[] {
   if (options === undefined) return [];
   const { confirmSeeds = 0 } = options;

@@ -97,7 +97,6 @@ function faultTexts({ rows, seeds }: StudyReport): string[] {
   ];
 }
 
-/** Further conclusions from the figures. */
 export function summaryOf(report: StudyReport, conducts: readonly Conduct[]): string[] {
   return [
     ...modelTexts(report),
