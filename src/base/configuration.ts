@@ -78,7 +78,6 @@ export function beginsAfter({ epoch, members }: Configuration, next: Configurati
   );
 }
 
-/** Returns the ids of the configuration's new and old members, without duplicates. */
 export function nodesOf({ members, previous }: Configuration): readonly string[] {
   const ids = members.map(({ id }) => id);
   const gone = (previous ?? []).map(({ id }) => id).filter((id) => !ids.includes(id));

@@ -58,7 +58,6 @@ export type Loaded<T = unknown> =
   /** There is no value: the loader found this now or recently. */
   | { readonly status: "negative" };
 
-/** Returns the statistics counter for a result with this status. */
 export function endOf(status: Lookup["status"] | Loaded["status"]): "hits" | "misses" | "getErrors" {
   if (status === "hit" || status === "stale") return "hits";
   return status === "unavailable" ? "getErrors" : "misses";

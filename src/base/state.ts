@@ -106,7 +106,6 @@ export interface InitialStateOptions {
   readonly configuration: Configuration;
 }
 
-/** The state recovered from an earlier incarnation. */
 export interface Recovered {
   readonly records: Map<string, CacheRecord>;
   readonly forgotten: number;

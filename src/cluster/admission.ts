@@ -1,4 +1,3 @@
-/** Decides whether an incoming peer connection may become a link. */
 import { nameOfEndpoint } from "./endpoints.ts";
 import { haveOtherIdentities, type Identity, type Refusal } from "./identity.ts";
 import type { KnownPeer } from "./known-peer.ts";
@@ -20,7 +19,8 @@ export function admit(
   const link = known?.link ?? null;
   if (refusal !== null || known === undefined || link === null) decide(refusal);
   else if (link.life === caller.life) {
-    // A peer only calls when it has no link, so our existing link is dead, unless both nodes called each other at the same time.
+    // A peer only connects when it has no connection to this node. So the existing one is dead, unless both nodes connected to
+    // each other at the same time.
     const isDead = link.madeAt < begun;
     decide(isDead || caller.name < self.name ? null : { code: "linked", why: "has a link to this node" });
   } else {

@@ -10,14 +10,17 @@
 import { includes } from "../base/configuration.ts";
 import type { Acceptance, NodeIncarnation, Notice, Offer } from "./notice.ts";
 
-/** How long the set of founders must be stable before an offer. Any running node that knows this one calls within `RETRY_MS_MAX`. */
+/**
+ * How long the set of founders must stay the same before a node offers to found a cluster. Any running node that knows this one
+ * connects within `RETRY_MS_MAX`.
+ */
 export const SETTLE_MS = 500;
 /** An offer that has not been accepted within this time is withdrawn. */
 const OFFER_MS = 1000;
 
 /** What a node that is looking for a cluster knows about other nodes. */
 export interface FoundingView {
-  /** Each linked peer with its latest notice, which is null until the peer has sent one. */
+  /** Each connected peer with its latest notice (its announced state), which is null until the peer has sent one. */
   readonly linked: ReadonlyMap<string, { readonly life: number; readonly notice: Notice | null }>;
   /** The reasons why founding must wait, such as addresses where a node may be running, or nodes not known to be gone. */
   readonly open: readonly string[];
@@ -25,7 +28,10 @@ export interface FoundingView {
 }
 
 export interface Founding {
-  /** This node's own offer and the offer that it has accepted, both of which it announces to its peers. */
+  /**
+   * This node's own offer to found a cluster, or null. The node announces it to its peers, together with the offer that it has
+   * accepted.
+   */
   readonly offer: Offer | null;
   readonly accepted: Acceptance | null;
   /**
@@ -42,7 +48,6 @@ export interface Founding {
   foundersOf(notice: Pick<Notice, "configuration" | "founders">): readonly NodeIncarnation[];
 }
 
-/** @param expected the number of nodes needed to found a cluster */
 export function createFounding(self: NodeIncarnation, expected: number): Founding {
   return new Founder(self, expected);
 }
@@ -133,7 +138,10 @@ class Founder implements Founding {
     );
   }
 
-  /** Drops our acceptance once the offer is withdrawn or its proposer has ended. A silent proposer may have founded the cluster. */
+  /**
+   * Cancels this node's acceptance once the offer is withdrawn or its proposer has stopped. If the proposer is merely silent, the
+   * acceptance stays, because it may have founded the cluster.
+   */
   private release({ linked, isOver }: FoundingView): void {
     const { accepted } = this;
     if (accepted === null) return;

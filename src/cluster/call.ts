@@ -26,7 +26,6 @@ export type CallOutcome =
   | { readonly status: "silent"; readonly why: string }
   | ({ readonly status: "turned-away" } & Refusal);
 
-/** The dependencies and callbacks that all of a node's outgoing calls share. */
 export interface CallHost {
   readonly sockets: Sockets;
   readonly clock: Clock;
@@ -39,7 +38,6 @@ export interface CallHost {
   readonly talk: (connection: Connection, endpoint: Endpoint, end: (outcome: CallOutcome) => void) => void;
   /** Called when connections are refused at the address where the node was last seen. */
   readonly onGone: (node: string, endpoint: Endpoint) => void;
-  /** Called when the outcome for an address has changed. */
   readonly onChange: () => void;
   /** Called to give up an address that was only learned from peers, and where no node was ever found. */
   readonly onGiveUp: (endpoint: Endpoint) => void;
@@ -100,7 +98,8 @@ export class Call {
   private isNobodyThere(error: unknown): boolean {
     if (!(error instanceof SocketError)) return false;
     if (error.code === "refused") return true;
-    // `localhost` may resolve to ::1 without IPv6 support. Where a node was seen, this error means that ports ran out.
+    // `localhost` may resolve to ::1 on a machine without IPv6, which counts as a refused connection. At an address where a node
+    // was seen before, the same error means that local ports ran out.
     return error.code === "address-not-available" && this.endpoint.host === "::1" && this.owner === null;
   }
 

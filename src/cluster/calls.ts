@@ -27,7 +27,6 @@ export function hasSuccessor(node: string, call: CallStatus | undefined): boolea
 }
 
 export interface CallsOptions extends Omit<CallHost, "onGiveUp"> {
-  /** The host names or addresses from the `members` option. */
   readonly given: readonly Endpoint[];
 }
 
@@ -87,7 +86,8 @@ export class Calls {
       if (known.owner === node && known.given === null && address !== met) this.drop(address, known);
     const there = this.calls.get(met);
     if (there !== undefined && there.owner !== null && there.owner !== node) {
-      // Another node now has this address. Reset the owner, or it would not be dialed while the old owner is linked elsewhere.
+      // Another node now has this address. Reset the owner, or the address would not be dialed while the old owner is connected
+      // at its new address.
       there.owner = null;
       void there.begin();
     }

@@ -13,7 +13,7 @@ import type { LogPosition, LogReport, NodeIncarnation, Notice } from "./notice.t
 /** While records are being written, the log position advances at this interval. */
 const ADVANCE_MS = 400;
 
-/** The founder's start time is part of the identity, because a caller may pass a seeded `random`. */
+/** Generates a new cluster's id. It includes the founder's start time, because a caller may pass a seeded `random`. */
 export function drawClusterId(self: NodeIncarnation, random: () => number): string {
   return `${self.life.toString(36)}-${Math.floor(random() * Number.MAX_SAFE_INTEGER).toString(36)}`;
 }
@@ -34,7 +34,10 @@ export function logReportsFor(
   });
 }
 
-/** Updates the members' log positions from their notices, dropping members rolled back to a release without cluster identities. */
+/**
+ * Updates the members' log positions from the state that they announce. Drops members that were rolled back to a release without
+ * cluster ids.
+ */
 function updatedPeers(
   known: ClusterStamp["peers"],
   members: readonly string[],
@@ -56,13 +59,13 @@ interface IdentityOptions {
 }
 
 export interface IdentityKeeper {
-  /** The stamp to store in the write-ahead log, or undefined while the cluster has no identity. */
+  /** The cluster id and log positions to store in the write-ahead log, or undefined while the cluster has no id. */
   readonly stamp: () => ClusterStamp | undefined;
-  /** Call it in each maintenance step, and announce the result. */
+  /** Call this in each maintenance step, and send the result to the peers. */
   step(node: CacheNode, log: RecordLog | null): Pick<Notice, "logPosition" | "logReports">;
 }
 
-/** @param found the stamp of the log that this node continues */
+/** @param found the cluster id and positions stored in the write-ahead log that this node continues */
 export function createIdentityKeeper(options: IdentityOptions, found?: ClusterStamp): IdentityKeeper {
   const { clock, neighbours } = options;
   const firstId = neighbours.clusterId();
@@ -82,7 +85,7 @@ export function createIdentityKeeper(options: IdentityOptions, found?: ClusterSt
     const isDue = atMs - saved.atMs >= ADVANCE_MS && (hasWritten || String(peers) !== String(stamp?.peers));
     if (restarts === saved.restarts && !isDue) return;
     saved = { restarts, recordWrites, atMs };
-    // Saving a peer's position must not advance this log's, or idle nodes would keep each other writing.
+    // Saving a peer's log position must not advance this node's own position, or idle nodes would keep each other writing.
     const sequence = (stamp?.sequence ?? 0) + (hasWritten ? 1 : 0);
     stamp = { id, sequence, peers };
     log?.keepLife((end) => {
@@ -108,8 +111,9 @@ export function createIdentityKeeper(options: IdentityOptions, found?: ClusterSt
 }
 
 /**
- * The identity of a cluster that an earlier release founded, or null while it has none. The first member draws one when every member
- * reports, in the same epoch, that it supports identities and has none. An epoch has one first member, so no cluster gets two.
+ * Returns the id of a cluster that an earlier release founded, or null while it has none. The first member generates an id when
+ * every member reports, in the same epoch, that it supports ids and has none. An epoch has only one first member, so no cluster
+ * gets two ids.
  */
 function identityAfterUpgrade(
   { self, random, neighbours }: IdentityOptions,

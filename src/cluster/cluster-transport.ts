@@ -5,7 +5,6 @@ export interface ClusterTransport extends Transport {
   readonly receive: (from: string, frame: Uint8Array) => void;
   /** Records whether the peer's incarnation has ended. If so, a connection reset is reported now and after each send to it. */
   readonly noteGone: (peer: string, isGone: boolean) => void;
-  /** Replaces the list of peers. */
   readonly know: (peers: readonly string[]) => void;
 }
 
@@ -23,7 +22,10 @@ export function createClusterTransport(
   const resetCallbacks: ((peer: string) => void)[] = [];
   const peersCallbacks: ((peers: readonly string[]) => void)[] = [];
   const gone = new Set<string>();
-  /** Null until the first `know`, which always notifies the node, because its write-ahead log may list peers that have since left. */
+  /**
+   * Null until `know` is first called. That call always notifies the node, because its write-ahead log may list peers that have
+   * since left.
+   */
   let peers: readonly string[] | null = null;
 
   function notifyReset(peer: string): void {

@@ -50,7 +50,8 @@ export function createRejectionCheck(clock: Clock, mesh: Mesh): () => void {
   return () => {
     const { monoMs } = clock.now();
     const calls = mesh.calls();
-    // A node with another identity may itself be the misplaced one: `judgeLog` decides that.
+    // Ignore rejections by a node with another cluster id. That node may be the one in the wrong cluster, which `judgeLog`
+    // decides.
     const refusal = calls.find(
       ({ outcome }) => outcome.status === "turned-away" && outcome.rival === undefined,
     )?.outcome;

@@ -20,7 +20,7 @@ export function sendNotice(stream: FrameStream, notice: ControlMessage): void {
   stream.send(FRAME.notice, body);
 }
 
-/** Returns null if the notice is corrupted. */
+/** Decodes a notice (a peer's announced state). Returns null if it is corrupted. */
 export function readNotice(body: Uint8Array): ControlMessage | null {
   if (body.length < CHECKSUM_BYTES) return null;
   const text = body.subarray(CHECKSUM_BYTES);
@@ -32,7 +32,7 @@ function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
   return new DataView(buffer, byteOffset, byteLength);
 }
 
-/** Returns null unless the body is a JSON object. */
+/** Decodes the body as a JSON object. Returns null if it is anything else. */
 export function readText(body: Uint8Array): { readonly text: string; readonly said: ControlMessage } | null {
   const text = new TextDecoder().decode(body);
   const said = parsed(text);
@@ -41,7 +41,6 @@ export function readText(body: Uint8Array): { readonly text: string; readonly sa
     : null;
 }
 
-/** Returns null for invalid JSON. */
 export function parsed(text: string): unknown {
   try {
     return JSON.parse(text);

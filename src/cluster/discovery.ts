@@ -48,7 +48,7 @@ export interface Discovery {
   readonly founders: readonly NodeIncarnation[];
   /** Whether this node is the one that founds the cluster, and notifies the other founders. */
   readonly isFirst: boolean;
-  /** Null while a cluster that an earlier release founded has no identity. */
+  /** The cluster's id. Null if an earlier release founded the cluster, and it has not been given an id yet. */
   readonly clusterId: string | null;
   /** Why the node must discard its write-ahead log. */
   readonly defect?: LogDefect;
@@ -73,7 +73,7 @@ export function seekCluster(seek: () => Discovery | null, steps: Steps): Promise
   });
 }
 
-/** Why an unknown running node may be at this address, or null if none can be. */
+/** Returns the reason why an unknown node may be running at this address, or null if that is ruled out. */
 export function whyNotAlone({ address, outcome, isWithdrawn }: CallStatus, mesh: Mesh): string | null {
   switch (outcome.status) {
     case "open":
@@ -91,7 +91,7 @@ export function whyNotAlone({ address, outcome, isWithdrawn }: CallStatus, mesh:
   }
 }
 
-/** Why a recovery keeps this node from founding a cluster and from joining one, or null. */
+/** Returns the reason why a `phyxius-cache recover` run keeps this node from founding or joining a cluster, or null. */
 function recoveryObstacle({ neighbours, recovery: { own } }: SeekingOptions): string | null {
   const linked = neighbours.linked();
   const recoveries = recoveriesAmong(own, linked);
@@ -127,7 +127,10 @@ function foundingViewOf(options: SeekingOptions): FoundingView {
     if (!nodesOf(notice.opening).includes(name)) linked.delete(name);
     else open.push(`"${name}" has the write-ahead log of an existing cluster, and waits for its members`);
   }
-  /** A node counts as gone, with its offer, once its address has left the DNS or leads to another node. */
+  /**
+   * The nodes that count as gone, because their address has left the DNS or now leads to another node. Their offers to found a
+   * cluster no longer count.
+   */
   const givenUp = new Set<string>();
   for (const { name, isLinked, isGone, endpoint } of mesh.peers()) {
     if (isLinked || isGone) continue;

@@ -3,15 +3,14 @@
  * because a sender that needs a response retransmits anyway.
  */
 
-/** The limit per peer and tick. Further messages are dropped. */
+/** The most messages that are buffered for one peer between two ticks. Further messages are dropped. */
 const MESSAGES_MAX = 100;
-/** Messages longer than this are dropped. */
 const BYTES_MAX = 65_536;
 
 type Messages = Map<string, Set<Uint8Array>>;
 
 export class EarlyMessages {
-  /** The messages for each peer that were added before the last tick, and since the last tick. */
+  /** The messages for each peer that were added before the last tick. Later ones are in `newer`. */
   private older: Messages = new Map();
   private newer: Messages = new Map();
 

@@ -14,7 +14,8 @@ import type { Problem } from "./problems.ts";
 export function canCoexist(current: Configuration, other: Configuration): boolean {
   if (other.epoch < current.epoch) return true;
   if (other.epoch === current.epoch) return haveSameMembers(other.members, current.members);
-  // A membership change may have completed without these nodes learning of it, and later changes do not need them.
+  // If `current` is in the middle of a change, that change may have completed unnoticed, and later ones do not need these nodes.
+  // So any later configuration is possible.
   return current.previous !== null || beginsAfter(current, other);
 }
 
@@ -31,7 +32,7 @@ export function votersIn(
   });
 }
 
-/** Keeps a running node from adopting the configuration of a peer that does not prove the same identity. */
+/** Keeps a running node from adopting the configuration of a peer that has not shown the same cluster id. */
 export function createPeerScreen(
   self: string,
   current: () => Configuration,
@@ -53,7 +54,8 @@ export function createPeerScreen(
       return "foreign";
     }
     if (wasForeign) return "foreign";
-    // This node may be the one that has missed changes.
+    // Trust an unknown peer only if a majority is in this node's configuration. Otherwise this node may be the one that has
+    // missed changes.
     const hasMajority = votersIn(configuration, linked).length >= majorityOf(configuration.members.length);
     return !isOutvoted && (isKnown || hasMajority) ? "trusted" : "undecided";
   };

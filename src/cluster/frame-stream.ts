@@ -35,7 +35,6 @@ export class FrameStream {
     });
   }
 
-  /** Sets the size limit for subsequent incoming frames. */
   allow(bodyBytesMax: number): void {
     this.parser.bodyBytesMax = bodyBytesMax;
   }
@@ -67,7 +66,6 @@ export class FrameStream {
     if (!this.isClosed) this.batch.writeTo((piece) => void this.connection.write(piece));
   }
 
-  /** Flushes the pending frames, and closes the connection gracefully. */
   end(): void {
     if (this.isClosed) return;
     this.flush();

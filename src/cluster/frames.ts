@@ -19,7 +19,6 @@ const HEAD_BYTES = 5;
 /** Frames up to this size are copied into one buffer, so that a single write sends them all. */
 const COPIED_BYTES_MAX = 32_768;
 
-/** Frames that wait to be written together. */
 export class FrameBatch {
   /** The total size of the frames, including their headers. */
   bytes = 0;

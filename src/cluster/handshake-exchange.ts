@@ -61,7 +61,10 @@ export class HandshakeExchange {
     this.onFailed(code, why);
   }
 
-  /** The least amount by which the peer's clock is ahead, given that it took its timestamp between our last send and now. */
+  /**
+   * Returns a lower bound on how far the peer's clock is ahead (negative if behind). The peer took its timestamp between this
+   * node's last message and now.
+   */
   aheadOf({ wallMs }: Identity): number {
     const [least, most] = [wallMs - this.clock.now().wallMs, wallMs - this.sentMs];
     return least > 0 ? least : Math.min(0, most);

@@ -23,7 +23,6 @@ import { sendGreeting } from "./control-messages.ts";
 /** The version of the handshake and of the framing that follows it. */
 const PROTOCOL = 1;
 
-/** The size limit for a handshake frame. */
 export const GREETING_BYTES_MAX = 4096;
 
 export interface GreetingOptions {
@@ -44,7 +43,6 @@ export interface CallerEnd {
   readonly isWanted: (name: string, incarnation: number) => boolean;
 }
 
-/** Runs the caller's side of the handshake. */
 export function greet(stream: FrameStream, options: GreetingOptions, end: CallerEnd): void {
   const { clock, secret, drawNonce, self } = options;
   const transcript: string[] = [];
@@ -97,7 +95,6 @@ export interface CalledEnd {
   readonly onRefused: (refusal: Refusal) => void;
 }
 
-/** Runs the called node's side of the handshake. */
 export function answerGreeting(stream: FrameStream, options: GreetingOptions, end: CalledEnd): void {
   const { clock, secret, drawNonce, self } = options;
   const transcript: string[] = [];

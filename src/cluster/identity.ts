@@ -1,9 +1,8 @@
-/** The identity that a node presents in the handshake, and the reasons for which a peer may reject it. */
 import { parsed } from "./control-messages.ts";
 
 export interface Identity {
   readonly cluster: string;
-  /** Drawn when the cluster was founded. Null while the node knows none, and absent from earlier releases. */
+  /** The random id that the cluster got when it was founded. Null while the node knows none. Earlier releases do not send it. */
   readonly clusterId?: string | null;
   /** False while the node looks for its cluster or checks its write-ahead log. */
   readonly isRunning?: boolean;

@@ -31,7 +31,10 @@ export async function joinCluster(options: ClusterOptions): Promise<ClusterCache
   return joinClusterOn(COMPUTER, options, async () => {});
 }
 
-/** @param prepare runs after a node with a folder has joined. A cluster being recovered from this node waits for it. */
+/**
+ * @param prepare runs after a node with a write-ahead log has joined. If the cluster is being recovered from this node's data,
+ * the other nodes wait for it.
+ */
 export async function joinClusterOn(
   computer: Computer,
   options: ClusterOptions,

@@ -10,10 +10,10 @@ import { abandonmentOf, recoveriesAmong } from "./recovery.ts";
 
 export interface OwnLog {
   readonly self: NodeIncarnation;
-  /** Null if an earlier release wrote the log. */
+  /** The cluster id stored in the log, or null if an earlier release wrote the log. */
   readonly clusterId: string | null;
   readonly configuration: Configuration;
-  /** Null for a damaged log, whose end is unknown. */
+  /** How far the log has been written. Null for a damaged log, whose end is unknown. */
   readonly position: LogPosition | null;
   readonly replication: number;
   /** Whether the policy serves without a majority. */
@@ -64,7 +64,8 @@ export function judgeLog(log: OwnLog, linked: Linked, rivals: number): LogVerdic
   if (defect !== null) return judgeDefect(defect, log, running, linked);
 
   const abandonment = abandonmentOf(log.clusterId, recoveriesAmong(null, linked));
-  // After a survivor has left for a recovery, only members with logs count. Empty nodes are meant for the new cluster.
+  // If a node has left this cluster through `phyxius-cache recover`, count only members that have a log. Empty nodes are meant
+  // for the new cluster.
   const allies = peers.filter((peer) => isAlly(peer, log) && (abandonment === null || hasLog(peer)));
   if (allies.some(({ notice }) => notice.configuration !== null)) return { kind: "open" };
   if (rivals > 1 + allies.filter(({ notice }) => notice.opening !== undefined).length)
@@ -133,7 +134,8 @@ function isOutvotedBy(peer: RunningPeer, log: OwnLog, linked: Linked): boolean {
 
 function missingIdentity(log: OwnLog, peers: readonly Respondent[]): LogDefect | null {
   if (log.clusterId !== null) return null;
-  // During a rollback, a peer that was down still remembers identities that the logs have lost since.
+  // During a rollback to a release without cluster ids, logs lose their ids. A peer that was down meanwhile still remembers them,
+  // which is no sign of a defect.
   const isRolledBack = peers.some(({ notice }) => notice.hasCaughtUp && typeof notice.clusterId !== "string");
   const witness = peers.find(({ notice }) => reportOn(log.self, notice)?.hadIdentity === true);
   if (isRolledBack || witness === undefined) return null;

@@ -13,7 +13,10 @@ import type { MemberChangesOptions } from "./member-changes.ts";
 import type { Neighbours } from "./neighbours.ts";
 import type { Notice } from "./notice.ts";
 
-/** How long the situation must last before the node acts, so that every running node that knows one of these nodes has called it. */
+/**
+ * How long the members must be lost before this node acts. In this time, any running node that knows one of the present nodes
+ * would have connected.
+ */
 const PATIENCE_MS = 3000;
 
 interface LostMembersOptions extends MemberChangesOptions {
@@ -23,7 +26,7 @@ interface LostMembersOptions extends MemberChangesOptions {
 }
 
 export interface LostMembers {
-  /** Call it in each maintenance step, and announce the result. */
+  /** Call this in each maintenance step, and send the result to the peers. */
   step(isLeaving: boolean): Pick<Notice, "lost" | "displaced" | "isStranded">;
   /** Whether this node must look for a cluster again, because nothing is left of the one that it tried to join. */
   mustStartOver(): boolean;
@@ -62,7 +65,8 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
     if (survivors.length === 0) {
       const reported = new Set([...reports.values()].flat());
       const areLost = absent.every((name) => fateOf(name, neighbours) !== "unknown" || reported.has(name));
-      // The peer that had the evidence may start over before this node does.
+      // Keep a conclusion that this node or a peer has reached earlier, because the peer that had the evidence may start over
+      // first.
       const isKnown = state === "stranded" || notices.some((notice) => notice?.isStranded === true);
       return areLost || isKnown ? "stranded" : "normal";
     }
@@ -122,7 +126,8 @@ function replaceMembers(options: LostMembersOptions, lost: readonly string[]): v
   const { self, zone, node, neighbours, isBestEffort } = options;
   const others = [...neighbours.linked()].map(([id, { notice }]) => ({ id, zone: notice?.zone ?? null }));
   const records = node.state.deref().records.size;
-  // The survivor may have missed writes. Skipping the epochs of two flushes drops its records and the writes in flight.
+  // The surviving node may have missed writes. Advancing the epoch by the length of two flushes drops its records and the writes
+  // in flight.
   const epoch = node.membership.epoch + (isBestEffort ? 2 : 2 * FLUSH_EPOCHS);
   node.membership.adopt({ ...firstConfiguration([{ id: self.name, zone }, ...others]), epoch });
   const detail = `the members ${lost.join(", ")} stopped and lost their data, so new nodes took their places`;

@@ -32,7 +32,6 @@ export interface MeetingsOptions {
 export interface Meetings {
   /** Runs the handshake on an outgoing connection. @param end see `CallHost.talk` */
   readonly talk: (connection: Connection, endpoint: Endpoint, end: (outcome: CallOutcome) => void) => void;
-  /** Runs the handshake on an incoming connection. */
   readonly accept: (connection: Connection) => void;
   stop(): void;
 }

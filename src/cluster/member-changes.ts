@@ -38,9 +38,9 @@ export function createMemberChanges(options: MemberChangesOptions): MemberChange
   let notBeforeMs = 0;
 
   /**
-   * Whether a change can complete, which needs a majority of each key's replicas with their data. Starting one without them would
-   * block the cluster. A newcomer must also have caught up first: as a member, it would need all others to learn whether it was a
-   * member before, and one of them may be permanently gone.
+   * Whether a membership change can complete, which needs a majority of each key's replicas with their data. Starting one without
+   * them would block the cluster. A new node must also have caught up first. Once it is a member, it would need a response from
+   * every other member to learn whether it was a member before, and one of them may be permanently gone.
    */
   function isPossible(): boolean {
     const linked = neighbours.linked();

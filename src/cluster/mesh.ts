@@ -27,7 +27,6 @@ export interface MeshOptions {
   readonly random: () => number;
   readonly secret: Secret;
   readonly self: Omit<Identity, "wallMs">;
-  /** The configured addresses to dial. */
   readonly given: readonly Endpoint[];
   readonly frameBytesMax: number;
   /** A peer whose wall clock differs by more than this is reported. */
@@ -44,7 +43,6 @@ export interface MeshListener {
   /** Called when the peer's last known incarnation has certainly ended. */
   readonly onGone: (node: string) => void;
   readonly onProblem: (problem: Problem) => void;
-  /** Called when the outcome of dialing some address has changed. */
   readonly onCalls: () => void;
 }
 
@@ -132,7 +130,6 @@ export class Mesh {
     return this.dialer.report();
   }
 
-  /** Starts dialing an address at which a node may be reachable. */
   learn(endpoint: Endpoint): void {
     this.dialer.learn(endpoint);
   }
@@ -170,7 +167,8 @@ export class Mesh {
 
   private takeLink(peer: Identity, aheadMs: number, stream: FrameStream, endpoint: Endpoint): void {
     if (this.isStopped) {
-      // The handshake began before the stop. An unattended link would make the peer think that this node's name is still in use.
+      // The node stopped during the handshake. Close the connection, or the peer would think that this node's name is still in
+      // use.
       stream.close();
       return;
     }

@@ -16,7 +16,7 @@ export interface Neighbour {
 
 type Trust = "trusted" | "undecided" | "foreign";
 
-/** Decides whether to trust a running peer that has not proved this cluster's identity. Repeated until the peer is trusted. */
+/** Decides whether to trust a running peer that has not shown this cluster's id. It is called again until the peer is trusted. */
 export type PeerScreen = (
   peer: { readonly name: string; readonly configuration: Configuration; readonly wasForeign: boolean },
   linked: ReadonlyMap<string, Neighbour>,
@@ -76,7 +76,7 @@ export class Neighbours {
     this.notify([]);
   }
 
-  /** From now on, peers that the screen does not trust count as unlinked, and their messages are dropped. */
+  /** Sets the function that decides which peers to trust. Untrusted peers count as disconnected, and their messages are dropped. */
   screenWith(screen: PeerScreen): void {
     this.screen = screen;
     this.review();
@@ -90,7 +90,6 @@ export class Neighbours {
     return this.mesh.isLinked(node) && !this.ignored.has(node);
   }
 
-  /** The peers that are linked and not ignored, by name. */
   linked(): ReadonlyMap<string, Neighbour> {
     // Maintenance calls this several times a tick, so it avoids temporary arrays.
     const linked = new Map<string, Neighbour>();

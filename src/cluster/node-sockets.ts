@@ -1,4 +1,3 @@
-/** The implementation of `Sockets` for Node.js, over TCP or TLS. */
 import { lookup } from "node:dns/promises";
 import {
   connect as connectPlain,

@@ -18,7 +18,6 @@ export class ProblemError extends Error {
   }
 }
 
-/** The same problem is reported again only after this time. */
 const REPEAT_MS = 60_000;
 const REMEMBERED_MAX = 100;
 

@@ -14,7 +14,10 @@ type Linked = ReadonlyMap<string, { readonly notice: Notice | null }>;
 const SEPARATOR = "/recovery-";
 const RUNBOOK = "docs/cache/runbooks.md#lost-majority";
 
-/** The identity of a cluster that is founded for a recovery. Earlier releases treat it like any other identity. */
+/**
+ * Returns the id for a new cluster. If the cluster is founded for a recovery, the id includes the recovery's id. Earlier releases
+ * treat it like any other id.
+ */
 export function clusterIdFor(drawnId: string, recovery: Recovery | undefined): string {
   return recovery === undefined ? drawnId : drawnId + SEPARATOR + recovery.id;
 }
@@ -39,7 +42,10 @@ export function conflictOf(recoveries: readonly Recovery[]): string | null {
   );
 }
 
-/** Why this cluster must not be continued, if a survivor has left it. */
+/**
+ * Returns the reason why this cluster must not be continued, if a node has left it through `phyxius-cache recover`. Otherwise
+ * returns null.
+ */
 export function abandonmentOf(clusterId: string | null, recoveries: readonly Recovery[]): string | null {
   const survivor = recoveries.find(({ leftClusterId }) => leftClusterId === clusterId)?.survivor;
   if (survivor === undefined) return null;
@@ -50,7 +56,10 @@ export function abandonmentOf(clusterId: string | null, recoveries: readonly Rec
   );
 }
 
-/** Why the survivor must not import its values into this cluster, if the cluster was founded for another recovery. */
+/**
+ * Returns the reason why the node that ran `recover` must not import its values, if this cluster was founded for another
+ * recovery. Otherwise returns null.
+ */
 export function rivalryOf(clusterId: string | null, own: Recovery | null): string | null {
   if (own === null || (recoveryIdOf(clusterId) ?? own.id) === own.id) return null;
   return (
@@ -61,7 +70,7 @@ export function rivalryOf(clusterId: string | null, own: Recovery | null): strin
 }
 
 export interface RecoveryStart {
-  /** The recovery that this node started as the survivor, until it has imported its values. Null on other nodes. */
+  /** The recovery that was started on this node with `phyxius-cache recover`, until its values are imported. Null on other nodes. */
   readonly own: Recovery | null;
   /** The recovery for which this node was waiting when it stopped. */
   readonly marked: Recovery | null;
@@ -72,7 +81,7 @@ export interface RecoveryStart {
 export const NO_RECOVERY: RecoveryStart = { own: null, marked: null, mark: async () => {} };
 
 export class RecoveryState {
-  /** The recovery that this node started as the survivor, until it has imported its values. Null on other nodes. */
+  /** The recovery that was started on this node with `phyxius-cache recover`, until its values are imported. Null on other nodes. */
   own: Recovery | null;
   /** The incomplete recovery for which this node waits. */
   private pending: Recovery | null;
@@ -96,17 +105,20 @@ export class RecoveryState {
    * @returns the write that must end before the node writes its log, or null if none is needed
    */
   enter(clusterId: string | null, linked: Linked, hasLog: boolean): Promise<void> | null {
-    // The survivor needs no marker file. Its snapshot serves as one, so deleting the snapshot ends the recovery in one step.
+    // The node that ran `recover` needs no marker file. Its snapshot serves as one, so deleting the snapshot ends the recovery in
+    // one step.
     if (this.own !== null) return null;
     const marked = this.pending;
-    // A node with a log of this cluster and no marker has seen the end of the recovery, which a peer may have missed.
+    // If this node has a log of this cluster and no marker file, it has seen the recovery end. Ignore peers that still announce
+    // it.
     const known = [marked, ...(hasLog ? [] : recoveriesAmong(null, linked))];
     this.pending = known.find((each) => each !== null && each.id === recoveryIdOf(clusterId)) ?? null;
     return this.pending === marked ? null : this.mark(this.pending);
   }
 
   /**
-   * Why this node may not serve clients yet, or null. The survivor goes on, because it has to import the values.
+   * Returns why this node may not serve clients yet, or null. The node that ran `recover` is never held back, because it has to
+   * import the values.
    * @param isBypassed whether this node would serve a peer's keys without that peer, and so miss values that only the peer has
    */
   whyIncomplete(linked: Linked, isBypassed: (name: string) => boolean): string | null {
@@ -114,7 +126,7 @@ export class RecoveryState {
     const { id, survivor } = this.pending;
     const isComplete = [...linked].some(([name, { notice }]) => {
       if (notice === null || recoveryIdOf(notice.clusterId ?? null) !== id) return false;
-      // A survivor that was rolled back to an earlier release announces nothing, so do not wait for it.
+      // If the node that ran `recover` was rolled back to an earlier release, it announces nothing, so do not wait for it.
       return notice.recovery === null || (name === survivor && notice.recovery === undefined);
     });
     if (isComplete && linked.has(survivor) && isBypassed(survivor))
@@ -126,7 +138,10 @@ export class RecoveryState {
     );
   }
 
-  /** Call this when the node is ready, and on the survivor when it has also imported the values. */
+  /**
+   * Marks the recovery as complete. Call this when the node is ready. The node that ran `recover` must also have imported the
+   * values.
+   */
   async complete(): Promise<void> {
     if (this.pending !== null) await this.mark(null);
     this.own = null;

@@ -11,7 +11,6 @@ import type { Neighbour } from "./neighbours.ts";
 /** Members with an earlier release do not report their links. The new node then considers a silent member lost after this time. */
 const SILENCE_MS = 5000;
 
-/** How many replaced members a node remembers. */
 const REPLACED_MAX = 64;
 
 export const STANDBY_REASON =
@@ -73,8 +72,8 @@ export function replaceLostOrGrow(
 }
 
 /**
- * Tracks the former members that were replaced. Nodes tell each other, since such a node may come back without its disk.
- * Call the result with each current configuration.
+ * Tracks the former members that were replaced. Nodes share this list, since a replaced node may come back without its disk. Call
+ * the returned function with each new configuration.
  */
 export function trackReplaced(
   first: Configuration,

@@ -1,4 +1,3 @@
-/** Translates the operating system's socket errors into error codes and readable messages. */
 import { errorCode } from "../storage/wal/error-code.ts";
 import { SocketError, type SocketErrorCode } from "./sockets.ts";
 

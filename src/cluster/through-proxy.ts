@@ -9,7 +9,6 @@ const NO_PASSWORD = 0;
 const CONNECT = 1;
 const KIND = { address4: 1, name: 3, address6: 4 };
 
-/** The meanings of the SOCKS5 failure reply codes. */
 const PROBLEMS: Readonly<Record<number, readonly [SocketErrorCode, string]>> = {
   2: ["not-allowed", "the proxy does not allow it"],
   3: ["unreachable", "the network is unreachable"],

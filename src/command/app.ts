@@ -1,4 +1,3 @@
-/** Defines the server's command line: its commands, flags and help. The commands are implemented elsewhere. */
 import {
   type Application,
   type ApplicationText,

@@ -2,7 +2,6 @@
 import { X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
 
-/** The validity period of one certificate, in wall-clock time. */
 export interface Validity {
   readonly name: string;
   readonly fromMs: number;
@@ -61,7 +60,8 @@ export function chainsOf(cert: string, ca: string | undefined): Chain[] {
     if (!isRoot && issuers.length > 0) return issuers.flatMap((issuer) => extend([...chain, issuer]));
     if (ca === undefined || issuers.length > 0 || chain.some((link) => authorities.includes(link)))
       return [chain];
-    // None of the CAs has signed this node's certificate, but the node needs one of them to accept its peers.
+    // None of the CAs has signed this node's certificate. Add each of them to the chain anyway, because the node needs a valid
+    // one to accept its peers.
     return authorities.map((authority) => [...chain, authority]);
   }
   return extend([own]);

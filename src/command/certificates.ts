@@ -56,7 +56,6 @@ export class Certificates {
     return this.missedChecks > 0;
   }
 
-  /** Resolves when no read is pending any more. */
   async stop(): Promise<void> {
     await this.runningReload;
     this.timer.cancel();

@@ -51,7 +51,6 @@ export class DiskWatch {
     this.startProbe();
   }
 
-  /** Resolves when no write or sync is pending any more. */
   async stop(): Promise<void> {
     this.isProbing = false;
     await Promise.allSettled([this.runningProbe, ...PENDING_WRITES]);
@@ -79,7 +78,7 @@ export class DiskWatch {
   }
 
   private async probe(): Promise<void> {
-    // A full disk still responds, so it does not make the node unready.
+    // A full disk still responds, so that error does not make the node unready.
     this.probeError = await this.writeProbeFile().then(
       () => null,
       (error: unknown) => (isOutOfSpace(error) ? null : messageOf(error)),

@@ -1,4 +1,3 @@
-/** Turns the server's settings into the flags of a command, and parsed flags back into settings. */
 import type { CommandContext } from "@stricli/core";
 import { parsePath } from "./setting-values.ts";
 import { mergeSettings, SETTINGS, type SettingName, type Settings } from "./settings.ts";

@@ -1,4 +1,3 @@
-/** Serves liveness, readiness and metrics over HTTP. */
 import { createServer, type Server } from "node:http";
 import type { Registry } from "prom-client";
 import { PendingSockets } from "../cluster/pending-sockets.ts";
@@ -9,7 +8,6 @@ export const PROBES_MAX = 32;
 
 export interface Health {
   readonly port: number;
-  /** Returns why the node is not ready, or null if it is ready. */
   problem: () => string | null;
   metrics: Registry | null;
   close(): void;

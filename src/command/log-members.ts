@@ -1,7 +1,10 @@
 import type { Cache } from "../node/cache.ts";
 import type { Log } from "./log.ts";
 
-/** Logs each completed change of the members. Flushes and fences also raise the epoch, but keep the members and are not logged. */
+/**
+ * Logs each completed membership change. Flushes and the exclusion of absent nodes also raise the epoch, but keep the members,
+ * and are not logged.
+ */
 export function logMemberChanges(cache: Pick<Cache, "members" | "subscribe">, log: Log): void {
   const { members: current, previous } = cache.members();
   let known: readonly string[] = (previous ?? current).map(({ id }) => id);

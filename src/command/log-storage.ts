@@ -1,4 +1,3 @@
-/** Tells the operator when a node cannot write to its disk, and when it discards data. */
 import type { Discard } from "../base/observe/statistics.ts";
 import type { Cache } from "../node/cache.ts";
 import type { Log } from "./log.ts";

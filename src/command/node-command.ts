@@ -77,14 +77,12 @@ function processInfoOf(process: NodeJS.Process): ProcessInfo {
   };
 }
 
-/** The resources that live as long as the node's process. */
 interface NodeProcess {
   readonly settings: Settings;
   readonly process: NodeJS.Process;
   readonly log: Log;
   readonly certificates: Certificates | null;
   readonly disk: DiskWatch | null;
-  /** Resolves when the process receives a stop signal. */
   readonly signalled: Promise<NodeJS.Signals>;
 }
 
@@ -120,7 +118,6 @@ async function serve(
   }
 }
 
-/** Resolves with the exit code when the node has ended. */
 export async function runNode(
   settings: Settings,
   process: NodeJS.Process,

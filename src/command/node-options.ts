@@ -10,9 +10,9 @@ export const LIMITS: Partial<Limits> = {
   keyBytesMax: 16_384,
   valueBytesMax: 16_777_216,
   recordsMax: 20_000_000,
-  // Evicted values leave stubs on the heap, which --max-memory does not count.
+  // Each evicted value leaves a small record on the heap, which --max-memory does not count.
   stubsMax: 100_000,
-  // Half of the number that represents an infinite TTL in a record.
+  // About 475 years. This stays below half of the TTL that a record uses to mean "never expires".
   ttlMsMax: 15_000_000_000_000,
   // The server never reads the in-memory event journal.
   journalEntriesMax: 0,

@@ -14,7 +14,6 @@ import { messageOf } from "../base/errors.ts";
 import { didYouMean } from "../base/names.ts";
 import { UsageError } from "./usage-error.ts";
 
-/** The part of a setting's definition that the file reader needs. */
 export interface SettingSyntax {
   readonly parse: (text: string, isQuoted?: boolean) => unknown;
   /** A secret or a certificate must have a value. Any other setting without one keeps its default. */

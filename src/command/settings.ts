@@ -24,7 +24,6 @@ import { UsageError } from "./usage-error.ts";
 interface Setting<Value> extends SettingSyntax {
   readonly placeholder: string;
   readonly brief: string;
-  /** @throws UsageError that says what was expected */
   readonly parse: (text: string) => Value;
 }
 

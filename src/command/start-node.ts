@@ -1,4 +1,3 @@
-/** Starts a standalone node or a cluster node from the server's settings. */
 import { policyOf } from "./policy-setting.ts";
 import type { Cache } from "../node/cache.ts";
 import type { ClusterOptions } from "../cluster/cluster-options.ts";
@@ -21,7 +20,6 @@ import { identitiesOf } from "./tls.ts";
 import { UsageError } from "./usage-error.ts";
 
 const LISTEN_PORT = 7400;
-/** The settings that have an effect only in a cluster. */
 const CLUSTER_ONLY_SETTINGS = [
   "expect",
   "secret",
@@ -53,7 +51,6 @@ export type FurtherOptions = Pick<
 
 export interface RunningNode {
   readonly cache: Cache;
-  /** Hands off the node's data to the other members, and then stops it. */
   readonly leave: (options?: { readonly limitMs?: number }) => Promise<void>;
 }
 

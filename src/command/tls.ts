@@ -1,4 +1,3 @@
-/** Loads a node's TLS certificates from the files named in its settings. */
 import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { createSecureContext } from "node:tls";
@@ -30,7 +29,6 @@ function pemOf(bytes: Buffer): string {
   return decodeText(isAsciiPem ? bytes.filter((byte) => byte < 0x80) : bytes);
 }
 
-/** Reads a PEM file. @throws UsageError */
 export function readPem(flag: string, file: string, read: ReadFile = readFileSync): string {
   let text: string;
   try {

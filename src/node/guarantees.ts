@@ -31,7 +31,6 @@ const LOST_BY_NEAR_COPIES: readonly PolicyPromise[] = [
   "acknowledged-writes-survive",
 ];
 
-/** Returns the policy's guarantees that still hold with these options. */
 export function promisesOf(
   promises: readonly PolicyPromise[],
   { eviction, nearCopies }: Pick<CacheOptions, "eviction" | "nearCopies">,

@@ -20,7 +20,6 @@ import type { StoreListeners } from "./store-listeners.ts";
 
 /** The policy's own data in the write-ahead log. Without a log, the data stays in memory. */
 export interface PolicyStorage {
-  /** The durable record of this node's Paxos promises. */
   readonly promises: PromiseLog;
   readonly votes: VoteLog | null;
   readonly durable: LoggedState;

@@ -50,7 +50,6 @@ export interface NodeParts extends KnowledgeParts {
   readonly createRpc: typeof createRpc;
   readonly createPulls: typeof createPulls;
   readonly createNearCopies: typeof createNearCopies;
-  /** Creates the state that near copies keep for one replica. */
   readonly createReplicaChannel: (onLost: () => void) => ReplicaChannel;
   readonly createHedging: typeof createHedging;
   readonly createOperations: typeof createOperations;

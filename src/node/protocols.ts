@@ -1,4 +1,3 @@
-/** The protocols that a node runs beside its replication policy, and the dispatcher that routes requests to them. */
 import { createFollowing } from "../operations/follow-changes.ts";
 import type { Operations } from "../operations/operations.ts";
 import type { PolicyNode } from "../policies/policy.ts";

@@ -23,7 +23,6 @@ export const REPLICA = Symbol.for("cache-sim.replica");
 
 export interface KeyspaceSize {
   readonly keys: number;
-  /** How many of the keys have a TTL. */
   readonly expiring: number;
   readonly meanTtlMs: number;
 }
@@ -31,7 +30,6 @@ export interface KeyspaceSize {
 export interface Replica extends Pick<Operations, "atOnce"> {
   readonly policy: string;
   readonly clock: CacheNode["clock"];
-  /** Whether the policy supports atomic read-modify-write updates. */
   readonly canUpdate: boolean;
   /** Publishes the writes batched by `atOnce`. Call it before any command that reads more than single keys: see `Store.together`. */
   commit(): void;
@@ -42,7 +40,6 @@ export interface Replica extends Pick<Operations, "atOnce"> {
   prefixOf(namespace: string): Promise<string>;
   /** Whether this node knows any other node. Non-members count, because they can read and write too. */
   hasPeers(): boolean;
-  /** How many replica groups this node currently leads. */
   groupsLed(): number;
   /** The length of the local value of a key outside any namespace, or 0 if there is none. */
   lengthOf(key: string): number;

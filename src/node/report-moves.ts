@@ -2,7 +2,6 @@ import type { RecordLog } from "../storage/wal/record-log.ts";
 import type { CacheEvent } from "../base/observe/events.ts";
 import type { Knowledge } from "./knowledge.ts";
 
-/** Records each new membership configuration in the audit log and the write-ahead log. */
 export function reportMoves(
   { self, membership }: Knowledge,
   log: RecordLog | null,

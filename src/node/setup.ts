@@ -48,7 +48,6 @@ export const SETUP_OPTIONS: readonly string[] = Object.keys({
   hooks: true,
 } satisfies Record<keyof CacheOptions, true>);
 
-/** @throws InvalidArgumentError if an option has an unknown name or the wrong type */
 export function completeOptions(setup: CacheSetup | undefined): CacheOptions {
   requireOptions("", setup, SETUP_OPTIONS);
   const { transport, clock, policy, ...others } = setup ?? {};

@@ -26,7 +26,6 @@ export interface Generations {
   readonly now: GenerationNow;
   /** Reads the group's current generation, with a name that is unique across clusters. Both are empty before the first deletion. */
   named(group: string, deadlineMs: number): Promise<NamedGeneration>;
-  /** @throws NotSupportedError if the policy has no versions, and therefore no generations */
   require(): void;
   /** Ends the group's current generation, which deletes its values. Throws as `set` does, and `NotSupportedError`. */
   end(group: string, options: OperationOptions | undefined, deadlineMs: number): Promise<void>;

@@ -60,7 +60,6 @@ export function createLoadFailures(
   };
 }
 
-/** Creates the error for a call that arrives during the pause after a failed load. */
 export function pausedLoadError({ error, agoMs }: Failure, pauseMs: number): LoadError {
   const leftMs = Math.ceil(pauseMs - agoMs);
   return new LoadError(`${error.message}; it is asked again in ${leftMs} ms (pauseMs)`, error.cause);

@@ -28,7 +28,6 @@ export interface LoadLimiter {
 interface LoaderCall {
   readonly id: object | number;
   readonly loads: Set<number>;
-  /** For each queued load of this call, the function that starts it. */
   readonly starts: Map<number, () => void>;
   /** The keys that the loader waits for, once per wait. */
   readonly awaitedKeys: string[];
@@ -46,7 +45,6 @@ interface Demand {
   callers: number;
   /** The callers that are loaders themselves (nested loads). */
   readonly loaders: LoaderCall[];
-  /** For each queued load of the key, the function that rejects it. */
   readonly queued: Map<number, (error: Error) => void>;
 }
 

@@ -15,10 +15,8 @@ export interface LoadRequest {
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
   readonly tags: readonly string[];
-  /** How long to wait for another node's load of the same key. */
   readonly waitForOthersMs: number;
   readonly whenUnavailable: "load" | "fail";
-  /** Counts the outcome of the cache read in the statistics. */
   readonly count: (end: "hits" | "misses" | "getErrors") => void;
   /** Called when this caller waits for another caller's load or for a free slot. Its own loader may still be called afterwards. */
   readonly onWait: () => void;

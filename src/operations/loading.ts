@@ -53,7 +53,6 @@ export interface Loading {
 const NO_RESULT = new Promise<never>(() => {});
 
 interface Caller {
-  /** The caller's sequence number among the callers for this key. */
   readonly number: number;
   readonly sinceMonoMs: number;
 }
@@ -81,7 +80,6 @@ export function createLoading(
   };
 }
 
-/** Decides for each caller whether it shares a running load or starts a new one. */
 class SharedLoads {
   private readonly node: OperationHost;
   private readonly client: ClientOperations;

@@ -111,7 +111,6 @@ function isList(items: unknown): boolean {
   return typeof items === "object" && items !== null && Symbol.iterator in items;
 }
 
-/** Maps the items through `work`, with at most `concurrency` calls running at a time. */
 export async function eachOf<Item, Result>(
   items: readonly Item[],
   concurrency: number | undefined,

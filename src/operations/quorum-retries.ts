@@ -19,7 +19,6 @@ export interface QuorumRetryOptions {
   readonly retryMsMax: number;
   readonly random: () => number;
   readonly mayAnswer: MayAnswer;
-  /** Whether a deadline ends an operation that is still running. */
   readonly honoursDeadlines: boolean;
   /** How long an operation may keep sending requests to replicas, whatever its deadline. */
   readonly sendMsMax: number;

@@ -24,7 +24,6 @@ export interface Write<A> {
 
 export type OnWritten = (key: string, hasSucceeded: boolean) => void;
 
-/** The result of a write: a promise, unless the write completed synchronously. */
 export type Written<A> = Promise<A> | { readonly result: A };
 
 export type RunWrite = <A>(write: Write<A>, onWritten?: OnWritten) => Written<A>;

@@ -188,7 +188,6 @@ function createCompareAndSet(parts: KeyedParts, calls: KeyCalls): Writes["compar
   };
 }
 
-/** Returns a function that makes one compare-and-set attempt, which ignores tags. */
 function createSwap(
   { client }: KeyedParts,
   { write }: KeyCalls,

@@ -192,7 +192,6 @@ class AbdCoordinator implements Coordinator {
     });
   }
 
-  /** @param holders responses of the replicas that already hold the record */
   private async storeAtMajority(operation: Operation, record: CacheRecord, holders?: Granted): Promise<void> {
     const { incarnation, rpc, hooks } = this.kit;
     const quorumCall = this.kit.gather(operation, {

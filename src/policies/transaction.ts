@@ -24,7 +24,6 @@ export function slowdownOf(keys: number): number {
   return isLarge(keys) ? LARGE_MARGIN + Math.ceil(keys / USUAL_KEYS) : 1;
 }
 
-/** One key of a transaction. */
 export interface Access {
   readonly key: string;
   /** How the key is used. A `write` may depend on the current value, and an `overwrite` does not. */
@@ -39,7 +38,6 @@ export interface Access {
 }
 
 export interface PolicyTransaction {
-  /** One access for each distinct key. */
   readonly accesses: readonly Access[];
   /** Whether running the accesses one after another keeps the order of the commands. */
   readonly isSerial: boolean;

@@ -110,7 +110,7 @@ export class Batches implements TurnParticipant {
         this.add({ client, plan, weight: weight + plan.uses.length, apart, resolve, reject }, prefix);
       });
     } finally {
-      // We do not know which versions a tracking client saw in the batch, so invalidate its cached copies.
+      // It is unknown which versions a client with CLIENT TRACKING saw in the batch, so invalidate its cached copies.
       for (const use of client.tracker === null ? [] : plan.uses)
         if (!isChange(use) || use.isSeen === true) host.databaseOf(client).keyed.invalidateKey?.(use.key);
     }
@@ -315,7 +315,8 @@ class Batch implements Transaction, Slots {
 
   end(error: unknown): void {
     this.onEnd(this, error);
-    // A Map's discarded hash table may still point to this batch, and would promote its commands to V8's old generation.
+    // Drop the references. A discarded hash table of a `Map` may still point to this batch, and V8 would then move its commands
+    // to the old generation.
     this.jobs = this.uses = this.slots = [];
     this.places = null;
   }

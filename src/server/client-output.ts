@@ -29,7 +29,7 @@ export class ClientOutput implements BlockedClient {
     return this.queuedBytes + this.connection.waitingBytes;
   }
 
-  /** Empties the writer. */
+  /** Takes all output from the writer, and sends or queues it. */
   send(writer: ReplyWriter): void {
     if (this.isClosed) return void writer.takeParts();
     if (!this.isBlocked && writer.size <= SLICE_BYTES) this.write(writer.take());
@@ -70,7 +70,8 @@ export class ClientOutput implements BlockedClient {
     const length = Math.min(SLICE_BYTES, this.queuedBytes);
     this.queuedBytes -= length;
     if (this.offset + length < first.length) return first.subarray(this.offset, (this.offset += length));
-    // The end of a chunk is copied, so that the socket does not keep a released chunk alive.
+    // Copy the last slice of a chunk, because a view in the socket's buffer would keep the whole chunk in memory after its
+    // release.
     const slice = Buffer.allocUnsafe(length);
     let finished = 0;
     let filled = 0;

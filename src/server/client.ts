@@ -1,4 +1,3 @@
-/** The server's state for one client connection. */
 import type { Endpoint } from "../cluster/sockets.ts";
 import type { ReplyWriter } from "./protocol/reply-writer.ts";
 import type { Reply } from "./protocol/reply.ts";
@@ -19,19 +18,18 @@ export interface Watched {
 
 /** The sizes of a client's buffers, in bytes. */
 export interface Buffers {
-  /** For a partly received command: the bytes not yet parsed, and the bytes of the arguments parsed so far. */
+  /** The bytes of a partly received command that are not parsed yet. `words` counts the bytes of its parsed arguments. */
   readonly unread: number;
   readonly words: number;
   /** All input: unfinished, waiting and running commands, watched keys and subscriptions. */
   readonly input: number;
-  /** Reply bytes that are about to be written to the socket, and reply bytes that the client has not read yet. */
+  /** The reply bytes that are about to be written to the socket. `untaken` counts those that the client has not read yet. */
   readonly unwritten: number;
   readonly untaken: number;
   /** The number of replies still pending in the client's pipeline. */
   readonly replies: number;
 }
 
-/** A client's CLIENT TRACKING options and state. */
 export interface Tracker {
   /** The id of the client that receives the invalidations instead (REDIRECT), or 0 for none. */
   readonly redirect: number;
@@ -82,9 +80,7 @@ export interface Client {
   pushAfterReplies(reply: Reply): void;
   /** Retries the client's commands that were held back, for example by CLIENT PAUSE. */
   resume(): void;
-  /** Closes the connection once all output has been sent. */
   quit(): void;
-  /** Closes the connection immediately. */
   kill(): void;
 }
 

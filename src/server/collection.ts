@@ -48,7 +48,6 @@ export function isCollection(value: unknown): value is Collection {
   return typeof value === "object" && value !== null && COLLECTION in value;
 }
 
-/** The value's type, as the TYPE command reports it. */
 export function typeOf(value: unknown): CollectionType | "string" | "none" {
   if (value === undefined) return "none";
   return isCollection(value) ? value[COLLECTION] : "string";

@@ -5,7 +5,7 @@
  */
 
 const SIZE = { min: 32, first: 64, max: 1024 };
-/** A command that takes longer than this is slow. Twice this time is still well within the default deadline. */
+/** A command that takes longer than this counts as slow. Even twice this time is well within the default deadline. */
 const SLOW_MS = 250;
 
 export class CommandWindow {

@@ -65,9 +65,8 @@ export class ClientConnection implements Client, TurnParticipant, InputClient {
   private readonly output: ClientOutput;
   private readonly reader: RequestReader;
   private requests: Request[] = [];
-  /** The index in `requests` of the next request to start. */
   private next = 0;
-  /** The memory of the requests that have not started, and of those that wait for EXEC. */
+  /** The memory of the requests that have not started. `transactionBytes` counts those that wait for EXEC. */
   private waitingBytes = 0;
   private transactionBytes = 0;
   /** Whether `InputBuffers` counts this client. */
@@ -150,7 +149,7 @@ export class ClientConnection implements Client, TurnParticipant, InputClient {
     return this.reader.bytes > 0 || this.transaction !== null || this.next < this.requests.length;
   }
 
-  /** After a disconnect, only the commands that have started keep their memory. */
+  /** The memory that this client's input takes. After a disconnect, only the commands that have started still count. */
   private get inputBytes(): number {
     const { pipeline, library, tracker } = this;
     if (this.isDisconnected) return pipeline.bytes;
@@ -216,7 +215,7 @@ export class ClientConnection implements Client, TurnParticipant, InputClient {
       this.problem = error;
     }
     this.advance();
-    // A socket can deliver megabytes before this connection gets its turn.
+    // Check the input limit now, because a socket can deliver megabytes before this connection's commands run.
     if (this.isCounted || bytes.length > UNCOUNTED_BYTES_MAX) this.regulate();
   }
 

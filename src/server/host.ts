@@ -1,4 +1,3 @@
-/** The server state that the commands of all clients share. */
 import type { Clock } from "@phyxius/clock";
 import type { Cache } from "../node/cache.ts";
 import type { Endpoint } from "../cluster/sockets.ts";
@@ -31,7 +30,7 @@ export interface ServerCounts {
   failures: number;
   readBytes: number;
   writtenBytes: number;
-  /** The numbers of key reads that found a value, and that found none. */
+  /** The number of key reads that found a value. */
   hits: number;
   misses: number;
 }

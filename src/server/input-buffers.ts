@@ -11,7 +11,7 @@ import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 export interface InputClient {
   /** Whether the client has authenticated, or needs no password. */
   readonly isTrusted: boolean;
-  /** Whether the client is waiting for the server, which has complete requests of it to finish. */
+  /** Whether the client is waiting for the server to finish requests that it has sent completely. */
   readonly isBeingServed: boolean;
   /** Whether the client must send more before its request or transaction can run. */
   readonly isUploading: boolean;
@@ -23,7 +23,10 @@ export interface InputClient {
 }
 
 export const INPUT_BYTES_MAX = 67_108_864;
-/** A client that holds no more than this is neither counted nor delayed, so ordinary commands pass large uploads. */
+/**
+ * A client whose input is no larger than this is neither counted nor delayed, so that ordinary commands need not wait for large
+ * uploads.
+ */
 export const UNCOUNTED_BYTES_MAX = 8192;
 /** Node.js reads about this much more from a socket after it was paused. */
 const READ_AHEAD_BYTES = 65_536;
@@ -117,15 +120,16 @@ export class InputBuffers {
     const { first } = this;
     const hasAdvanced = this.firstBytes - this.progressBytes >= PROGRESS_BYTES_MIN;
     if (hasAdvanced || first?.isBeingServed === true) return this.noteProgress();
-    // A single client delays nobody, so it may take its time.
+    // If only one client holds input, it delays nobody, so never disconnect it for being slow.
     if (++this.idleTicks < IDLE_TICKS_MAX || this.held.size === 1) return;
-    // We cannot tell whether a paused upload has stalled. Evict the oldest first, not the largest, because a healthy upload soon
-    // becomes the largest.
+    // It is unknown whether a paused upload has stalled. Disconnect the oldest first, not the largest, because a healthy upload
+    // soon becomes the largest.
     const uploads = [...this.held.keys()].filter((client) => client.isUploading && !client.isDisconnected);
     const suspects = new Set([...(first === undefined ? [] : [first, ...uploads]), ...this.largestFirst()]);
     const victims = [...suspects].filter((client) => !client.isBeingServed).slice(0, this.evictionsMax);
     this.evictionsMax = Math.min(this.held.size, this.evictionsMax * ESCALATION);
-    // Evict down to half the limit, because paused uploads that have stalled would immediately refill a small gap.
+    // Disconnect clients until the input is at half the limit, because stalled uploads that resume would immediately refill a
+    // small gap.
     this.evict(victims, first === undefined ? this.bytesMax : this.bytesMax / 2);
     this.noteProgress();
   }

@@ -2,7 +2,7 @@
 import type { Watched } from "./client.ts";
 import type { Text } from "./text.ts";
 
-/** The approximate sizes of the objects around the bytes of a request, of an argument, and of a subscription or watched key. */
+/** The approximate memory overhead of a request. The next two are for an argument, and for a subscription or watched key. */
 const REQUEST_OVERHEAD_BYTES = 96;
 export const WORD_OVERHEAD_BYTES = 32;
 const NAME_OVERHEAD_BYTES = 384;

@@ -185,7 +185,8 @@ export class KeyQueues {
       const running = batches.map((batch) =>
         this.runBatch(batch, queue).catch((error: unknown) => {
           if (error instanceof UnavailableError) {
-            // Also fail the jobs that waited through this attempt, or each batch would add another timeout to their wait.
+            // Also fail the jobs that were queued during this attempt, or each batch ahead of them would add another timeout to
+            // their wait.
             for (const { reject } of queue.splice(0, behind)) reject(error);
             behind = 0;
           }

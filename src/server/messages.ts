@@ -15,7 +15,6 @@ export interface Messages {
   publish(to: "channels" | "shards", channel: Text, message: Text): Promise<number>;
   subscribe(topic: Topic, client: Client, name: Text): void;
   unsubscribe(topic: Topic, client: Client, name: Text): void;
-  /** Cancels all of the client's subscriptions. */
   forget(client: Client): void;
   /** The channels or patterns that have a subscriber on any node. */
   names(topic: Topic): Promise<readonly Text[]>;
@@ -36,7 +35,6 @@ interface Listeners {
   readonly matches: Matches;
 }
 
-/** The subscriptions of this node's own clients. */
 class LocalSubscribers {
   /** The subscribers of each channel or pattern, indexed by `keyOf(name)` so that equal bytes give equal keys. */
   readonly byTopic: Readonly<Record<Topic, Map<string, Listeners>>> = {
@@ -97,7 +95,7 @@ export function createMessages(nodes: Nodes, clock: Clock): Messages {
         const reached: number[] = [];
         for (let at = 0; at < texts.length; at += 2)
           reached.push(local.deliver(to, texts[at] as Text, texts[at + 1] as Text));
-        // Nodes of earlier releases send one message, and expect a number.
+        // Nodes of earlier releases send a single message, and expect a number instead of a list.
         return reached.length === 1 ? (reached[0] as number) : reached;
       }),
     ),

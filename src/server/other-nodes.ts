@@ -1,4 +1,3 @@
-/** Sends JSON requests to the servers on all other nodes. */
 import type { Cache } from "../node/cache.ts";
 import { UnavailableError } from "../base/errors.ts";
 import type { Json } from "../base/messages.ts";

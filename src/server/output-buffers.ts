@@ -89,7 +89,7 @@ export class OutputBuffers {
     const ceilingBytes = bytesMax + Math.max(bytesMax, this.storedBytes());
     for (const [client, { sinceTick }] of blocked) {
       const hasStopped = this.ticks - sinceTick >= IDLE_TICKS_MAX;
-      // The last client may exceed the ceiling, or a very long reply could never be read.
+      // The last remaining client may exceed the hard limit, or a very long reply could never be read.
       const mustGo = hasStopped ? this.bytes > bytesMax : this.bytes > ceilingBytes && blocked.size > 1;
       if (!mustGo) return;
       client.disconnect();
@@ -108,7 +108,7 @@ export class OutputBuffers {
   }
 }
 
-/** Samples the start, the middle and the end. A collision only prevents sharing. */
+/** Returns a key for finding equal chunks, from samples of the start, the middle and the end. A collision only prevents sharing. */
 function fingerprintOf(bytes: Buffer): string {
   const { length } = bytes;
   const sample = (start: number): string => bytes.toString("latin1", start, start + SAMPLE_BYTES);

@@ -3,7 +3,6 @@ import { type Clock, ms, type TimerHandle } from "@phyxius/clock";
 import type { Client } from "./client.ts";
 
 export interface Pause {
-  /** Which commands are currently held back, or null if there is no pause. */
   readonly kind: "write" | "all" | null;
   /** Starts a pause. If one is already active, this can only make it longer or stricter. */
   begin(kind: "write" | "all", forMs: number): void;

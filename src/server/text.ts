@@ -37,7 +37,6 @@ export function wordOf(text: Text): string {
   return typeof text === "string" ? text : bufferOf(text).toString("latin1");
 }
 
-/** Converts a command or option name to upper case, since these names are case-insensitive. */
 export function optionOf(text: Text): string {
   return wordOf(text).toUpperCase();
 }
@@ -51,7 +50,6 @@ export function keyOf(text: Text): string {
   return markedKey(bytesOf(text));
 }
 
-/** Decodes a cache key to the client's key. This is the inverse of `keyOf`. */
 export function clientKeyOf(key: string): Text {
   if (key === EMPTY) return "";
   if (!mayBeMarked(key) || !MARK.test(key)) return key;

@@ -6,11 +6,10 @@
 import type { Clock, Instant } from "@phyxius/clock";
 import type { Replica } from "../node/replica.ts";
 
-/** A connection or batch queue that has work to do in a turn. */
+/** A connection or batch queue that has commands to run in a turn of the event loop. */
 export interface TurnParticipant {
   /** Runs commands until none is left or `Turns.isOver` becomes true. */
   runTurn(): void;
-  /** Sends the replies that the turn produced. */
   endTurn(): void;
 }
 
@@ -35,7 +34,10 @@ export class Turns {
     return this.clock.nextTurn !== undefined && this.now().monoMs > this.untilMs;
   }
 
-  /** Within a turn, the time of the last `tick`: one command starts when the one before it ends. */
+  /**
+   * Returns the current time. During a turn, this is the time of the last `tick`, so that each command starts when the previous
+   * one ended.
+   */
   now(): Instant {
     return this.last ?? this.clock.now();
   }
@@ -62,7 +64,7 @@ export class Turns {
     });
   }
 
-  /** Runs a turn for this participant immediately, or schedules one if a turn is already running. */
+  /** Runs this participant's commands immediately, or schedules them if another participant's commands are running. */
   demand(turner: TurnParticipant): void {
     if (this.last === null) this.run([turner]);
     else this.request(turner);

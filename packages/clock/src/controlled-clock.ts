@@ -161,7 +161,6 @@ class ControlledTime implements TimerHost<ControlledTimer> {
     return this.wallBaseMs + (this.monoMs - this.monoBaseMs);
   }
 
-  /** Returns the monotonic time at which a timer is due, given the current wall clock offset. */
   private dueMonoMs(timer: ControlledTimer): number {
     return timer.isOnWall ? this.monoBaseMs + (timer.due - this.wallBaseMs) : timer.due;
   }

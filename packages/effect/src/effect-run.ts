@@ -110,7 +110,6 @@ export class EffectRun<A> extends Operation {
   }
 }
 
-/** Runs a function as a part of the operation that the context belongs to. */
 export function runNested<A>(context: OperationContext, timeoutMs: number, fn: RunFunction<A>): Promise<A> {
   if (!context.admitsChildren) return Promise.reject(new EffectInterruptedError());
   return new EffectRun<A>(context.operation, context.clock, context).start(fn, timeoutMs);

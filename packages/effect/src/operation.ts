@@ -126,7 +126,6 @@ export abstract class Operation implements Waiter {
     return own.scope;
   }
 
-  /** The operation's id, generated when it is first read. */
   get id(): string {
     return (this.own.id ??= this.makeId("effect"));
   }

@@ -62,7 +62,6 @@ export function andThen(source: Program, next: Continue): Program {
   return { kind: "then", source, next };
 }
 
-/** Converts an exit to a public result, in which an interruption is an `Err`. */
 export function exitToResult(exit: Exit): Result<unknown, unknown> {
   return exit._tag === "Interrupted" ? err(interruptedFailure()) : exit;
 }

@@ -41,7 +41,6 @@ export class LinkedList<T extends Linked<T>> {
     return true;
   }
 
-  /** Returns a snapshot of the items, oldest first. */
   items(): T[] {
     const items: T[] = [];
     for (let item = this.newest; item !== undefined; item = item.older) items.push(item);

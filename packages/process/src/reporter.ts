@@ -6,7 +6,6 @@ import { reportDecision } from "./supervisor.ts";
 import type { ProcessEnvironment } from "./environment.ts";
 import type { EmitFn, MailboxPolicy, StopReason } from "./types.ts";
 
-/** The event fields of the message that is being handled. */
 export interface Turn {
   readonly msgType: string;
   readonly seq: number;

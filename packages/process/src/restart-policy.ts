@@ -7,7 +7,6 @@ export type RestartDecision =
   | { readonly kind: "none" };
 
 export interface RestartPolicy {
-  /** Called on each failure with the current time. */
   decide(nowMs: number): RestartDecision;
   /** Records when the next incarnation really starts, which may be later than planned if the last one was slow to end. */
   begin(nowMs: number): void;

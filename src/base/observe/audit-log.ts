@@ -30,7 +30,6 @@ export function requireFilters(filters: AuditFilters | undefined): void {
 /** An entry of the audit log, with when it was written. Times are milliseconds. */
 export type AuditEntry = CacheEvent & { readonly wallMs: number; readonly monoMs: number };
 
-/** Whether an event matches the filters, ignoring `since`. */
 export function isOf(event: CacheEvent, { type, key, operation }: AuditFilters): boolean {
   if (type !== undefined && !event.type.includes(type)) return false;
   if (key !== undefined && !("key" in event && event.key === key)) return false;

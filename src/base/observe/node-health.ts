@@ -66,7 +66,6 @@ export function createNodeHealth(thresholds: HealthThresholds): NodeHealth {
   };
 }
 
-/** @param errors the number of consecutive errors */
 export function statusAfterErrors(
   status: NodeStatus,
   errors: number,

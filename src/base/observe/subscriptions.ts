@@ -6,7 +6,6 @@ import { type CacheEvent, selectsOperations } from "./events.ts";
 export type EventFilters = Omit<AuditFilters, "since">;
 export type EventListener = (event: CacheEvent) => void;
 
-/** Delivers events to listeners as they happen. */
 export interface Subscriptions {
   /** Returns a function that unsubscribes. The same listener may subscribe several times. */
   subscribe(listener: EventListener, filters?: EventFilters): () => void;

@@ -383,7 +383,6 @@ class TrieMap extends ImmutableMap {
     this.#heapBytes += sign * heapBytes;
   }
 
-  /** Returns the trie with the key's entry replaced, or removed if `entry` is null. */
   #changed(key: string, entry: Entry | null, mark: number): TrieVersion {
     this.#seek(key);
     const undoBytesMax = this.size < PACKED_FROM ? 0 : Math.min(UNDO_BYTES_MAX, UNDO_SHARE * this.#heapBytes);

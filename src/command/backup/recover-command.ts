@@ -88,7 +88,7 @@ export async function runRecover(
   );
 }
 
-/** While a recovery is incomplete, the logs of the new cluster have only some of the values. */
+/** Rejects `recover` while an earlier recovery is incomplete, because the new cluster's logs then have only some of the values. */
 async function requireNoRecovery(
   computer: Computer,
   folder: string,

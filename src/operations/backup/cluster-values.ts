@@ -42,7 +42,6 @@ const PAGE_RECORDS_MAX = 500;
 const PAGE_VALUE_LENGTH_MAX = 1_048_576;
 const CONCURRENT_READS = 32;
 
-/** Makes the node respond to backups that run on any member. */
 export function reportVersions(node: OperationHost): void {
   node.questions.onAsk(TOPIC, (body) =>
     versionPage(node, isObject(body) && isCount(body["from"]) ? body["from"] : 0),

@@ -25,7 +25,6 @@ const BATCH_SIZE = 64;
 const SUBTRACT_MS_MAX = 200;
 
 export class HeldKeys {
-  /** The key prefix of the namespace's current generation. */
   readonly prefix: string;
   private readonly node: OperationHost;
   private readonly generationOf: GenerationLookup;
@@ -46,7 +45,6 @@ export class HeldKeys {
     return new HeldKeys(node, generationOf, prefix);
   }
 
-  /** Returns, for each record, whether a `get` would find its value. */
   async areLive(records: readonly (CacheRecord | undefined)[]): Promise<boolean[]> {
     const { ttl, clock } = this.node;
     const nowMs = ttl.nowMs();
@@ -76,7 +74,6 @@ export class HeldKeys {
     return this.cut(found, count, next);
   }
 
-  /** Like `page`, for the keys whose values were evicted. */
   evictedPage(from: number, count: number): KeyPage {
     const { state, store, steps } = this.node;
     const withoutValues = { from, valueEndMs: -Infinity, tombstoneEndMs: Infinity };

@@ -45,7 +45,6 @@ const OPTIONS = Object.keys({ ttlMs: true, waitMs: true, deadlineMs: true } sati
 export const LOCK_TTL_MS = 10_000;
 /** The minimum TTL of a lock's record. The record of an abandoned lock expires after this long. */
 const KEPT_MS = 3_600_000;
-/** The first and the longest backoff between attempts to acquire a lock. */
 const PAUSE = { firstMs: 10, maxMs: 250 };
 
 export function createLocks(

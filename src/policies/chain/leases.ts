@@ -44,7 +44,6 @@ export function createLeases(kit: PolicyKit): Leases {
   let sweep: TimerHandle | null = null;
   kit.hooks.holds?.("requests that wait for a lease", () => waiting.length);
 
-  /** Removes and returns the waiting requests that arrived before `monoMs`. */
   function takeBefore(monoMs: number): typeof waiting {
     const taken = waiting.filter(({ sinceMs }) => sinceMs < monoMs);
     waiting = waiting.slice(taken.length);

@@ -16,7 +16,6 @@ const PART = 16;
 
 export interface Command extends Pick<CacheRecord, "key" | "value" | "expireAtMs" | "operation"> {
   readonly kind: (typeof KINDS)[number];
-  /** The node that the client is connected to. */
   readonly node: string;
   readonly incarnation: number;
   /** The sequence number that identifies duplicates of this write. See `sessions.ts`. */
@@ -247,7 +246,6 @@ export function readResults(
   }
 }
 
-/** Cuts rows into batches that fit into a frame. */
 export function inBatches(all: readonly Row[], send: (rows: Json[], records: CacheRecord[]) => void): void {
   let rows: Json[] = [];
   let records: CacheRecord[] = [];

@@ -170,7 +170,6 @@ export class Group implements ReplicaOwner {
     request?.done(result, request);
   }
 
-  /** Sends a command that has no result, once. */
   notify(id: number, command: Command): void {
     this.send({ id, command, done() {} });
   }
@@ -361,7 +360,6 @@ export class Group implements ReplicaOwner {
     }
   }
 
-  /** Looks for a leader as if a command were waiting. */
   demandLeader(): void {
     const { clock, timing } = this.shared.kit;
     this.leaderNeededUntilMs = clock.now().monoMs + LEADER_DEMAND * timing.retryMs;

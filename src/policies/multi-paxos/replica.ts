@@ -20,7 +20,6 @@ import { type Body, failInvariant, isQuorum, type GroupKit, Round } from "./roun
 import type { Stalls } from "./stalls.ts";
 import { isTerm, startOf, termAt, termOf } from "./terms.ts";
 
-/** The latest leader that a node knows of. */
 export interface View {
   readonly leader: string | null;
   readonly term: number;

@@ -82,7 +82,6 @@ export function isDue({ kit, pace }: GroupKit, beganMs: number, sentMs: number, 
 }
 
 export class Round {
-  /** By node, the responses that acknowledged the request. */
   readonly acks = new Map<string, RoundReply>();
   readonly began: Instant;
   hasQuorum = false;

@@ -22,7 +22,6 @@ export interface Alone {
   ): { readonly result: Result } | undefined;
 }
 
-/** @param isFree whether no operation is changing the key */
 export function createAlone(
   { self, catchUp, hooks, incarnation, isDurable, keep, membership, onStop, store }: PolicyKit,
   ballots: Ballots,

@@ -7,7 +7,6 @@ export class LastKeys<Value> {
   /** A key maps to undefined once its value has been taken. */
   private readonly values = new Map<string, Value | undefined>();
   private keys: string[] = [];
-  /** The index of the oldest key, once the ring is full. */
   private firstPlace = 0;
 
   constructor(countMax: number) {

@@ -38,7 +38,6 @@ interface Attempt<Result> {
   readonly result: Result;
 }
 
-/** @param lowest returns a counter below which the key's ballots are rejected, as far as this node knows */
 export function createRegister(
   kit: PolicyKit,
   proposer: Proposer,

@@ -10,7 +10,6 @@ import { compareVersions, type Version } from "../../base/version.ts";
 import { LastKeys } from "./last-keys.ts";
 
 interface SameEnd {
-  /** The versions that share this expiry time, newest first. */
   readonly versions: readonly Version[];
   readonly expireAtMs: number;
 }

@@ -49,7 +49,6 @@ export function createSharedReads<Answer>(
     });
   }
 
-  /** Lets the first waiting reader send a request on behalf of all of them. */
   function askForAll(key: string, line: ReadQueue<Answer>): void {
     line.patience?.cancel();
     line.patience = null;

@@ -32,7 +32,6 @@ export type PrimaryReply =
   /** A redirect: the responder does not lead the key, and `leader` should. */
   | { readonly outcome: "elsewhere"; readonly leader: string };
 
-/** A replica's response to a request to follow a leader, or to store one of its writes. */
 export type Following =
   | { readonly outcome: "follows" }
   | { readonly outcome: "full" }
@@ -69,7 +68,6 @@ export function readFollowing({ body }: PolicyReply): Following | null {
   return outcome === "follows" || outcome === "full" ? { outcome } : null;
 }
 
-/** Reads the epoch in which the sender wants to lead. */
 export function readEpoch({ body }: PolicyRequest): number | null {
   return isObject(body) && isCount(body["epoch"]) ? body["epoch"] : null;
 }

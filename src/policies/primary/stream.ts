@@ -19,7 +19,6 @@ import { heapBytesOf } from "../../base/records/record-bytes.ts";
 import { COPIES_HEAP_BYTES } from "../../storage/store/heap-budget.ts";
 
 export interface WriteStream {
-  /** @param operation the id of the operation that wrote the record, for the audit log */
   push(to: readonly string[], record: CacheRecord, base: Version | null, operation: string): void;
   /** Stops replicating the key's write if it is older than `epoch`, in which another node led the key. */
   drop(key: string, epoch: number): void;
@@ -39,7 +38,6 @@ export function createWriteStream({ kit, onRefused }: WriteStreamHost): WriteStr
   const { rpc, timing, hooks } = kit;
   const writes = new Map<string, StreamedWrite>();
   const keysMax = sizeOf(hooks, "writesUnderWay");
-  /** The maximum number of writes that are resent in one round. */
   const burst = sizeOf(hooks, "writesPerRound");
   const roundsMax = Math.max(1, Math.floor(timing.repairMs / timing.retryMs));
   let round = 0;

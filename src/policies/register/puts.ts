@@ -38,7 +38,6 @@ export function createPuts(
   { change }: { readonly change: (operation: Operation, decide: Decide<void>) => Promise<void> },
   hooks: Pick<Hooks, "holds"> = {},
 ): Put {
-  /** For each key, the batch that further writes may join. */
   const open = new BriefMap<string, PutBatch>();
   hooks.holds?.("writes that others may join", () => open.size);
 

@@ -81,7 +81,6 @@ export function createReconfiguration(options: ReconfigurationOptions): Reconfig
 class ChangeCoordinator implements Reconfiguration {
   private readonly options: ReconfigurationOptions;
   private readonly host: QuorumCallHost;
-  /** The highest ballot counter that this node has issued or seen. */
   private lastBallot = 0;
 
   constructor(options: ReconfigurationOptions) {

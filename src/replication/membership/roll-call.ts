@@ -95,7 +95,6 @@ export class RollCall implements PendingCall {
   }
 }
 
-/** Whether both statuses show the same incarnation, missing the same peers. */
 export function isSame(before: Standing | null | undefined, after: Standing | null): boolean {
   if (before === undefined || before === null || after === null) return before === after;
   const { incarnation, missing } = after;

@@ -49,7 +49,6 @@ const WATCHES_MAX = COPIES_HEAP_BYTES / 256;
 interface Channel {
   /** The channel's id, which is unique within this incarnation of the replica. */
   readonly id: number;
-  /** The incarnation of the peer. */
   readonly holder: number;
   sequence: number;
   /** By key, the version that the peer has a copy of. */

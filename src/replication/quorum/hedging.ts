@@ -63,7 +63,6 @@ export function createHedging({ state, clock, percentile, usualMs, hooks }: Hedg
   };
 }
 
-/** Orders nodes by health and latency. This node has no `NodeInfo`, and counts as the nearest. */
 function compareNodes(a: NodeInfo | undefined, b: NodeInfo | undefined): number {
   const ranks = (a === undefined ? 0 : RANK[a.status]) - (b === undefined ? 0 : RANK[b.status]);
   return ranks !== 0 ? ranks : (a?.avgLatencyMs ?? 0) - (b?.avgLatencyMs ?? 0);

@@ -44,7 +44,6 @@ export class Sending {
     return this.askedMs?.[place] === null;
   }
 
-  /** Sends the request to the target, unless that is this node. */
   to(target: string): void {
     const { self, hedging, rpc } = this.host;
     if (target === self) return;

@@ -82,11 +82,9 @@ export function createHealthProcess(
   });
 }
 
-/** One ping to every peer, and the results so far. */
 class PingRound implements PendingCall {
   readonly peers: Peers;
   readonly request: number;
-  /** The latency of each peer that has responded, by its index. */
   readonly latencies: (number | undefined)[] = [];
   readonly failures = new Map<string, string>();
   private readonly sentMs: number;

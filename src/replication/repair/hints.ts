@@ -21,7 +21,6 @@ const LONG_VALUE = 65_536;
 /** The slowest transfer rate at which a peer still counts as reachable. */
 const CHARACTERS_PER_MS_MIN = 16;
 
-/** Delivers hints to their replicas, and retries until they acknowledge them. */
 export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
   const { ttl, hints, hooks, membership, timing } = kit;
   let round: HintRound | null = null;
@@ -79,7 +78,6 @@ interface SentHint {
   readonly sentMs: number;
 }
 
-/** The hints that were sent in one round and are not yet acknowledged. */
 class HintRound implements PendingCall {
   private readonly sent = new Map<number, SentHint>();
   readonly confirmed = new Set<string>();

@@ -31,7 +31,6 @@ export interface PullHost {
   readonly evictions?: EvictionLog | undefined;
   /** The highest counter that this node has promised not to vote for; 0 for none. */
   readonly promised: () => number;
-  /** Called with the number of records that a peer has just fetched. */
   readonly onFetched?: (count: number) => void;
   readonly hooks: Hooks;
   readonly clock: Clock;

@@ -22,7 +22,6 @@ export class PullSession implements PendingCall {
   readonly peer: string;
   /** True if the pull has advanced since the caller last reset this flag. */
   hasProgressed = false;
-  /** True while a received page is being stored. */
   isTakingOver = false;
   isOver = false;
   readonly beganMs: number;
@@ -56,7 +55,6 @@ export class PullSession implements PendingCall {
     rpc.expect(this.request.request, this);
   }
 
-  /** Returns a number that increases whenever the pull advances. */
   progress(): number {
     return this.request.request + (this.byTrees?.answered ?? 0);
   }

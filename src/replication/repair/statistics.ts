@@ -5,7 +5,6 @@ import {
   somewhereWithin,
 } from "./background.ts";
 
-/** Writes the statistics into the audit log, every round. */
 export function createStatisticsProcess(kit: BackgroundKit): BackgroundProcess {
   const { statisticsMs } = kit.timing;
   return createPeriodicProcess({

@@ -39,7 +39,6 @@ const SETTLED_MAX = HEAP_BYTES / 2048;
 
 export interface CollectionStep {
   readonly dropped: number;
-  /** True if more work is ready now. */
   readonly isMore: boolean;
   /** True if more work will be ready soon. */
   readonly isWaiting?: boolean;

@@ -43,11 +43,9 @@ export class TreeSession implements PendingCall {
   private namedInVain = 0;
   /** True if this node has received a missing record since the session last started at the root. */
   private hasGained = false;
-  /** False if a record could not be stored. */
   private isWhole = true;
   private readonly compared: ((isNamed: boolean) => void) | null;
 
-  /** @param before the last session with this peer */
   constructor(host: PullHost, peer: string, before?: TreeSession) {
     this.host = host;
     this.beganMs = host.clock.now().monoMs;
@@ -215,7 +213,6 @@ export function answerTree(host: PullHost, from: string, request: TreeRequest): 
   };
 }
 
-/** Responds with the records of the requested keys, stopping when the page is full. */
 export function answerFetch(host: PullHost, request: FetchRequest): PullReply {
   const records: CacheRecord[] = [];
   let characters = 0;

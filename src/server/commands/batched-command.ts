@@ -12,7 +12,6 @@ import { hasSeveralKeys, isChange, KeyPlan, type Plan, planFor } from "./plan.ts
 /** This many bytes of arguments add as much weight to a command as one more key. */
 const LENGTH_PER_KEY = 256;
 
-/** @throws Failure if the arguments are invalid */
 export function keyPlanOf(
   host: CommandSources,
   command: KeyCommand,
@@ -30,7 +29,10 @@ export function weightOf(words: readonly Text[]): number {
   return Math.floor(length / LENGTH_PER_KEY);
 }
 
-/** Call it before a command runs key by key although transactions are atomic. @throws Failure if the server rejects split writes */
+/**
+ * Call this before a command runs key by key under a policy that normally runs it atomically. @throws Failure if the server
+ * rejects split writes
+ */
 export function admitSplit({ splitGuard }: ServerHost, plan: Plan): void {
   if (hasSeveralKeys(plan) && plan.uses.some(isChange)) splitGuard.admit();
 }
@@ -47,7 +49,6 @@ export class BatchedCommand extends LateReply implements BatchJob<Reply> {
   private readonly nowMs: number;
   private readonly startedMs: number;
 
-  /** @throws Failure if the arguments are invalid */
   constructor(host: ServerHost, client: Client, name: string, command: KeyCommand, words: readonly Text[]) {
     super();
     this.host = host;

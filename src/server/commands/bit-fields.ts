@@ -18,7 +18,7 @@ type Fit = (value: bigint, field: BitField) => bigint | null;
 
 interface Step {
   readonly field: BitField;
-  /** Absent for a GET step. */
+  /** The value to set or add. Absent for a GET step. */
   readonly write?: { readonly value: bigint; readonly isAdded: boolean; readonly fit: Fit };
 }
 

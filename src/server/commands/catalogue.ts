@@ -12,7 +12,6 @@ export type Command = { readonly name: string } & (
   | { readonly key: null; readonly plain: PlainCommand }
 );
 
-/** Returns the positions of the command's key arguments, or null if it has none. */
 function placesOf({ key, plain }: Command): KeyPlaces | null {
   if (key === null) return plain.keys ?? null;
   return { first: 1, last: key.step === undefined ? 1 : -1, step: key.step ?? 1 };
@@ -24,7 +23,6 @@ function flagsOf({ key, plain }: Command): readonly string[] {
   return plain?.keys?.last === "counted" ? [...flags, "movablekeys"] : flags;
 }
 
-/** The command's entry in COMMAND INFO: its name, arity, flags and key positions. */
 function entryOf(command: Command): Reply {
   const { arity } = command.key ?? command.plain;
   const places = placesOf(command);
@@ -42,7 +40,6 @@ function entryOf(command: Command): Reply {
   ];
 }
 
-/** Extracts the key arguments for COMMAND GETKEYS. */
 function keysIn(command: Command | undefined, words: readonly Text[]): readonly Text[] {
   if (command === undefined) throw new Failure("ERR Invalid command specified");
   const places = placesOf(command);

@@ -73,7 +73,6 @@ function ofType(name: Text): ClientFilter {
   return matches;
 }
 
-/** Parses the filter of CLIENT LIST. @throws Failure */
 export function listedBy([, , option, ...values]: readonly Text[]): ClientFilter {
   if (option === undefined) return () => true;
   const [first] = values;

@@ -1,4 +1,3 @@
-/** The CLIENT command, which inspects and controls the connections to this node. */
 import { nameOfEndpoint } from "../../cluster/endpoints.ts";
 import type { Client } from "../client.ts";
 import type { ServerHost } from "../host.ts";

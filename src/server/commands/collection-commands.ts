@@ -73,7 +73,6 @@ export function scanner(type: CollectionType): KeyCommand {
 const REPEATS_MAX = 100_000;
 const SAMPLE_LENGTH_MAX = 67_108_864;
 
-/** Parses the count argument of HRANDFIELD and SRANDMEMBER. @throws Failure */
 export function sampleCountOf(text: Text): number {
   const count = countOf(text);
   if (count >= -REPEATS_MAX) return count;

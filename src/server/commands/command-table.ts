@@ -1,4 +1,3 @@
-/** The table of all commands that the server supports. */
 import type { Text } from "../text.ts";
 import { type Command, createCatalogue } from "./catalogue.ts";
 import { BITS } from "./bits.ts";

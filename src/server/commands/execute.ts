@@ -23,7 +23,6 @@ export interface CommandSources {
 
 type Part = KeyStep<Reply>;
 
-/** The most keys of one command that are in flight at a time. */
 export const CONCURRENCY = 64;
 
 const only = ([reply = null]: readonly Reply[]): Reply => reply;

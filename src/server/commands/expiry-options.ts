@@ -21,7 +21,7 @@ const TTL_MS_MAX = 15_000_000_000_000;
 
 export interface ExpiryOption {
   readonly name: string;
-  /** Absent for an option without an argument, such as KEEPTTL or PERSIST. */
+  /** The option's time argument. Absent for an option without one, such as KEEPTTL or PERSIST. */
   readonly time?: Text;
 }
 

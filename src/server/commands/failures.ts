@@ -22,8 +22,8 @@ export function invalidExpiry(name: string): Failure {
 }
 
 /**
- * Programs may try again after CLUSTERDOWN, and clients of clusters do so by themselves: nothing has happened. After UNCERTAIN,
- * which only the cache has, it may have.
+ * Converts an error to a Redis error reply. CLUSTERDOWN means that nothing happened, so programs may retry, and Redis Cluster
+ * clients do so automatically. UNCERTAIN, which Redis does not have, means that the command may have taken effect.
  */
 export function failureOf(error: unknown): Failure {
   if (error instanceof Failure) return error;

@@ -53,8 +53,8 @@ export class Commands {
       return reply;
     } finally {
       if (reply instanceof Promise) reply.then(endCommand, endCommand);
-      // A key command has already started its reads, and the next command may start before it ends, so reset the flag now.
-      // Other commands may start their reads later.
+      // Reset CLIENT CACHING now for a key command: it has already started its reads, and the next command may start before it
+      // ends. Other commands may start their reads later, so reset it when they end.
       if (reply instanceof Promise && command?.key === null)
         reply.then(endCachingOverride, endCachingOverride);
       else endCachingOverride();
@@ -169,7 +169,6 @@ export class Commands {
   }
 }
 
-/** @throws Failure if the command is unknown, has the wrong arity, or is not allowed in the connection's state */
 function check(client: Client, words: readonly Text[], command: Command | undefined): void {
   if (command === undefined) throw unknownCommand(words);
   const { arity } = command.key ?? command.plain;

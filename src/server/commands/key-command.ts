@@ -22,7 +22,10 @@ export interface KeyCommand {
    * @throws Failure
    */
   readonly plan: (words: readonly Text[], nowMs: number, random: () => number) => Work;
-  /** Whether the command may set an expiry. If so, `plan` is called again at execution time, unless `isBlind` holds. */
+  /**
+   * Whether the command may set an expiry. If so, `plan` is called again at execution time, unless the command does not read the
+   * old value (`isBlind`).
+   */
   readonly setsExpiry?: boolean;
   /** Used instead of `plan` when the policy can change several keys atomically. @throws Failure */
   readonly together?: (words: readonly Text[]) => Plan;

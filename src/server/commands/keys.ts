@@ -1,4 +1,3 @@
-/** Commands that work on keys of any type, such as DEL, EXISTS and EXPIRE. */
 import { typeOf } from "../collection.ts";
 import { Failure } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
@@ -70,7 +69,6 @@ function expire(unitMs: number, isPoint: boolean): KeyCommand {
   };
 }
 
-/** @param format computes the reply for a key that has an expiry */
 function remaining(format: (expiry: Expiry, nowMs: number) => number): KeyCommand {
   return {
     arity: 2,

@@ -17,7 +17,6 @@ export interface Common {
   readonly matches: readonly Match[];
 }
 
-/** @throws Failure if the strings are too long */
 export function commonOf(one: Uint8Array, other: Uint8Array): Common {
   if (one.length * other.length > PAIRS_MAX) {
     throw new Failure(

@@ -17,7 +17,6 @@ import type { PlainCommands } from "./plain-command.ts";
 import { moving, type Plan, storing } from "./plan.ts";
 import { nextOf } from "./slot.ts";
 
-/** The source or destination of a move: a key, with the means to read and change it in its database. */
 interface KeyLocation {
   readonly key: string;
   readonly database: number;

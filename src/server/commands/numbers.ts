@@ -1,4 +1,3 @@
-/** Parsing and exact arithmetic for the integers and decimal numbers in commands. */
 import { Failure } from "../protocol/reply.ts";
 import { type Text, wordOf } from "../text.ts";
 import { notAnInteger } from "./failures.ts";
@@ -57,7 +56,6 @@ export function isDecimal(text: Text): boolean {
   }
 }
 
-/** @throws Failure if the text is not a number */
 export function isFiniteDecimal(text: Text): boolean {
   return decimalOf(text) !== null;
 }

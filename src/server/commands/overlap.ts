@@ -34,7 +34,10 @@ export function createOverlapOf(
 ): (client: Client, words: readonly Text[], isAlone: boolean) => Overlap {
   const { scripts, cache, pipelineOrder, batches } = host;
 
-  /** Only a compiled script may overlap. Others must be fetched from peers, or use up other commands' deadlines compiling. */
+  /**
+   * Whether this node has compiled the script. Only then may it overlap with other commands. Otherwise it must be fetched from
+   * peers or compiled, which would use up their deadlines.
+   */
   function isCompiled(command: string, script: Text): boolean {
     return scripts.isHere(command.startsWith("EVALSHA") ? wordOf(script).toLowerCase() : sha1(script));
   }

@@ -39,7 +39,6 @@ export interface PlainCommand {
   readonly isDeferred?: boolean;
   /** Whether the command runs immediately inside MULTI, instead of being queued until EXEC. */
   readonly isImmediate?: boolean;
-  /** Whether the command is allowed before authentication. */
   readonly isAllowedBeforeAuth?: boolean;
   /** Whether a RESP2 client may send the command while it has subscriptions. */
   readonly isAllowedWhileSubscribed?: boolean;

@@ -8,7 +8,7 @@ import type { Slot } from "./slot.ts";
 
 export interface KeyUse {
   readonly key: string;
-  /** See `KeyStep.kind`. An `overwrite` must happen regardless of the values of the other keys. */
+  /** How the key is used: see `KeyStep.kind`. An `overwrite` must happen regardless of the values of the other keys. */
   readonly kind: "read" | "time" | "write" | "overwrite";
   /** True if a script has read the key in addition to changing it. */
   isSeen?: boolean;
@@ -43,7 +43,6 @@ export function hasSeveralKeys({ uses }: Pick<Plan, "uses">): boolean {
   return uses.some(({ key }) => key !== uses[0]?.key);
 }
 
-/** The plan of a single-key command, which is the common case. */
 export class KeyPlan implements Plan {
   readonly uses: readonly [KeyStep<Reply>];
 

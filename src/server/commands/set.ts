@@ -11,7 +11,7 @@ type Condition = (slot: Slot) => boolean;
 interface SetOptions {
   readonly condition: Condition | null;
   readonly returnsOld: boolean;
-  /** Undefined for KEEPTTL, which keeps the key's current expiry. */
+  /** The new expiry. Undefined for KEEPTTL, which keeps the key's current expiry. */
   readonly expiry: Expiry | undefined;
 }
 
@@ -64,7 +64,8 @@ export const set: KeyCommand = {
     const { condition, returnsOld, expiry } = readOptions(words, nowMs);
     return condition === null && !returnsOld && expiry !== undefined && expiry.ttlMs > 0;
   },
-  // A SET whose expiry is in the past deletes the key, so it is unconditional although it is not blind.
+  // A SET whose expiry is in the past deletes the key. It stores no value, so `isBlind` is false, but it still does not depend on
+  // the old value.
   isUnconditional(words, nowMs) {
     const { condition, returnsOld, expiry } = readOptions(words, nowMs);
     return condition === null && !returnsOld && expiry !== undefined;

@@ -7,7 +7,6 @@ import type { KeyCommands } from "./key-command.ts";
 import { countOf, isInteger } from "./numbers.ts";
 import type { Slot } from "./slot.ts";
 
-/** Adds the members, and returns how many of them were new. */
 export function addTo(slot: Slot, members: readonly Text[]): number {
   const held = slot.collection("set");
   const next = withMembers(held, members);

@@ -80,7 +80,7 @@ async function move(database: Database, from: string, to: string, member: Text):
   const target = await read(database, to, (slot) => slot.collection("set"));
   if (valueOf(source, member) === null) return 0;
   if (from === to) return 1;
-  // Throws if the target is full.
+  // The result is unused. This call throws if the target set is full, before the member is removed from the source.
   withMembers(target, [member]);
   const expiry = await change(database, from, (slot) => {
     const held = slot.expiry;

@@ -33,7 +33,6 @@ export class Slot {
   /** The value as a program that embeds the cache sees it, or undefined if the key is missing. */
   value: unknown;
   expiry: Expiry;
-  /** The keyspace events that commands have caused on this key. */
   events = NO_EVENTS;
   private readonly version: string | null;
   private trail: { readonly key: string; readonly events: Trail } | null = null;
@@ -46,7 +45,7 @@ export class Slot {
     this.version = version;
   }
 
-  /** From now on, also appends this slot's events to the shared trail. */
+  /** From now on, also appends this slot's keyspace events to a list that several keys share. */
   noteIn(events: Trail, key: string): void {
     this.trail = { key, events };
   }
@@ -127,7 +126,6 @@ export class Slot {
     this.isChanged = true;
   }
 
-  /** Runs the work, and undoes its changes if it throws. */
   attempt<Result>(work: (slot: Slot) => Result): Result {
     const undo = this.saved();
     try {

@@ -13,7 +13,6 @@ import type { Slot } from "./slot.ts";
 
 const get: KeyCommand = { arity: 2, kind: "read", plan: () => (slot) => slot.text };
 
-/** @param by extracts the increment from the command's arguments */
 function counter(arity: number, by: (words: readonly Text[]) => bigint): KeyCommand {
   return {
     arity,

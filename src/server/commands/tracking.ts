@@ -1,4 +1,3 @@
-/** The CLIENT subcommands for client-side caching: TRACKING, CACHING, TRACKINGINFO and GETREDIR. */
 import type { Client, Tracker } from "../client.ts";
 import type { ServerHost } from "../host.ts";
 import { Failure, Members, OK, Pairs, type Reply } from "../protocol/reply.ts";

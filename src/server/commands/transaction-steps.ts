@@ -91,7 +91,10 @@ function isDividedOnOneKey(steps: readonly TransactionStep[]): boolean {
   return onKeys.length > 1 && onKeys.some(({ apart }) => !("parts" in apart));
 }
 
-/** The error of steps that ran key by key, if none of their writes was acknowledged. Without writes, their reads decide. */
+/**
+ * For a transaction that ran key by key: returns one error for all of it if every write failed in the cluster, and otherwise
+ * undefined. If it has no writes, its reads are checked instead.
+ */
 function commonFailure(
   steps: readonly TransactionStep[],
   replies: readonly Reply[],

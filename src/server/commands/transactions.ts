@@ -142,7 +142,8 @@ async function runAll(
       stepped.add(place);
     } else if (!isPostponed(words)) {
       if (isWatched) throw crossSlot();
-      // This command splits the transaction. No key command has run before the first split, so it can still be rejected.
+      // This command splits the transaction into parts. No key command has run before the first split, so the whole transaction
+      // can still be rejected.
       if (firstOnKeys < lastOnKeys && firstOnKeys <= place && place <= lastOnKeys) host.splitGuard.admit();
       await runBefore(place + 1);
     }
@@ -152,13 +153,11 @@ async function runAll(
   return replies;
 }
 
-/** Thrown when a watched key has changed, which aborts the transaction. */
 class WatchedKeyChanged extends Error {}
 
 const crossSlot = (): Failure =>
   new Failure("CROSSSLOT a transaction can watch one key, and then concerns that key alone");
 
-/** Runs the transaction only if no watched key has changed. */
 async function runWatched(
   host: ServerHost,
   client: Client,

@@ -21,7 +21,6 @@ const HASHES = 4_294_967_296;
 /** Any 64-bit cursor is accepted, even one from another server, and is mapped to some starting position. */
 const CURSORS = 18_446_744_073_709_551_616n;
 const PAGE_KEYS_MAX = 10_000;
-/** The page size for commands that iterate over all keys. */
 const STEP_KEYS = 2000;
 const RANDOM_AMONG = 16;
 /** The smallest page size for SCAN with MATCH. With smaller pages, most replies would be empty. */
@@ -101,20 +100,20 @@ async function randomKey(host: ServerHost, database: number): Promise<Reply> {
 }
 
 /**
- * Empties a database. Database 0 has no namespace generation to advance, so its keys are deleted one by one if they are few or no
- * bulk flush is available.
+ * Empties a database. Database 0 is no namespace and cannot be cleared like one, so its keys are deleted one by one if they are
+ * few or no bulk flush is available.
  */
 async function flush(host: ServerHost, database: number): Promise<void> {
   const namespace = namespaceOf(database);
   const named = namespace === undefined ? null : host.cache.namespace(namespace);
-  // A small store keeps the values of old generations, so on a full disk they must be deleted explicitly to free space.
+  // A small store does not free the values of a cleared namespace, so on a full disk delete them explicitly to free space.
   const { stats, records } = host.cache.getStateSnapshot();
   if (named !== null && stats.disk?.problem === "full" && records.size <= SIZES.recordsPerStep)
     await deleteEach(host, database, named).catch(() => {});
   try {
     if (named !== null) return await named.clear();
   } catch (error) {
-    // Starting a new generation needs free capacity, but deleting does not, so fall back to deleting each key.
+    // Clearing a namespace needs free capacity, but deleting a key does not, so fall back to deleting each key.
     if (!(error instanceof StoreFullError)) throw error;
   }
   const flusher = named === null ? flusherOf(host.cache) : null;

@@ -21,7 +21,7 @@ const VERSION = 9;
 const VERSION_BYTES = 2;
 const CHECKSUM_BYTES = 8;
 
-/** Markers that replace a string's length: these for an integer of 1, 2 or 4 bytes, and `PACKED` for LZF data. */
+/** The marker bytes that replace a string's length if it is stored as an integer, each with the integer's size in bytes. */
 const INTEGER_BYTES: Readonly<Record<number, 1 | 2 | 4>> = { 0xc0: 1, 0xc1: 2, 0xc2: 4 };
 const LIMITS = { 1: 0x80, 2: 0x8000, 4: 0x80000000 };
 const PACKED = 0xc3;

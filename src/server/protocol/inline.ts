@@ -4,7 +4,6 @@ import { ProtocolError } from "./protocol-error.ts";
 
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", b: "\b", a: "\u0007" };
 
-/** @throws ProtocolError when a quote is not closed */
 export function splitInline(line: Buffer): Text[] {
   // Latin-1 maps each byte to one character.
   const text = line.toString("latin1");

@@ -9,7 +9,6 @@ import { splitInline } from "./inline.ts";
 import { ProtocolError } from "./protocol-error.ts";
 
 export interface Request {
-  /** The name of the command and its arguments. */
   readonly words: readonly Text[];
   /** The total size of the arguments that were discarded for being too long, or 0 if the request is complete. */
   readonly droppedBytes: number;
@@ -45,7 +44,6 @@ export class RequestReader {
   isTrusted = false;
   private readonly limits: RequestLimits;
   private readonly take: (request: Request) => void;
-  /** The received chunks that have not been parsed yet. */
   private rest: Buffer[] = [];
   private restBytes = 0;
   /** The number of buffered bytes needed before parsing can continue. */
@@ -69,10 +67,9 @@ export class RequestReader {
     return { unread: this.restBytes, words: this.heldBytes };
   }
 
-  /** The memory that the unfinished command takes. */
   get bytes(): number {
     const { words, rest } = this;
-    // `heldBytes` includes the announced length of the argument that is still arriving.
+    // Subtract the announced length of the argument that is still arriving, which `heldBytes` includes.
     const wordBytes = this.heldBytes - Math.max(0, this.length) + WORD_OVERHEAD_BYTES * words.length;
     return wordBytes + this.restBytes + PIECE_OVERHEAD_BYTES * rest.length;
   }

@@ -64,7 +64,7 @@ class LuaScript implements Script {
   private readonly state = createState();
   /** The registry index of the compiled script. */
   private readonly compiled: number;
-  // Each run resets the following fields.
+  // Runs the script's `redis.call` commands. This field and the following ones are reset for each run.
   private command: RunCommand = () => null;
   private protocol: ProtocolVersion = 2;
   private steps = 0;

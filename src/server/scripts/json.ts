@@ -35,7 +35,6 @@ function typeNameOf(state: LuaState, type: number): string {
   return Buffer.from(lua["lua_typename"](state, type) as Uint8Array).toString();
 }
 
-/** Raises a Lua error unless the function was called with exactly one argument. */
 function requireOne(state: LuaState, name: string): void {
   if (lua["lua_gettop"](state) !== 1) fail(state, `bad argument #1 to '${name}' (expected 1 argument)`);
 }

@@ -14,7 +14,6 @@ export interface KeptScripts {
   /** Whether the script is cached on this node, so that `called` returns synchronously. */
   isHere(name: string): boolean;
   has(name: string): Promise<boolean>;
-  /** Empties the script cache on all nodes. */
   clear(): Promise<void>;
   size(): number;
   stop(): void;

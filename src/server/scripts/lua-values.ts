@@ -1,4 +1,3 @@
-/** Converts between the server's arguments and replies and Lua values. */
 import fengari, { type LuaState } from "fengari";
 import type { ProtocolVersion } from "../protocol/reply-writer.ts";
 import { Decimal, Failure, Members, PairList, Pairs, type Reply, Verbatim } from "../protocol/reply.ts";

@@ -10,7 +10,6 @@ const { lua, lauxlib } = fengari;
 const WHOLE = /^[\t-\r ]*([+-]?)([\da-z]+)[\t-\r ]*$/i;
 const BASE_MAX = 36;
 
-/** Installs our versions of `tonumber`, `math.max` and `math.min`. */
 export function setNumberFunctions(state: LuaState): void {
   lua["lua_register"](state, bytes("tonumber"), toNumber);
   lua["lua_getglobal"](state, bytes("math"));

@@ -39,7 +39,6 @@ function isTracked({ prefixes, mode, hasCachingOverride }: Tracker): boolean {
   return prefixes === null && (mode === "all" || (mode === "optin") === hasCachingOverride);
 }
 
-/** @param keyed the operations on the client's selected database */
 export function trackedKeysOf(
   cache: Pick<Cache, "subscribe">,
   tracking: Tracking,
@@ -72,7 +71,8 @@ export function trackedKeysOf(
       if (++started === 1) noteOwnOperation(tracker, (first = event.operation));
     });
     const working = work();
-    // In a namespace the operation starts asynchronously, so another client's write to the key may be mistaken for it.
+    // Whether the write's operation id is known. In a namespace the operation starts asynchronously, so another client's write to
+    // the key may be mistaken for it.
     const isIdentified = started > 0;
     if (isIdentified) endNoting();
     try {

@@ -18,7 +18,7 @@ const CHANNEL = "__redis__:invalidate";
 const FLUSHED = "flushed";
 /** Changes are collected for this long, so that one invalidation message can carry many keys. */
 const COALESCE_MS = 5;
-/** The most keys that are invalidated by name before a notice that everything has changed. */
+/** Before a client is told to discard everything, up to this many of its recently read keys are invalidated by name. */
 const RECENT_KEYS_MAX = 1024;
 
 /** Encodes a text with one character per byte, so that `startsWith` compares byte prefixes. */
@@ -176,8 +176,8 @@ export class Tracking {
     void this.clock.sleep(ms(COALESCE_MS)).then(() => {
       if ([...this.listeners].every((client) => this.flushed.has(client))) this.changed = [];
       for (const [client, wasCertain] of this.flushed) {
-        // On this notice, node-redis does not discard a reply that it is still processing, and would then keep that value
-        // for ever. It does discard the reply if the key is named first.
+        // When told to discard everything, node-redis keeps a reply that it is still processing, and would cache that value
+        // forever. It does discard the reply if the key is invalidated by name first.
         const recent = this.keys.lastRead(client, RECENT_KEYS_MAX);
         if (recent.length > 0) this.invalidate(client, recent.map(clientKeyOf));
         this.invalidateAll(client, wasCertain);

@@ -47,7 +47,6 @@ export class RecencyMap<Value> {
     return this.values[slot];
   }
 
-  /** Returns the key's value without marking the key as used. */
   peek(key: string): Value | undefined {
     const slot = this.slots.get(key);
     return slot === undefined ? undefined : this.values[slot];

@@ -109,7 +109,6 @@ export class StoreWriter {
     if (record.key === LOG_KEY) this.entryPosition = positionOf(record);
   }
 
-  /** Frees expired values and evicts others as needed, then commits. */
   commitWrites(draft: Draft, written: readonly CacheRecord[], nowMs: number): void {
     this.freeEntry(draft);
     this.freeExpired(draft, nowMs, FREED_PER_WRITE * written.length);
@@ -199,7 +198,6 @@ export class StoreWriter {
     this.freeValue(draft, LOG_KEY);
   }
 
-  /** Returns whether more expired values remain. */
   freeExpired(draft: Draft, nowMs: number, countMax: number): boolean {
     const valueEndMs = this.capacity.isHeapShort(draft.records) ? nowMs : nowMs - this.freeAfterMs;
     if (draft.records.valueEndMs > valueEndMs) return false;

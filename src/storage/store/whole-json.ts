@@ -29,7 +29,6 @@ export function jsonOf(
   throw refusal(`${walk.place()} cannot be kept as JSON: ${loss}; ${advice}`);
 }
 
-/** One object or array on the path from the root to the part being checked. */
 interface Level {
   readonly object: Readonly<Record<string | number, unknown>>;
   /** The object's property names, or null for an array. */

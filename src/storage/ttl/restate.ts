@@ -1,7 +1,6 @@
 import type { CacheRecord } from "../../base/record.ts";
 import type { Message } from "../../base/messages.ts";
 
-/** Converts times on a sender's clock to times on the receiver's clock. */
 export interface Restating {
   /** Converts an expiry time to the receiver's clock. The result may be early, but never late. */
   readonly deadline: (deadlineMs: number) => number;

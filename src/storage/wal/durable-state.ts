@@ -18,7 +18,6 @@ export class LoggedState implements DurableState {
   value: Json;
   /** The JSON of `value`, as it is written to the log. */
   text: string | undefined;
-  /** How often `text` has changed. */
   revision = 0;
   private readonly log: Pick<RecordLog, "keepLife"> | null;
 

@@ -19,7 +19,6 @@ export interface EvictionLog {
 
 export interface EvictionLogOptions {
   readonly clock: Clock;
-  /** The store's record of the key. */
   readonly peek: (key: string) => CacheRecord | undefined;
   readonly write: (stubs: readonly CacheRecord[], done: (isKept: boolean) => void) => void;
 }

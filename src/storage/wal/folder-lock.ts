@@ -19,7 +19,6 @@ export class FolderInUseError extends Error {}
 
 const OWNER = /^owner-(\d+)$/;
 const SOCKET = /^socket-[\da-f]+$/;
-/** The connection errors which show that no process is listening on a socket. */
 const NO_LISTENER_CODES: ReadonlySet<string> = new Set(["ECONNREFUSED", "ENOENT"]);
 
 /**

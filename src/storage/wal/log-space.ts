@@ -92,7 +92,6 @@ export class LogSpace {
     return this.estimate(live) > Math.max(RESERVE.smallBytes, this.liveAtReservation * RESERVE.growsAt);
   }
 
-  /** Returns the reserve size to request from `DiskReserve.resize`, and remembers it. */
   nextReservation(live: LiveSize): { readonly bytes: number; readonly bytesMin: number } {
     const bytesMin = (this.liveAtReservation = this.estimate(live));
     return { bytes: bytesMin > RESERVE.smallBytes ? Math.ceil(bytesMin * RESERVE.factor) : 0, bytesMin };

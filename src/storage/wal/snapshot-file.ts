@@ -1,4 +1,3 @@
-/** Reads and writes snapshot files. A file is written atomically, and read in chunks. */
 import { dirname } from "node:path";
 import { CacheError, InvalidArgumentError, messageOf } from "../../base/errors.ts";
 import { COMPUTER, type Computer, type OpenFile } from "./file-system.ts";
@@ -16,11 +15,6 @@ export interface SnapshotFiles {
    * @throws InvalidArgumentError, DiskError, or any error that `parts` throws
    */
   write(path: string, suffix: string, parts: AsyncIterable<string>): Promise<void>;
-  /**
-   * Reads a file in chunks of up to `bytesPerPart` bytes.
-   *
-   * @throws DiskError
-   */
   read(path: string, bytesPerPart: number): AsyncIterable<Uint8Array>;
 }
 

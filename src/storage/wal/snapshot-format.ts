@@ -121,7 +121,6 @@ function checksumText(text: string): string {
   return checksumOf(bytes, 0, bytes.length).toString(16).padStart(CHECKSUM_DIGITS, "0");
 }
 
-/** Parses a line, or returns undefined if its checksum does not match. */
 function contentOf(line: string): Content | undefined {
   const text = line.slice(CHECKSUM_DIGITS + 1);
   return line === `${checksumText(text)} ${text}` ? (JSON.parse(text) as Content) : undefined;

@@ -24,9 +24,7 @@ export interface LongValueOptions {
   readonly clock: Pick<Clock, "now">;
   /** The limit on the total length of all keys' latest values. Earlier values may take half as much again. */
   readonly charactersMax: number;
-  /** The delay before a missing value is requested again. */
   readonly retryMs: number;
-  /** The longest time that a message is held back. */
   readonly heldMsMax: number;
 }
 

@@ -15,7 +15,6 @@ export interface PendingCalls<Call> {
   get(request: number): Call | undefined;
   delete(request: number): void;
   all(): Call[];
-  /** Counts the waiting calls with numbers up to `request` that satisfy `counts`. */
   countUpTo(request: number, counts?: (call: Call) => boolean): number;
   clear(): void;
 }

@@ -150,10 +150,8 @@ class RpcEndpoint {
   readonly pending: PendingCalls<PendingCall>;
   /** For each peer that has sent a frame, the latest wire version that both nodes support. */
   private readonly spoken = new Map<string, number>();
-  /** For each peer, the bound set by `ignoreUpTo`. */
   readonly ignored = new Map<string, { readonly incarnation: number; readonly request: number }>();
   isStopped = false;
-  /** Created when the first long value is sent or received. */
   private longValues: LongValues | null = null;
 
   constructor(options: RpcOptions, rpc: Pick<Rpc, "incarnation" | "nextRequest">) {
