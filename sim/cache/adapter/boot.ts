@@ -45,7 +45,7 @@ import { withLargeStore } from "./large-store.ts";
 import { knownFaults } from "./uses.ts";
 import { unmetered } from "./work-meter.ts";
 
-/** A plan's keys have up to 1024 characters, each of up to three bytes. */
+/** The longest key in bytes. A plan's keys have up to 1024 characters, each of up to three bytes. */
 const KEY_BYTES_MAX = 3072;
 
 type Ending = ReturnType<typeof createEnding>;
@@ -82,7 +82,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     listen?.(cache);
     return performerFor(cache);
   };
-  // Report the memory loss on the node's behalf, since the node itself may never detect it.
+  // Tell the run that a node without a log has lost its memory in a restart, since the node itself may never detect that.
   if (!incarnation.isKept && machine.incarnation > 1 && policy.promisesUntil?.["memory-lost"] !== undefined) {
     machine.hooks.sometimes("memory-lost");
   }
@@ -98,12 +98,11 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   }
   if (journal !== null) {
     const requireAll = requireKept(machine, plan, incarnation.graceMs);
-    // A single node on a replaced or damaged disk has no peer to catch up from, so it may serve immediately without its old
-    // records.
+    // A single node whose disk was replaced or damaged has no peer to copy its records from, so it may start without them.
     const hasLostOnlyDisk =
       plan.cluster.machines.length === 1 && (machine.disk.number > 1 || hasRotted(plan, machine));
     const performerAfter = (cache: Cache) => {
-      // If this check rejects, the node keeps running, and the run violates `no-unhandled-rejection`.
+      // If `requireAll` finds a missing record, the node keeps running, and the run violates `no-unhandled-rejection`.
       if (!hasLostOnlyDisk) void unmetered((nowMs: number) => requireAll(cache, nowMs))(incarnation.nowMs());
       void journal.folder?.requireOwn();
       return performerOf(cache);

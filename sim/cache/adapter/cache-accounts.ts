@@ -20,7 +20,10 @@ const UNCOUNTED: ReadonlySet<string | null> = new Set([STARTING, "stopped"]);
 const isSuccess = ({ result }: Operation): boolean => result === "ok";
 const isFailure = ({ result, error }: Operation): boolean => result !== "ok" && !UNCOUNTED.has(error ?? null);
 
-/** `compareAndSet` is in both lists: a client that knows no version may do a lookup instead of a write. */
+/**
+ * The operations that may count as reads. `compareAndSet` is among them, because a client that knows no version only looks the
+ * key up.
+ */
 const READS = ["get", "compareAndSet", "getOrLoad"] as const;
 const WRITES = ["set", "delete", "touch", "compareAndSet"] as const;
 
@@ -116,7 +119,7 @@ export function talliesOf(cache: Cache): Tally[] {
   }
   for (const kind of ERROR_KINDS) {
     if (failuresByKind === undefined) break;
-    // The error of an abandoned load does not show whether one of its reads or writes failed.
+    // A failed load may or may not be counted, because its error does not show whether one of its reads or writes failed.
     const counts = ({ kind: asked, error }: Operation): boolean | "perhaps" =>
       asked === "getOrLoad" ? "perhaps" : error === kind;
     const count = failuresByKind[kind] ?? 0;
@@ -149,13 +152,13 @@ export function talliesOfServer({ hits, misses }: Pick<ServerCounts, "hits" | "m
 }
 
 /**
- * The bound on open background requests: a fixed number, plus a number per node. A change feed subscriber polls every node, and
- * every node may poll it. Each poll also has a timer at both ends.
+ * How many background requests a node may have open: a fixed number, plus a number for each node in the cluster. The second part
+ * is for the change feed, in which nodes poll each other.
  */
 const REQUESTS = { ofAll: 3, ofEach: 1 };
 /**
- * The bound on timers. The fixed part covers five background tasks, near copy renewal, and a cluster's pings, DNS lookups and
- * maintenance.
+ * How many timers an idle node may have: a fixed number, plus two for each node, since a change feed poll has a timer at both
+ * ends. The fixed number covers five background tasks, near copy renewal, and a cluster's pings, DNS lookups and maintenance.
  */
 const TIMERS = { ofAll: 9, ofEach: 2 };
 
@@ -292,15 +295,15 @@ function diskFailuresIn({ disk }: Stats, { faults }: Pick<Plan, "faults">): numb
 }
 
 /**
- * Whether the node lacks capacity for the progress check's write, which is a delete if full nodes reject writes, and otherwise a
- * set.
+ * Whether the node is too full for the write with which the simulator checks progress. That write is a delete if full nodes
+ * reject new values, and otherwise a set.
  */
 export function isFull(cache: Cache, plan: Pick<Plan, "thresholds" | "protocol">): boolean {
   const { recordsMax, stubsMax = 0 } = plan.thresholds ?? {};
   if (recordsMax === undefined) return false;
-  // Under the "groups" protocol, a delete clears a namespace. That writes a value, which may not use the reserve.
+  // A full node has spare capacity for deletes. But the "groups" protocol deletes by writing a value, which cannot use it.
   const share = refuses(plan) && plan.protocol !== "groups" ? RESERVE : 1;
-  // Being full excuses failed operations, so count the records here instead of trusting the node's own count and limit.
+  // A full node's failed operations are excused, so count its records here instead of trusting its own count and limit.
   return [...cache.getStateSnapshot().records.values()].length >= (recordsMax + stubsMax) * share;
 }
 
@@ -326,7 +329,7 @@ export function usageOf(
   };
   return cache.getUsage().map(({ what, level, max: reportedMax }) => {
     const max = Math.min(reportedMax, planned[what] ?? Infinity);
-    // A node that evicts also has a reserve above its record limit, for tombstones.
+    // A node that evicts may also exceed its record limit, because it keeps spare capacity for tombstones.
     const mayBeFull = refuses(plan) || (evicts(plan) && what === "records");
     return { name: NAMES[what], level, max: mayBeFull ? boundWhereFull(what, max, holderCount) : max };
   });
@@ -365,12 +368,12 @@ function longestIn({ latencies = {} }: Stats): number {
 
 /** The factor by which a full node may exceed its limit, to store deletions and records that its peers already hold. */
 const RESERVE = 1.5;
-/** The size of a key plus the longest client value. The last accepted record may exceed the byte limit by this much. */
+/** The most by which a node's last accepted record can exceed the byte limit: a key plus the longest value that clients write. */
 const LAST_BYTES = 20;
 
 function boundWhereFull(what: keyof typeof NAMES, max: number, holderCount: number): number {
   if (what === "bytes") return max * RESERVE * holderCount + LAST_BYTES;
-  // A node accepts a record while any of its reserve is left, so half of an odd limit is rounded up.
+  // Round up, because a node accepts another record as long as it is below `max * RESERVE`, which may be a fraction.
   return what === "records" ? Math.ceil(max * RESERVE) * holderCount : max;
 }
 

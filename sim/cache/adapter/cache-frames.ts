@@ -15,7 +15,7 @@ import { workOf } from "./message-work.ts";
 
 const [USUAL] = WIRE_FORMATS as readonly [WireFormat];
 const VERSION = WIRE_VERSION + 1;
-/** This message type stays unchanged in the future format, because it already ends with an optional field. */
+/** The one message type that the simulated future wire format leaves unchanged, because it already ends with an optional field. */
 const UNCHANGED = "pull-reply";
 
 /** A simulated future wire format, which appends one byte to almost every message. */
@@ -32,7 +32,6 @@ const LATER: WireFormat = {
   },
 };
 
-/** Every wire format that a simulated node may use. */
 export const ALL_FORMATS: readonly WireFormat[] = [...WIRE_FORMATS, LATER];
 
 /**

@@ -35,7 +35,7 @@ export function knownMembers(cache: Cache, watch: Pick<ChangeWatch, "standbysBes
     members: ids,
     ...(members.some(({ id }, index) => id !== ids[index]) && { names: members.map(({ id }) => id) }),
     ...(standbys.length > 0 && { standbys }),
-    // A machine that is a member under two names is still replacing its old identity.
+    // A machine that is listed twice has been renamed, and its old name has not been removed yet.
     isChanging: previous !== null || votes.accepted !== null || new Set(ids).size < ids.length,
   };
 }

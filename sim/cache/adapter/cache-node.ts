@@ -23,7 +23,6 @@ const RESTART_MS = 100;
 /** Startup errors that indicate a bug, since a correctly configured node never throws them. */
 const MISTAKES = [CacheError, ProblemError, TypeError, RangeError, ReferenceError];
 
-/** The functions through which the simulator inspects and stops a cache. */
 export interface Contents {
   readonly members: (cache: Cache) => KnownMembers | null;
   readonly hasRecovered: (cache: Cache) => boolean;

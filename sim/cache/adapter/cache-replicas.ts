@@ -17,7 +17,6 @@ import { storedKeyOf } from "./protocols.ts";
 /** The cache tolerates message delays up to this fraction of the grace period, so replicas may end that period this far apart. */
 const ENDING_SHARE = 1 / 8;
 
-/** The settings that determine when a record expires and is purged. */
 interface Ends {
   readonly graceMs: number;
   readonly clockSkewMs: number;

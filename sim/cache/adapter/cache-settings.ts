@@ -1,4 +1,7 @@
-/** The cache settings that a plan can set (intervals, thresholds and sizes), and the ranges from which small worlds draw them. */
+/**
+ * The cache settings that a plan can set (intervals, thresholds and sizes), and the ranges of their random values in "small
+ * worlds", which are runs with tiny limits.
+ */
 import type {
   DEFAULT_TIMING,
   Eviction,
@@ -101,7 +104,7 @@ const LIMITS = {
   logSlackBytes: "Bytes by which a journal may exceed twice its size after the last rewrite.",
 } satisfies Partial<Record<keyof Limits, string>>;
 
-/** Settings of the program that embeds the cache. */
+/** Settings of the application that embeds the cache. */
 const PROGRAM = {
   workPerTurn:
     "How many tasks a node runs before it yields to timers and messages. If set, the node uses the clock code of a real process.",
@@ -142,9 +145,9 @@ export const THRESHOLDS: Readonly<Record<string, string>> = {
 };
 
 const {
-  /** Not drawn: a replica that remembers fewer promises than there are concurrently changed keys rejects uncontested ballots. */
+  /** Never randomized: a replica that remembers too few Paxos promises would reject ballots even when no other proposer competes. */
   promisedKeys: _promisedKeys,
-  /** Not drawn: catching up by Merkle trees takes more round trips than most scenarios allow. */
+  /** Never randomized: with a small value, a node catches up through Merkle trees, which takes longer than most scenarios allow. */
   recordsPerStep: _recordsPerStep,
   ...DRAWN_SIZES
 } = SIZE_TEXTS;
@@ -153,8 +156,8 @@ const {
 const BYTES_OF_NO_RUN = 10_000_000;
 
 /**
- * Awkward names for small worlds. The machine names sort differently by code unit and by locale. Some keys look alike but differ,
- * and some collide with properties of `Object`.
+ * Awkward machine names and keys, for runs that test edge cases. The machine names sort differently by code unit and by locale.
+ * Some keys look alike but differ, and some collide with properties of `Object`.
  */
 const NAMES = {
   machines: [
@@ -245,7 +248,7 @@ export function mayLackCapacity({ thresholds = {} }: Plan): boolean {
   return recordsMax !== undefined || bytesMax < BYTES_OF_NO_RUN || shortPercent >= 100;
 }
 
-/** An expiry period shorter than any that a small world draws. */
+/** A period between scans for expired records that is shorter than any randomly chosen one. */
 const SOON_MS = 50;
 
 /** Settings that determine what an idle cluster's nodes may still hold, for the leak checks. */
@@ -254,7 +257,6 @@ export interface IdleAllowance {
   readonly forgetsSoon: boolean;
   /** The replication factor, or null if keys have no fixed replicas. */
   readonly replication: number | null;
-  /** Whether a disk may become full during the run. */
   readonly fillsDisks: boolean;
   /** The seed addresses under discovery. A node keeps calling those that are not members, with one timer each. */
   readonly addresses?: readonly string[];
@@ -294,12 +296,18 @@ export function evicts({ thresholds }: Pick<Plan, "thresholds">): boolean {
   return thresholds?.["stubsMax"] !== undefined;
 }
 
-/** Whether nodes are configured to evict, even if they never become full. They then share their hits, and fence off absent members. */
+/**
+ * Whether nodes use LRU eviction, even if they never become full. Such nodes report their cache hits to the other replicas, and
+ * reconfigure the cluster to exclude unreachable members.
+ */
 export function usesLru(plan: Pick<Plan, "thresholds" | "nodeOptions">): boolean {
   return evicts(plan) || plan.nodeOptions?.eviction === "lru";
 }
 
-/** Whether nodes announce expired and evicted values to the simulator. This is off with the Redis server, which subscribes itself. */
+/**
+ * Whether the simulator subscribes to the nodes' announcements of expired and evicted values. It does not with the Redis server,
+ * which has its own subscription.
+ */
 export function announces({ thresholds, protocol }: Pick<Plan, "thresholds" | "protocol">): boolean {
   return thresholds?.["announces"] !== undefined && protocol !== "redis";
 }

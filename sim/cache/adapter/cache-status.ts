@@ -25,8 +25,8 @@ export function createStatusWatch(): StatusWatch {
   let isWriteAlarmOn = false;
   let rejectedWrites = 0;
   /**
-   * Appends that hit a full disk, in the current and the previous polling interval. They count as rejected only after that, and
-   * not at all if the node has compacted its log by then, since it can then write again.
+   * The appends that hit a full disk, in the current and the previous polling interval. An append counts as a rejected write only
+   * when both intervals are over. It never counts if the node has compacted its log by then, since the node can then write again.
    */
   let withoutSpace = { latest: 0, earlier: 0 };
 

@@ -17,7 +17,7 @@ import { usesNearCopies } from "./uses.ts";
  * generation, which makes them expensive to collect.
  */
 export const JOURNAL_ENTRIES_MAX = 100;
-/** The log slack is small, so that most runs rewrite the write-ahead log a few times. */
+/** How far the write-ahead log may exceed its live data. This is small, so that most runs rewrite the log a few times. */
 export const LOG_SLACK_BYTES = 1000;
 
 export interface Incarnation {

@@ -19,8 +19,8 @@ export interface InsideSettings {
   /** The probes, crash points and states that trigger faults. */
   readonly awaited: readonly string[];
   /**
-   * Whether to reject API operations that need regular reads, because this run does not guarantee them. Null if the plan has no
-   * API operations.
+   * Whether API operations that must read the latest acknowledged write are rejected, because this run does not guarantee such
+   * reads. Null if the plan has no API operations.
    */
   readonly refusesApiOperations: boolean | null;
   readonly needsFuzzEntry: boolean;

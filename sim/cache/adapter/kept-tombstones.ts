@@ -16,9 +16,10 @@ const RESTARTS: ReadonlySet<FaultKind> = new Set(["crash", "crash-at", "crash-lo
 /** Returns the run time until which the cluster must remember every delete. */
 export function tombstonesKeptUntilMs(plan: Plan): number {
   const { cluster, faults, releases, timing } = plan;
-  // A flush deletes keys without tombstones. An earlier release cannot tell its peers that it has dropped none.
+  // Nothing is guaranteed after a flush, which deletes keys without tombstones, or under memory pressure. Nodes of an earlier
+  // release cannot tell their peers that they have kept all their tombstones.
   if (mayFlush(plan) || releases !== undefined || mayLackCapacity(plan)) return 0;
-  // Without a write-ahead log, a node discards its records if its peers have started over while they could not reach it.
+  // A node without a write-ahead log discards its records if its peers restarted empty while they could not reach it.
   const hasLog = cluster.durability === "journal";
   if (!hasLog && steadyLoss(plan) > 0) return 0;
   const harmful = faults.filter(

@@ -47,8 +47,8 @@ export function withLargeStore(
 
   const policy = options.policy as Policy;
   const create = unmetered((kit: PolicyKit) => {
-    // With a write-ahead log, the preloaded keys are stored after a sync. Reset the meter then, since that work is not the
-    // node's.
+    // With a write-ahead log, the preloaded keys are stored only after a sync. Reset the work counters then, to exclude
+    // preloading.
     fill(kit, keysAtStart, plan.phases.healMs / 2, () => {
       work.records = work.peak = work.bytes = work.peakBytes = 0;
     });

@@ -51,7 +51,7 @@ export function watchMemory(machine: MachineEnv, policy: Policy): MemoryWatch {
   const sent = new Set<string>();
   const gone = new Set<string>();
   const asked = new Map<number, Asked>();
-  /** Traffic that has not been decoded yet. Decoding is deferred because most traffic comes after the last `recall`. */
+  /** Messages that have not been decoded yet. They are decoded on demand, because most arrive after the last state summary. */
   const unread: Traffic[] = [];
   let present: PolicyKit | null = null;
 
@@ -111,7 +111,7 @@ export function watchMemory(machine: MachineEnv, policy: Policy): MemoryWatch {
     return {
       kept: JSON.stringify([records, present?.incarnations.restarted, sorted(served)]),
       own: JSON.stringify([present?.rpc.lastRequest, sorted(sent), answers, sorted(gone), health]),
-      // Without health checks, nodes have not met yet, so even a late reply matters: it reveals the sender's incarnation.
+      // Without health checks, even a reply to a finished request changes the node's state: it reveals the sender's incarnation.
       awaited: (policy.background.includes("health") ? open : all).map(([request]) => request),
     };
   }

@@ -78,8 +78,8 @@ export function createPerformers(
   /** The server splits a transaction that would evict its own keys. The workload's transactions write up to three keys. */
   const fitsTransactions = recordsMax > 3 && bytesMax === undefined;
   /**
-   * Pipelines and transactions are checked through reads, so reads must be regular. Only the transaction checker tolerates
-   * eviction.
+   * Whether clients may send a pipeline or transaction. Both are checked by reading, so reads must see all acknowledged writes.
+   * With eviction, only transactions can be checked.
    */
   const canSend = (f: string): boolean =>
     plan.protocol === "redis" &&

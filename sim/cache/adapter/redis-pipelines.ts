@@ -25,7 +25,7 @@ for at, key in ipairs(KEYS) do
 end
 return replies`;
 
-/** The transaction removes this TTL again, so that the counter never restarts. */
+/** The TTL that a transaction sets on its counter. The transaction then removes it again, so that the counter never expires. */
 const COUNTER_TTL_MS = 60_000;
 const TIMED_SCRIPT = `local key = KEYS[1]
 return {redis.call("INCR", key), redis.call("TIME"), redis.call("PEXPIRE", key, ARGV[1]),
@@ -63,8 +63,8 @@ export async function performSeveral(
   const keys = keysOf(pipeline);
   const replies: RedisReply[] = [];
   if (f === "pipeline") {
-    // After a crash, unanswered commands count as cut off only if the server counted no failure, whose reply may have been in
-    // transit.
+    // After a crash, report unanswered commands as "cut" (lost in the crash). If the server counted a failure, leave their result
+    // unknown, because the error reply may have been lost.
     const { failures } = counts;
     request.results = (hasCrashed) =>
       keys.map((_, at) =>

@@ -16,8 +16,8 @@ export function sharedInRun<Shared>(create: (plan: Plan) => Shared): SharedInRun
   let latest = new WeakMap<Plan, Run<Shared>>();
   return (plan, { id, incarnation }) => {
     let run = latest.get(plan);
-    // A repeated incarnation means that the same plan is running again. It need not be number 1, which another release may have
-    // run.
+    // If the incarnation number has not grown, the same plan is running again. Checking for incarnation 1 is not enough, because
+    // another release may have run that incarnation.
     if (run === undefined || incarnation <= (run.incarnations.get(id) ?? 0)) {
       run = { incarnations: new Map(), shared: create(plan) };
       latest = new WeakMap([[plan, run]]);

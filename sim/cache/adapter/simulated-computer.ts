@@ -11,7 +11,6 @@ import { StoredFile } from "../../engine/world/disks/stored-file.ts";
 const BLOCK_BYTES = 512;
 const MODE = 0o644;
 
-/** The operating system's error codes and messages. */
 const PROBLEMS = {
   ENOENT: "no such file or directory",
   EEXIST: "file already exists",
@@ -98,7 +97,6 @@ export function computerOf(files: FileTree): Computer {
   return createSimulatedComputer({ files, sync: async () => {}, takeRoom() {} });
 }
 
-/** The disk space that one process may use. */
 class DiskSpace {
   private readonly disk: OwnDisk;
   /** Space that a deletion has just freed on a full disk. Other programs take it as soon as time advances. */
@@ -291,7 +289,6 @@ function openFile(owner: SimulatedProcess, path: string, flags: string): OpenFil
   });
 }
 
-/** The calls that inspect paths. */
 function lookupCalls(
   owner: SimulatedProcess,
 ): Pick<Computer, "stat" | "lstat" | "realpath" | "readdir" | "readlink"> {
@@ -323,7 +320,6 @@ function lookupCalls(
   };
 }
 
-/** The calls that change directory entries. */
 function directoryCalls(owner: SimulatedProcess): Pick<Computer, "symlink" | "mkdir" | "rename" | "rm"> {
   return {
     async symlink(target, path) {
@@ -366,7 +362,6 @@ function directoryCalls(owner: SimulatedProcess): Pick<Computer, "symlink" | "mk
   };
 }
 
-/** The calls that open, read and write files. */
 function fileCalls(owner: SimulatedProcess): Pick<Computer, "open" | "readFile" | "writeFile"> {
   return {
     open: async (path, flags) => openFile(owner, path, flags),
@@ -385,7 +380,6 @@ function fileCalls(owner: SimulatedProcess): Pick<Computer, "open" | "readFile" 
   };
 }
 
-/** The Unix socket calls. */
 function socketCalls(owner: SimulatedProcess): Pick<Computer, "listen" | "call"> {
   return {
     async listen(path) {

@@ -42,21 +42,23 @@ export function mayPeekAlone(plan: Plan): boolean {
   return mayBeAlone(plan) && countsOthers(plan);
 }
 
-/** Whether the cluster may have a single member at some time. */
 export function mayBeAlone(plan: Plan): boolean {
   const { discovery = false, replication } = plan.cluster;
   return discovery ? replication === 1 : fewestMembers(plan) === 1;
 }
 
 /**
- * Whether nodes keep near copies. They never do under a client protocol, whose clients could not recognize stale copies or
- * generations.
+ * Whether nodes keep near copies (local copies of values that they have read). They do not if the plan sets a client `protocol`,
+ * because such clients could not tell that a copy is stale.
  */
 export function usesNearCopies(plan: Plan, { acknowledgedBy }: Policy): boolean {
   return acknowledgedBy !== undefined && namesIn(plan).includes("near") && plan.protocol === undefined;
 }
 
-/** Whether near copies can be checked, which requires that replaced values never come back, at least until the guarantee is waived. */
+/**
+ * Whether the run can check near copies. That needs a policy under which a replaced value never comes back, either always or
+ * until an event such as a failover.
+ */
 export function promisesNearCopies(plan: Plan, guarantees: Policy): boolean {
   return (
     usesNearCopies(plan, guarantees) &&

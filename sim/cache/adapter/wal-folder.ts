@@ -16,10 +16,7 @@ const FOLDER = "/data/journal";
 const OPEN_MAX = 4;
 /** How many abandoned disks to open first, as a program does that restarts a node without closing the earlier disks. */
 const EARLIER_DISKS = 2;
-/**
- * Runs have few restarts, so the first owner's lock link is renamed to the ninth. The next owner then gets the first two-digit
- * number.
- */
+/** The simulator renames the folder's lock link from `owner-1` to `owner-9`, so that a single restart tests a two-digit number. */
 const OWNERS = { first: `${FOLDER}/owner-1`, ninth: `${FOLDER}/owner-9` };
 
 export interface JournalFolder {

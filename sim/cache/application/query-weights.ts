@@ -1,7 +1,9 @@
 /**
- * Computes how many real queries one origin read represents in a sampled run. Usually this is the sampling factor. A hot key
- * represents only a few real keys, so its expiry or loss causes only that many loads. Further misses before the next hit, and
- * misses after a write, scale with traffic and keep the full weight.
+ * Computes how many real origin queries one simulated query represents, in a run that simulates only a sample of the traffic.
+ *
+ * Usually the weight is the sampling factor. A hot key is an exception: it represents only a few real keys, so its first miss
+ * after an expiry or loss counts as only that many queries. Its further misses, and its misses after a write, grow with the
+ * traffic and so get the full weight.
  */
 import type { Sampling } from "../../engine/contract/sampling.ts";
 

@@ -38,8 +38,8 @@ export function createWriteMisses(
 }
 
 /**
- * Returns the fraction of time that a key is cached. After a write, it is absent for one load time. The loads started in that
- * time then keep storing it for as long again, after which the next write removes it.
+ * Returns the fraction of time for which a key is cached. After a write, the key is absent for one load duration. The loads that
+ * started meanwhile then keep storing it for another load duration. After that, it stays until the next write.
  */
 function presentShare(writesPerLoad: number): number {
   return (1 + writesPerLoad) / (1 + 2 * writesPerLoad);

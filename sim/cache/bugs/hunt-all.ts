@@ -28,7 +28,6 @@ export interface HuntAllOptions {
   /** The search strategies, each of which runs on every seed range. Defaults to the scenario's own strategy. */
   readonly strategies?: readonly string[] | undefined;
   readonly ranges: number;
-  /** The most seeds to run in each range. */
   readonly seedsMax: number;
   readonly hunters: Hunters;
   readonly signal?: AbortSignal | undefined;

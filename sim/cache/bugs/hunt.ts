@@ -22,17 +22,15 @@ export interface Detection {
   readonly faults: number;
 }
 
-/** The result of searching one seed range for one bug. */
 export interface Hunt {
   readonly seeds: SeedRange;
   readonly seedsRun: number;
   /** The total duration of the runs with the bug planted, in milliseconds. */
   readonly elapsedMs: number;
-  /** Null if no seed showed the defect. */
+  /** The seed that exposed the bug, or null if none did. */
   readonly detection: Detection | null;
   /** Violations by the correct system on the same plans. Any entry indicates a bug in the simulator. */
   readonly falseAlarms: readonly Detection[];
-  /** False if the hunt was stopped. */
   readonly isComplete: boolean;
 }
 
@@ -94,8 +92,8 @@ interface Judged {
 }
 
 /**
- * Returns the base policy's guarantees, including conditional ones. Violations after the condition has ended are marked with
- * `endedBy`.
+ * Returns the guarantees of the policy in which the bug is planted, including those that hold only until an event such as a
+ * failover. Violations after that event are marked with `endedBy`.
  */
 export function promisesOf({ sound, base }: Bug): readonly string[] {
   const policy = sound.policies.find(({ name }) => name === base);

@@ -5,15 +5,12 @@ import { builtModule } from "../../engine/files/package-files.ts";
 import { startThreads } from "../../engine/threads/worker-threads.ts";
 import type { Hunt } from "./hunt.ts";
 
-/** A request to search one seed range for one bug. */
 export interface HuntTask {
-  /** The name of the defect in the bank. */
   readonly bug: string;
   readonly scenario: Scenario;
   readonly seeds: SeedRange;
 }
 
-/** A pool of workers that run bug hunts. */
 export interface Hunters {
   readonly workerCount: number;
   hunt(task: HuntTask): Promise<Hunt>;
@@ -23,7 +20,6 @@ export interface Hunters {
   close(): Promise<void>;
 }
 
-/** The data with which every worker starts. */
 export interface HunterSetup {
   readonly bankModule: string;
   readonly control: SharedArrayBuffer;

@@ -8,9 +8,7 @@ export interface Spread {
   readonly p90: number;
 }
 
-/** The totals of all hunts for one defect. */
 export interface BugTally {
-  /** The number of seed ranges searched. */
   readonly ranges: number;
   /** The number of ranges in which the defect was found. */
   readonly found: number;

@@ -87,8 +87,8 @@ export function conditionText({ nodes, hasJournal, clients, readShare, valueByte
 
 export interface Accuracy {
   /**
-   * The mean error in the throughput ratio of two policies. An error is the larger of predicted and real divided by the smaller,
-   * minus 1.
+   * The mean error in the predicted throughput ratio of two policies. Each error is max(predicted, real) / min(predicted, real) -
+   * 1.
    */
   readonly mean: number;
   readonly p90: number;

@@ -21,7 +21,6 @@ import { type Metered, TurnMeter } from "./turn-meter.ts";
 
 export interface NodeSettings {
   readonly policy: string;
-  /** The cluster port of every node. */
   readonly ports: readonly number[];
   /** This node's index in `ports`. */
   readonly place: number;

@@ -13,7 +13,6 @@ import type { ClusterShape } from "./real-cluster.ts";
 import { KEYS, type Load } from "./real-load.ts";
 import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 
-/** The computer on which all servers and clients run. */
 export interface CalibratedComputer extends Costs {
   readonly cores: number;
   /** The one-way latency of a loopback message, excluding CPU time. */

@@ -7,7 +7,6 @@ import { builtModule, packageFile } from "../../engine/files/package-files.ts";
 import { freePort } from "../../experiments/real/ports.ts";
 import type { FromNode, NodeSettings, ToNode } from "./node-process.ts";
 
-/** Thrown when a calibration cannot be completed. */
 export class CalibrationError extends Error {
   override readonly name = "CalibrationError";
 }

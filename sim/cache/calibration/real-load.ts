@@ -12,7 +12,6 @@ export interface Load {
   readonly clients: number;
   readonly readShare: number;
   readonly valueBytes: number;
-  /** If true, all clients connect to the first node. */
   readonly isOnOneNode?: boolean;
 }
 
@@ -31,7 +30,6 @@ const SILENT_MS = 30_000;
 const GROWTH_MAX = 4;
 const OPERATIONS_MIN = 3;
 
-/** A load on one cluster, which can be measured several times. */
 export class RealLoad {
   private readonly cluster: RealCluster;
   private readonly load: Load;

@@ -51,8 +51,9 @@ function policyOf({ policy, policyOptions }: DeployedOptions): string | undefine
 }
 
 /**
- * The checkers excuse misses and rejected writes if a plan's `thresholds` limit the capacity. A limit therefore goes there only
- * if the workload can reach it. Otherwise it goes to `nodeOptions`, where the nodes still apply it but it excuses nothing.
+ * Applies the configured node options to a scenario. The checkers excuse misses and rejected writes if a plan's `thresholds`
+ * limit the capacity, so a limit goes there only if the workload can reach it. Other limits go to `nodeOptions`, which excuse
+ * nothing.
  */
 function withNodeOptions(
   scenario: Scenario,
@@ -60,7 +61,8 @@ function withNodeOptions(
 ): ReturnType<ReturnType<Configurator>["complete"]> {
   // Ignore the configured audit log size, because the monitors depend on that log.
   const { journalEntriesMax: _audit, ...configured } = node.limits ?? {};
-  // Some limits keep their defaults: clients rely on the default maximum TTL, and API operations on exact TTLs and default sizes.
+  // Some limits must keep their defaults. Clients rely on the default maximum TTL. API operations rely on exact TTLs and default
+  // sizes.
   const isPlain = hasOnlySingleKeyOperations(scenario);
   const fixed: (keyof Limits)[] = isPlain ? ["ttlMsMax"] : ["ttlMsMax", "keyBytesMax", "valueBytesMax"];
   const capacity = reachableCapacity(scenario, node);
@@ -126,7 +128,7 @@ function hasOnlySingleKeyOperations({ workload }: Pick<Scenario, "workload">): b
   return Object.entries(workload.mix).every(([name, weight = 0]) => weight === 0 || SINGLE_KEY.has(name));
 }
 
-/** An allowance for the extra keys that other operations, protocols, small worlds and recorded traces create. */
+/** An allowance for keys that the workload does not list. API operations, protocols, edge-case names and recorded traces add them. */
 const FURTHER = { records: 50_000, bytes: 50_000_000 };
 /** An upper bound on the size of an unpadded value, including its quotes. */
 const VALUE_BYTES_MIN = 64;
@@ -134,7 +136,8 @@ const VALUE_BYTES_MIN = 64;
 /** A generous estimate of one node's data. An underestimate is safe: an eviction would be reported as a lost write, not overlooked. */
 function storageBoundOf({ workload, cluster, worlds, thresholds }: Scenario): typeof FURTHER {
   const { keys, valueLength, protocol = "redis", trace } = workload;
-  // A load also stores a lease, and each machine's progress check writes a key of its own.
+  // Count two records per key, since a load also stores a lease. Each machine writes one more key to prove that it makes
+  // progress.
   const records =
     2 * (realKeyCountOf({ workload }) + cluster.machines.length) + (thresholds?.["keysAtStart"] ?? 0);
   const keyBytes = 3 * keys.reduce((longest, key) => Math.max(longest, key.length), 0);

@@ -60,7 +60,6 @@ const ROLES = {
 
 type Roles = typeof ROLES;
 
-/** The options that go to each simulated node. */
 export type NodeOptions = Pick<
   DeployedOptions,
   { [Name in keyof Roles]: Roles[Name] extends "node" ? Name : never }[keyof Roles]

@@ -24,10 +24,11 @@ export async function loadTransactionChecker(): Promise<void> {
 }
 
 /**
- * Transactions and scripts must be strictly serializable: each is visible completely or not at all, and nothing interleaves with
- * it. Where the server does not guarantee this across keys, it must hold per key. A single node guarantees it for acknowledged
- * transactions without renames. Under every policy, a single-key transaction has one outcome, and reads the clock when it
- * executes.
+ * Checks that transactions and scripts are strictly serializable: each is visible completely or not at all, and nothing
+ * interleaves with it. Where the server does not guarantee this across keys, it must hold for each key. A single node guarantees
+ * it across keys for acknowledged transactions without renames.
+ *
+ * Under every policy, a single-key transaction must succeed or fail as a whole, and must read the clock when it executes.
  *
  * Reports at most one violation, and prefers one that breaks a guarantee.
  */
@@ -56,8 +57,8 @@ export const atomicTransactions: Invariant = {
 };
 
 /**
- * @param isWhole whether a transaction must be atomic as a whole. If false, its steps on each list count as a separate
- * transaction.
+ * Finds a violation of strict serializability.
+ * @param isWhole whether a transaction must be atomic across keys. If not, its steps on each key count as a separate transaction.
  */
 function anomalyOf(
   run: RunRecord,
@@ -69,7 +70,8 @@ function anomalyOf(
   const history = transactions.flatMap((operation, index) => {
     const steps = judged[index] as Data[][];
     const parts = isWhole(operation) ? [steps] : [...groupBy(steps, ([, list]) => list as string).values()];
-    // Give each part its own client. Real time already orders a client's transactions, and the parts of one must stay unordered.
+    // Give each part its own client, so that the parts of a transaction stay unordered. Real time still orders a client's
+    // transactions.
     return parts.map((part, at) => ({
       ...operation,
       client: `${operation.id} ${at}`,

@@ -131,7 +131,10 @@ function judge(
   return violationOf(read, [write, next], copies, what);
 }
 
-/** Whether the reading machine had made this write itself, or had already returned its value after it was acknowledged. */
+/**
+ * Whether the reading machine knew of this write before the read: it made the write, or returned its value once it was
+ * acknowledged.
+ */
 function hasMetBefore(write: Operation, read: Operation, sameKey: readonly Operation[]): boolean {
   if (write.returnUs >= read.callUs) return false;
   if (write.machine === read.machine) return true;
@@ -146,7 +149,10 @@ function hasMetBefore(write: Operation, read: Operation, sameKey: readonly Opera
   );
 }
 
-/** Whether the write was acknowledged more than the limit before the read, and no delete or TTL can have removed the key since. */
+/**
+ * Whether the read must find a value: the write was acknowledged longer ago than the staleness limit, and no delete or TTL can
+ * have removed the key since.
+ */
 function isThereSince(
   write: Operation,
   knows: Knows,

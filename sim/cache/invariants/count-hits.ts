@@ -17,7 +17,7 @@ export function countHits(whole: RunRecord): Pick<RunEvidence, "hits" | "unexpla
   // Compare-and-set calls and shared loads also see values, but they do not prove that reads work.
   const isServed = ({ asked, value, callUs }: RegisterOperation): boolean =>
     asked?.kind === "getOrLoad" ? (loadedUs.get(value) ?? 0) <= callUs : asked?.kind !== "compareAndSet";
-  // Count separately the script hits that the register view omits because several writes could explain them.
+  // Also count the reads inside scripted calls. `decisiveReads` omits a hit if several writes could have produced its value.
   const isOtherHit = ({ kind, commands }: Operation): boolean =>
     kind !== "get" && commands?.some((each) => each.type === "read" && each.found !== null) === true;
   const hits = decisiveReads(run).hits.filter(isServed).length + run.history.filter(isOtherHit).length;
@@ -28,7 +28,7 @@ export function countHits(whole: RunRecord): Pick<RunEvidence, "hits" | "unexpla
   const fruitless = [...byKey(run.history).values()]
     .flatMap((operations) => missesOfLiveValues(operations, expiryAllowanceUs(run)))
     .filter(({ read }) => read.returnUs < lostFromUs);
-  // Failed reads are normal during faults. They count only if no read succeeded, not even after the faults.
+  // Failed reads are normal during faults, so they count as misses only if no read at all succeeded, even after the faults.
   const hasRead = run.history.some(({ kind, result }) => kind === "get" && result === "ok");
   const misses =
     !hasRead && fruitless.length >= MANY_MISSES

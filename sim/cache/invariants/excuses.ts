@@ -52,8 +52,8 @@ function fitsFaults(run: RunRecord, { probe, atUs }: Excuse): boolean {
 }
 
 /**
- * Returns the startup period in which failovers are excused. A node misses pings while it opens its log, and one may be enough to
- * suspect it.
+ * Returns how long after startup a failover needs no fault to explain it. A node misses pings while it opens its log, and in some
+ * plans one missed ping is enough for its peers to suspect it.
  */
 function startingUs({ cluster, thresholds, timing }: Plan): number {
   if (cluster.durability !== "journal" || thresholds?.["suspectedAfter"] !== 1) return 0;

@@ -103,7 +103,6 @@ function next(
   };
 }
 
-/** How many of the last health checks a violation lists. */
 const SHOWN_MAX = 6;
 
 function describe(

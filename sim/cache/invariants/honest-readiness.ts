@@ -41,8 +41,8 @@ function outagesIn(run: RunRecord): Period[] {
 }
 
 /**
- * Whether these failed reads prove that no key was readable. If all keys share one quorum, any key proves it. Otherwise an absent
- * machine may block only some keys, so the reads must cover every member in every replica position.
+ * Whether these failed reads prove that no key was readable. If all keys have the same replicas, one key is enough. Otherwise a
+ * machine that is down may block only some keys, so every member must appear at every rank among the replicas of the keys read.
  */
 function standForAllKeys({ plan, owners, ownersLost = 0 }: RunRecord, reads: readonly Operation[]): boolean {
   const { replication } = plan.cluster;

@@ -98,7 +98,6 @@ export const invariants: readonly Invariant[] = [
   noUnhandledRejection,
 ];
 
-/** Every invariant that a plan may name. */
 export const knownInvariants: readonly Invariant[] = [
   ...invariants,
   ...[honestReadiness, noSilentFailure, rejectionsHaveCauses, onKeySample(noOutdatedHit)].map(

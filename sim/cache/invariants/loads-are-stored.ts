@@ -4,7 +4,7 @@ import { counted } from "../../engine/check/wording.ts";
 import type { History, Operation } from "../../engine/contract/history.ts";
 import { defineInvariant, firstFew } from "../../engine/check/counterexample.ts";
 
-/** This many unstored loads can happen by chance, for example just after the replicas purged the key's tombstone. */
+/** How many loads may fail to store their value by chance, for example just after the replicas purged the key's tombstone. */
 const CHANCE_MAX = 2;
 
 /**

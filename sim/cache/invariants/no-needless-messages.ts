@@ -67,8 +67,8 @@ export const noNeedlessMessages = defineInvariant({
 });
 
 /**
- * Bounds the hints still pending at settle time. Delivery takes two rounds after the faults end, with one hint per writer, key
- * and replica.
+ * Returns the most hints (writes queued for replicas that missed them) that may still be undelivered when the final reads begin.
+ * Delivery takes two repair rounds after the faults end. There is at most one hint per writer, key and replica.
  */
 function pendingHintsMax(run: RunRecord): number {
   const { faults, phases } = run.plan;

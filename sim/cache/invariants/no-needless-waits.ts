@@ -47,8 +47,8 @@ export const noNeedlessWaits = defineInvariant({
 });
 
 /**
- * Returns the changes whose key was last changed through the same machine, with no concurrent change elsewhere. Reads in between
- * are allowed.
+ * Returns the ids of the writes that follow a write of the same key through the same machine, with no concurrent write elsewhere.
+ * Reads in between are allowed.
  */
 function followingOwn(history: RunRecord["history"]): ReadonlySet<string> {
   const following = new Set<string>();
@@ -100,7 +100,7 @@ function roundTripsOf(
     case "touch":
       return touch;
     case "compareAndSet":
-      // A client that knows no value does only a read.
+      // A client that has not seen a value of the key does a read instead of the compare-and-set.
       return Math.max(get, compareAndSet ?? 0);
     case "getOrLoad":
       return waitsForOthers(input) ? null : get + fill;

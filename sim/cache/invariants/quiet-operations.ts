@@ -14,12 +14,11 @@ export interface QuietOperations {
 }
 
 /**
- * Returns null if the plan does not determine operation latencies: with random message delays, disks, CPU costs or membership
- * changes.
+ * Finds the "quiet" operations, whose latency is predictable. Returns null if the plan has random message delays, disks, CPU
+ * costs or membership changes.
  *
- * Startup and faults can leave diverged replicas or a different leader. An operation is therefore quiet only if it starts after
- * the plan's recovery time and ends before the first fault. It must also be alone on its key, after an operation that left the
- * replicas in agreement.
+ * Startup and faults can leave diverged replicas or a different leader. So a quiet operation must start after the plan's recovery
+ * time, and end before the first fault. It must also be alone on its key, after an operation that left the replicas in agreement.
  */
 export function quietOperationsOf({ plan, history }: RunRecord): QuietOperations | null {
   const journeyUs = journeyUsOf(plan.network);

@@ -15,11 +15,14 @@ import { time } from "../../engine/text/time-text.ts";
 import { kindOfFault } from "../../engine/world/faults/index.ts";
 import { findStreaks, type Streak } from "./streaks.ts";
 
-/** Rejections count as lasting after `periods` of the slowest background task plus `deadlines` deadlines, and at least `msMin`. */
+/** How long a node may reject writes without a cause: 10 periods of its slowest background task plus 4 deadlines, and at least 5 s. */
 const BOUND = { periods: 10, deadlines: 4, msMin: 5000 };
 /** A store may count as full once live data reaches this fraction of a limit. */
 const FULL_SHARE = 1 / 2;
-/** The disk space that must be enough for a given amount of live data. The operating guide asks for a larger fixed amount. */
+/**
+ * The disk space with which a node must not report a full disk: a multiple of its live data, plus a fixed amount. The operating
+ * guide recommends a larger fixed amount.
+ */
 const DISK = { factor: 2.5, fixedBytes: 131_072, bytesPerKey: 100 };
 /** Faults that remove one machine without affecting the others. */
 const ABSENCES: ReadonlySet<string> = new Set(["crash", "pause", "bit-rot", "new-name", "foreign-disk"]);
@@ -82,7 +85,10 @@ function hasCause(run: RunRecord, write: Operation): boolean {
   return isDisturbed(run, write) || needsOperator(run, write) || isNearLimit(run, write);
 }
 
-/** Whether the active faults excuse the write: anything beyond the absence of as many other machines as the policy tolerates. */
+/**
+ * Whether the active faults excuse a rejected write. They do, unless they only take down other machines, and no more of those
+ * than the policy tolerates.
+ */
 function isDisturbed({ plan, ownersLost = 0 }: RunRecord, { machine, callUs, returnUs }: Operation): boolean {
   const active = plan.faults.filter(
     ({ startMs, endMs }) => 1000 * startMs <= returnUs && 1000 * endMs >= callUs,
@@ -106,7 +112,8 @@ function isNearLimit(run: RunRecord, write: Operation): boolean {
   const { recordsMax = Infinity, bytesMax = Infinity, keysAtStart, serializer } = run.plan.thresholds ?? {};
   const { capacityBytes = Infinity } = run.plan.disk ?? {};
   if (Math.min(recordsMax, bytesMax, capacityBytes) === Infinity) return false;
-  // The history does not show how much preloaded keys, custom serializers and API calls store.
+  // Assume that the store may be full, because the history does not show the size of preloaded keys, custom encodings or API
+  // calls.
   if ((keysAtStart ?? serializer) !== undefined || run.history.some(({ kind }) => kind === "call"))
     return true;
   const { keys, bytes } = liveData(run, write.callUs);

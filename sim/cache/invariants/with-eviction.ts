@@ -59,7 +59,7 @@ function createEvictionTest(run: RunRecord): (key: string, fromUs: number, until
     const writes = (keys.get(key) ?? []).filter(({ kind, result }) => kind !== "get" && result !== "fail");
     return {
       lastAcknowledged: lastCalledOf(writes.filter(({ result }) => result === "ok")),
-      // Negating the times finds the earliest call among the writes that end after a given time.
+      // `runningBest` finds a maximum, so negate the times to get the earliest call among the writes that end after a given time.
       firstCalled: runningBest(
         writes,
         (write) => -effectEndUs(write),

@@ -68,7 +68,8 @@ function holdersOf(
     .filter((record) => record.value === value)
     .toSorted((one, other) => compareVersions(one.version, other.version));
   if (oldest === undefined) return null;
-  // A competing proposer may have re-proposed the write under a higher ballot than that of a later change.
+  // A later change may have a lower version, if a competing proposer repeated this write under a higher ballot. So check
+  // `changes` too.
   const write = lastChange(oldest);
   return records.filter(
     ({ version, changes = [] }) =>

@@ -1,6 +1,6 @@
 /**
- * Subscribes to expiry and eviction announcements as the server does, and compares them with what clients read. An announcement
- * is false if a later read finds the announced write, or a write that a read had found before the node lost its value.
+ * Checks the nodes' announcements that a value has expired or been evicted, by comparing them with what clients read. An
+ * announcement is false if a later read finds the announced value, or finds a value that had been read before the node lost it.
  */
 import { lastChange } from "../../../src/base/record-changes.ts";
 import { formatVersion } from "../../../src/base/version.ts";
@@ -26,13 +26,12 @@ interface Seen {
   now: number;
   /** The time at which a read first returned each write, keyed by version and key. */
   readonly found: Map<string, number>;
-  /** The announcements so far, by key. */
   readonly announced: Map<string, readonly Announcement[]>;
 }
 
 const seenIn = sharedInRun((): Seen => ({ now: 0, found: new Map(), announced: new Map() }));
 
-/** Only these policies decide atomically which node announces a value. */
+/** The policies that guarantee that only one node announces the loss of a value. */
 const ANNOUNCING_ONCE: ReadonlySet<string> = new Set(["paxos", "multi-paxos"]);
 
 /** Call this once per incarnation, then call the returned function when the node's cache has started. */

@@ -16,9 +16,8 @@ const TYPES: ReadonlySet<string | null> = new Set<Message["type"]>([
 ]);
 
 export interface Backing {
-  /** Wraps the node's network so that this tracker sees its messages. */
   listenTo(network: NetworkPort): NetworkPort;
-  /** Returns the replicas whose agreement for the key's near copy is still valid, each with its latest position. */
+  /** Returns the replicas that have promised to invalidate the key's near copy, each with its position in its notification stream. */
   reliedOn(key: string): ReadonlyMap<string, Position>;
 }
 
@@ -36,7 +35,7 @@ interface Replica {
   readonly heard: Set<string>;
 }
 
-/** The replicas that agreed to one request, each with its position at that time. */
+/** The replicas that promised to invalidate one near copy, each with its position in its notification stream at that time. */
 type Agreements = Map<string, Position>;
 
 export function createBacking(): Backing {

@@ -26,22 +26,18 @@ export interface BasicOptions {
   /** Whether the node has a write-ahead log. */
   readonly isKept: boolean;
   /**
-   * Whether the node evicts records. A load may then replace an acknowledged write, so each write is checked only once, when it
-   * is acknowledged.
+   * Whether the node evicts records. A load may then replace an acknowledged write, so a write is checked only at its
+   * acknowledgement.
    */
   readonly isEvicting: boolean;
 }
 
-/** The monitor of one incarnation of a node. */
 export interface NodeMonitor {
   readonly view: ClusterView;
   readonly self: SeenNode;
   readonly hooks: Witness;
-  /** Called with each audit event of the node. */
   readonly note: (event: CacheEvent) => void;
-  /** Called with each probe that the node reaches. */
   readonly reached: (probe: string) => void;
-  /** Called when the incarnation ends. */
   readonly end: () => void;
   /** Checks the state of one key across all nodes. */
   readonly look?: (key: string) => void;

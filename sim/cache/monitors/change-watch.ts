@@ -11,7 +11,6 @@ import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { reporterOf } from "./watching.ts";
 
-/** The cache of each running machine. */
 const cachesOf = sharedInRun(() => new Map<string, Cache>());
 /** The machines that have been down or have missed a ping. */
 const absenteesOf = sharedInRun(() => new Set<string>());
@@ -20,15 +19,12 @@ const replacedOf = sharedInRun(() => new Set<string>());
 
 /** The membership monitor for one incarnation of a machine. Its findings violate `no-contradiction`. */
 export interface ChangeWatch {
-  /** Registers the machine's cache. */
   readonly add: (cache: Cache) => void;
-  /** Called when the machine goes down. */
   readonly end: () => void;
-  /** Called with each event of the cache. */
   readonly note: (event: CacheEvent) => void;
   /**
-   * Returns the replaced machines that may stay on standby outside these members, because one more member would split
-   * transactions across replica groups.
+   * Returns the machines that were replaced while unreachable, and need not become members again. They may stay on standby if one
+   * more member would split transactions across replica groups.
    */
   readonly standbysBeside: (members: readonly string[]) => readonly string[];
   /**
@@ -71,7 +67,8 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
       return ({ epoch }) => {
         const behind = drained.filter((id) => {
           const cache = caches.get(id);
-          // Skip a machine that was down in the meantime, as it may have known, and one that the plan adds again.
+          // Skip a machine that has been down meanwhile, since it may have known before it crashed. Also skip one that the plan
+          // adds again.
           if (cache === undefined || cache !== before.get(id)) return false;
           if (changes.some(({ add }) => add.includes(id))) return false;
           const known = cache.members();

@@ -14,7 +14,10 @@ export interface SeenNode {
   /** The introspection interfaces of the node's components. Each implements some of the queries. */
   readonly insights: Insight[];
   readonly clock: MachineEnv["clock"];
-  /** Tracks the agreements behind the node's near copies. Null if it has no near copies or its messages are not monitored. */
+  /**
+   * Tracks which replicas have promised to invalidate the node's near copies. Null if it has none or its messages are not
+   * monitored.
+   */
   readonly backing: Backing | null;
   /** False after a crash. Queries then return the node's state at the time of the crash. */
   isUp: boolean;
@@ -50,7 +53,6 @@ export interface ClusterView {
   readonly mayDropUnseen: () => boolean;
 }
 
-/** Creates an empty view, before any node has started. */
 export const createView = (plan?: Plan): ClusterView => ({
   nodes: new Map(),
   confirmed: new Map(),
@@ -67,7 +69,6 @@ function mayDropUnseen(plan: Plan): boolean {
   return mayFlush(plan) || mayHaveSpoiledLog(plan) || (plan.releases ?? plan.overBudget) !== undefined;
 }
 
-/** Returns the view that all machines of the current run share. */
 export const viewOf = sharedInRun(createView);
 
 /** For each machine, the epoch in which its last incarnation ended and the number of the disk that it used. */
@@ -104,7 +105,6 @@ export function enterView(
   };
 }
 
-/** Records that a quorum has acknowledged the record. */
 export function noteConfirmed(
   { confirmed }: ClusterView,
   self: SeenNode,

@@ -6,15 +6,13 @@ import { ask, type ClusterView, type SeenNode, standingOf } from "./cluster-view
  * peer held at its start. Otherwise repair takes extra rounds, or the difference is never noticed.
  */
 export interface ComparisonWatch {
-  /** Call this when a comparison starts and the returned function when it ends. That function returns a violation or null. */
+  /** Call this when a comparison with the peer starts. Call the returned function when it ends, to get a violation or null. */
   began(peer: string): (isNamed: boolean) => string | null;
   /**
-   * Like `began`, for a full transfer from a peer, which can also run during a membership change. Data received before such a
-   * change is insufficient afterwards because the node owns other keys, unless the transfer continues and requests everything
-   * again.
+   * Like `began`, for a transfer of all the peer's records. A membership change gives the node other keys, so a transfer that
+   * spans one is complete only if it requests everything again (`goesOn`).
    */
   beganToTakeOver(peer: string, goesOn?: boolean): () => string | null;
-  /** Records that the node has dropped the key. */
   dropped(key: string): void;
 }
 
@@ -44,7 +42,8 @@ export function createComparisonWatch(view: ClusterView, self: SeenNode): Compar
     };
     const orderOf = (key: string): number =>
       compareMaybeVersions(own.get(key)?.version ?? null, before.get(key)?.version ?? null);
-    // The peer also lists keys that are newer on this node, so its response may be cut off before the other keys.
+    // Skip the check if this node has newer records. The peer lists those keys too, so its response may be cut off before the
+    // others.
     if (!isNamed && [...own.keys()].some((key) => orderOf(key) > 0 && isShared(key))) return null;
     const missed = [...before.values()].find(
       (record) =>

@@ -1,6 +1,6 @@
 import type { Hooks } from "../../../src/base/hooks.ts";
 
-/** A large store is recounted less often, so that an eviction costs about this many records on average. */
+/** The average number of records to recount per eviction. A larger store is therefore recounted less often. */
 const RECOUNTED_PER_EVICTION = 16;
 
 /** Verifies evictions by recounting the store. An eviction excuses misses, so the node's own totals and limits cannot be trusted. */

@@ -41,7 +41,10 @@ export function createExpiryMeter(
   { cluster, changes = [], clockDriftPpm = 0 }: Pick<Plan, "cluster" | "changes" | "clockDriftPpm">,
 ): ExpiryMeter {
   const sent = new WeakMap<Uint8Array, Sent>();
-  /** The lowest possible ratio of two clocks' rates. Each transfer of a record applies it twice, at the sender and at the receiver. */
+  /**
+   * The lowest possible ratio of two clocks' rates. Each transfer of a record shortens its TTL by this factor twice, once at each
+   * end.
+   */
   const slowest = (MILLION - clockDriftPpm) / (MILLION + clockDriftPpm);
   const driftTwice = 1 - slowest * slowest;
   let worstUs = 0;
@@ -75,9 +78,8 @@ export function createExpiryMeter(
     allowanceUs(history, crashCount) {
       const ttlUsMax = history.reduce((most, { ttlMs }) => Math.max(most, (ttlMs ?? 0) * 1000), 0);
       const touches = countEach(history.filter(({ kind }) => kind === "touch").map(({ key }) => key));
-      // Bound the number of transfers. Each incarnation of a replica receives a version once, from another replica by way of the
-      // coordinator. The last transfer goes to a reader. A touch creates a version that inherits the lost time of the previous
-      // one.
+      // Count how often a record can be transferred. Each incarnation of a replica receives it once, in two hops through the
+      // coordinator. Each touch adds two more hops, and one last hop goes to the reader.
       const replicaCount = changes.length === 0 ? cluster.replication : cluster.machines.length;
       const copies = replicaCount + crashCount + Math.max(0, ...touches.values());
       const moves = 2 * copies + 1;

@@ -20,9 +20,7 @@ export function forgottenTooEarly(
   return null;
 }
 
-/** Tracks the records that a node has purged. */
 export interface ForgettingWatch {
-  /** Records that the node has dropped the record. */
   forgot(record: CacheRecord): void;
   /** Called when the node stores a record. Returns a violation or null. */
   holds(record: CacheRecord): string | null;

@@ -1,9 +1,8 @@
 import { ask, type ClusterView, standingOf } from "./cluster-view.ts";
 
 /**
- * Checks that a replica keeps its agreement to invalidate a node's near copy. The replica may drop the agreement only if the node
- * can detect that. Otherwise the node serves the copy as long as the replica responds, and the bug stays hidden until the value
- * changes.
+ * Checks that a replica keeps its promise to invalidate a node's near copy. The replica may forget the promise only if the node
+ * can detect that. Otherwise the node keeps serving the copy, and the bug stays hidden until the value changes.
  */
 export function forgottenWatch({ nodes }: ClusterView, key: string): string | null {
   for (const node of nodes.values()) {
@@ -11,7 +10,7 @@ export function forgottenWatch({ nodes }: ClusterView, key: string): string | nu
     const copy = isUp && backing !== null ? ask(node, ({ nearCopyOf }) => nearCopyOf?.(key)) : null;
     if (backing === null || copy === null || copy.untilMs <= clock.now().monoMs) continue;
     const replicas = ask(node, ({ members }) => members?.().ownersOf(key));
-    // A sole replica makes near copies without contacting other nodes, so any agreements belong to an earlier copy.
+    // A key's only replica makes near copies without asking other nodes, so any promises to invalidate belong to an earlier copy.
     if (replicas?.length === 1 && replicas[0] === id && ask(node, ({ heldOf }) => heldOf?.(key)) !== null)
       continue;
     const epoch = ask(node, ({ standing }) => standing?.().epoch);

@@ -3,14 +3,13 @@ import type { Gauge } from "../../engine/contract/accounts.ts";
 /** Counts the resources that a node's components should hold only while work is in progress. See `Hooks.holds`. */
 export interface Holdings {
   readonly add: (what: string, count: () => number) => void;
-  /** See `Hooks.whenCutOff`. */
   readonly whenCutOff: (free: () => void) => void;
   readonly cutOff: () => void;
   /** @param nodeCount the number of other nodes */
   gauges(nodeCount: number): readonly Gauge[];
 }
 
-/** In a simulation, one program on each node follows changes, so it is always waiting for the next one. */
+/** The resource that may be held once per node even when idle, because one program on each node always waits for the next change. */
 const ONE_OF_EACH_NODE = "followers that wait for changes";
 
 /** @param copies how many times the network may deliver one message */

@@ -10,7 +10,6 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { reporterOf } from "./watching.ts";
 
 interface Kept {
-  /** The number of the disk. */
   readonly number: number;
   readonly life: IncarnationState;
 }

@@ -15,7 +15,7 @@ export function missedWrite(view: ClusterView, key: string, readers: number): st
   const { nodes, confirmed } = view;
   const { record, epoch = Infinity } = confirmed.get(key) ?? {};
   if (record === undefined || !mayLack(nodes, record, readers)) return null;
-  // A replica that missed the write does not know its counter, so a load after a flush may get a lower counter.
+  // A load after a flush may rightly have a lower version counter than the write, if it ran on a replica that missed the write.
   const isLoadAfterFlush = (vote: Vote): boolean =>
     vote.record?.version.node === "" && vote.epoch - epoch >= FLUSH_EPOCHS - 1 && isFlushable(key);
   const replicas = enoughOf(
@@ -75,7 +75,7 @@ export function tooFarAhead(
   writers: number,
 ): string | null {
   const { node, counter } = version;
-  // Only a load that found no record has a version without a writer node.
+  // Continue only for a load that found no record. Only such a version has an empty node name.
   if (node !== "") return null;
   const replicas = enoughOf(nodes, key, writers, ({ record, forgotten, forgottenEver = forgotten }) => {
     const heldNothing = record === null || (record.version.node === "" && record.version.counter === counter);
@@ -113,8 +113,8 @@ function enoughOf(
 }
 
 /**
- * Whether a vote is older than the record. A replica with no record is up to date only if that record or a later one was really
- * dropped.
+ * Whether a replica's response is older than the record. An empty response is up to date only if the replica has purged that
+ * record or a later one.
  */
 function isOutdated(
   { record, forgotten }: Vote,
@@ -148,7 +148,8 @@ export function votesTooEarly(view: ClusterView, key: string): string | null {
     const vote = ask({ insights }, ({ voteOn }) => voteOn?.(key));
     if (vote === null || !isOutdated(vote, record, view)) continue;
     const { nodes: asked, groups } = vote.owners;
-    // A new replica may lack records that have moved to other nodes. During a membership change, the old replicas count.
+    // Skip a node whose membership has changed since it lost its state, as the key may have moved. An unfinished change does not
+    // count.
     if (vote.epoch - emptied.epoch >= groups.length) continue;
     const replicas = (groups[0] ?? []).map((place) => asked[place] as string);
     if (!replicas.includes(id) || replicas.length === 1) continue;

@@ -12,7 +12,6 @@ export interface RefusalWatch {
    * entry.
    */
   transactionFailed(operations: readonly string[], keys: readonly string[], tookMs: number): void;
-  /** Called when the node's records change. */
   changed(): void;
   /**
    * Called when an operation ends. Returns a violation or null.
@@ -24,7 +23,6 @@ export interface RefusalWatch {
 /** A node's capacity including its reserve, as a multiple of its limit. */
 const WITH_RESERVE = 1.5;
 
-/** @param valuesMax the maximum number of values on a node */
 export function createRefusalWatch(
   view: ClusterView,
   self: SeenNode,

@@ -42,7 +42,6 @@ export interface Watches extends Pick<
   readonly journal: WatchedDisk | null;
   readonly onEvent: NonNullable<CacheOptions["onEvent"]>;
   readonly status?: Contents["status"];
-  /** Called when the node has started. */
   started(cache: Cache): void;
 }
 
@@ -204,7 +203,7 @@ function monitorOptionsOf({
   const { parameters } = settings;
   const majority = majorityOf(plan.cluster.replication);
   const writers = parameters["write"] ?? majority;
-  // A full node does not take everything, and a peer does not say that a detour has cut its list short.
+  // Repair may leave records out if a node can be full, or if the "short-lists" fault silently truncates a peer's key list.
   const takesAll = !refuses(plan) && !evicts(plan) && plan.detours?.["short-lists"] === undefined;
   return {
     readers: parameters["read"] ?? majority,

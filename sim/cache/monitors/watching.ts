@@ -15,7 +15,6 @@ export function reporterOf(machine: Pick<MachineEnv, "journal">): ReportIfAny {
   };
 }
 
-/** Returns a copy of the policy with a different `create` function. */
 export function wrapped(policy: Policy, create: Policy["create"]): Policy {
   return { ...policy, create };
 }

@@ -32,7 +32,6 @@ export interface ExpiryClock {
   readonly nowMs: () => number;
 }
 
-/** @param epochNow returns this node's current epoch */
 export function createWriteOrder(
   view: ClusterView,
   { isRelative, nowMs }: ExpiryClock,
@@ -49,7 +48,7 @@ export function createWriteOrder(
     if (view.flushedIn > (view.acknowledgedSince.get(key) ?? 0) && isFlushable(key)) return null;
     const written = view.acknowledged.get(key);
     const newest = view.confirmed.get(key)?.record;
-    // Only a load that found no record has a version without a writer node.
+    // Continue only if the newest record comes from a load that found nothing. Only such a version has an empty node name.
     if (written === undefined || newest?.version.node !== "") return null;
     if (!isLive(written, nowMs() + (isRelative ? APART_MS : 0))) return null;
     if (compareVersions(newest.version, written.version) < 0) return null;

@@ -5,7 +5,7 @@ import type { KeyCommand, Ttl } from "../../engine/contract/key-command.ts";
 
 type Loader = Extract<KeyCommand, { type: "load" }>["loader"];
 
-/** Used when a loader's times are unknown. It assumes that the loader ran as late as possible. */
+/** The times to assume for a loader that was not observed: as late as possible. */
 const UNKNOWN_LOADER: Loader = { fromUs: Infinity, untilUs: Infinity };
 
 /**
@@ -27,7 +27,10 @@ export function createCommandReader({
   return (operation) => operation.commands ?? plannedCommands(operation, loaderOf(operation), ttlJitter);
 }
 
-/** A plan's values are unique, so each value doubles as its version. Maximum TTLs are left to the `no-expired-hit` invariant. */
+/**
+ * Derives the commands of a planned operation. Its value is unique, and so also serves as its version. TTLs get no upper bound
+ * here, because the `no-expired-hit` invariant checks that.
+ */
 function plannedCommands(
   operation: Operation,
   loader: Loader | undefined,
@@ -86,7 +89,8 @@ export function foundBy(command: KeyCommand): string | null | undefined {
     return command.isSet !== false && command.expected === null ? null : command.found;
   if (command.type === "increment") {
     const { sum = NaN, by } = command;
-    // The old value is unknown if the sum equals `by` (the key may have been empty), or if fractions make subtraction inexact.
+    // The old value is `sum - by`. It is unknown if that is 0, since the key may have been empty, or if fractions make it
+    // inexact.
     return sum !== by && Number.isInteger(sum) && Number.isInteger(by) ? String(sum - by) : undefined;
   }
   if (command.type !== "update") return undefined;

@@ -10,7 +10,7 @@ export interface Step<Command = KeyCommand> {
   readonly operation: Operation;
   readonly command: Command;
   readonly fromUs: number;
-  /** `Infinity` for a step that may take effect at any later time, or never. */
+  /** The latest time at which the step takes effect. `Infinity` means at any later time, or never. */
   readonly untilUs: number;
   /** The latest time at which the cache can have started counting the command's TTL. */
   readonly startedByUs: number;
@@ -65,7 +65,7 @@ export interface KeyState {
 
 export const EMPTY: KeyState = { entry: null, changedUs: -1, deletedTags: [] };
 
-/** Clocks and TTLs are rounded to milliseconds. */
+/** The tolerance for clocks and TTLs, which are rounded to milliseconds. */
 const ROUNDING_US = 1000;
 
 type Command<Type> = Extract<KeyCommand, { type: Type }>;
@@ -200,7 +200,8 @@ function touch(state: KeyState, step: Step, context: KeyContext, { ttlMs }: Comm
   const { entry } = state;
   if (!isStored(entry, step)) return [];
   const { expiresFromUs, expiresByUs, staleUs } = entry;
-  // If the value may have expired during the touch, the extension is not guaranteed: it can be missed and replaced by a load.
+  // The new expiry is guaranteed only if the value cannot have expired during the touch. Otherwise a load may miss it and replace
+  // it.
   const sureUs =
     step.untilUs <= expiresFromUs ? context.touchedUntilUs(step) - context.allowanceUs : -Infinity;
   return [

@@ -45,8 +45,7 @@ const overlap = (a: Step, b: Step): boolean => a.fromUs <= b.untilUs && b.fromUs
 export function contextOf(run: RunRecord, key: string, steps: readonly Step[]): KeyContext {
   const { evictionAfter, ordersLoads } = storeEventsOf(run);
   const { plan } = run;
-  // The run's expiry allowance includes the jitter of its longest TTL. Leave that out, since each command accounts for its own
-  // jitter.
+  // The run's tolerance for early expiry includes TTL jitter. Leave the jitter out here, since each command allows for its own.
   const isForJitter =
     plan.nodeOptions?.ttlJitter !== undefined &&
     plan.application?.staleMs === undefined &&

@@ -21,7 +21,7 @@ interface Position {
   readonly skipped: readonly number[];
   /** A bit set of the optional steps that have been applied. */
   readonly used: bigint;
-  /** How many consecutive optional steps were applied last. A set or delete right after them would make them pointless. */
+  /** How many optional steps have just been applied in a row. A set or delete is not tried next, since it would undo their effect. */
   readonly optionalInRow: number;
 }
 
@@ -29,7 +29,7 @@ interface OptionalStep {
   readonly step: Step;
   readonly fromUs: number;
   readonly bit: bigint;
-  /** The bit of the optional step that must be applied before this one, or 0. */
+  /** The bit in `used` of the optional step that must be applied before this one, or 0 if there is none. */
   readonly previous: bigint;
 }
 
@@ -99,7 +99,8 @@ function search(steps: readonly Step[], context: KeyContext, breadth: Breadth, e
       }
     }
     if (optionalInRow >= breadth.optionalInRowMax) return undefined;
-    // Mark all these successors as visited before exploring any, so that rule 2 discards longer paths to the same states.
+    // Mark all successors as visited before exploring any, so that longer paths to the same states are skipped (rule 2 in the
+    // header).
     yield* optional
       .filter(({ fromUs, bit, previous }) => fromUs <= limitUs && (used & (bit | previous)) === previous)
       .flatMap(({ step, bit }) =>
@@ -170,8 +171,9 @@ function optionalSteps(steps: readonly Step[], { isQueued }: Breadth): OptionalS
 }
 
 /**
- * Makes identical steps interchangeable by letting each count its TTL from any time between the first call and the last response.
- * This can only accept more histories, and only for a write that was repeated with an unknown outcome each time.
+ * Returns one step that can replace any of these identical steps. Its TTL may start at any time between the first call and the
+ * last response. That can only make the check accept more histories, and only if a write was repeated with an unknown outcome
+ * each time.
  */
 function representativeOf(identical: readonly Step[]): Step {
   return {
@@ -180,7 +182,10 @@ function representativeOf(identical: readonly Step[]): Step {
   };
 }
 
-/** Returns a function that records a position, and returns false if an equivalent or better one was already visited. */
+/**
+ * Returns a function that records a search position. The function returns false if the search has already reached the same state
+ * with a subset of these optional steps.
+ */
 function createMemory(): (position: Position) => boolean {
   const visited = new Map<string | undefined, Map<string, bigint[]>>();
   return ({ state: { entry, changedUs, deletedTags }, next, skipped, used }) => {

@@ -22,7 +22,8 @@ export function historyKeyOf(namespace: string | null, key: string): string {
 const summaries = new WeakMap<object, StoreEvents>();
 
 export function storeEventsOf({ plan, keyEvents }: Pick<RunRecord, "plan" | "keyEvents">): StoreEvents {
-  // Real processes and other releases report no events, so assume that anything the settings allow may have happened at any time.
+  // Real processes and other releases report no evictions or rejections. Assume that they happened whenever the settings allow
+  // them.
   if (keyEvents === undefined || plan.releases !== undefined) {
     return {
       hasEvicted: evicts(plan),

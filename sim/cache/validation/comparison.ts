@@ -61,10 +61,8 @@ export function atMost(most: number, size: number, share: number): number {
   return Math.min(1, sum);
 }
 
-/** A published number and its simulated counterpart. */
 export interface Comparison {
   readonly table: string;
-  /** A description of the table cell. */
   readonly what: string;
   readonly published: number;
   readonly ours: number;

@@ -15,7 +15,7 @@ import { originPlan } from "./origin-plan.ts";
 
 const table = "metastable";
 const HIT_RATIO = 0.9;
-/** The paper gives no key count. With only a few hundred keys, the cache would refill before the first timeout. */
+/** The number of keys, which the paper does not give. With only a few hundred, the cache would refill before the first timeout. */
 const HOT_KEYS = 10_000;
 const BEGINS_MS = 1000;
 
@@ -48,7 +48,7 @@ export async function validateMetastable(system: System): Promise<Comparison[]> 
   return comparisons;
 }
 
-/** Times are in seconds after the first request. At `lossS`, the cache node restarts without its data. */
+/** Simulates the cache, whose node restarts without its data at `lossS`. Times are in seconds after the first request. */
 function simulate(
   system: System,
   { perSecond, lossS, untilS }: { perSecond: number; lossS?: number; untilS: number },

@@ -11,7 +11,7 @@ interface Reads {
   readonly keyOf: (draw: Draw, index: number) => string;
 }
 
-/** Longer than any timeout of these plans. */
+/** A settling time that is longer than any timeout in these plans. */
 const SETTLE_MS = 20_000;
 
 /** Builds a plan in which reads arrive as a Poisson process at one cache node in front of an origin. */

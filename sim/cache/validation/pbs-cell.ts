@@ -15,7 +15,6 @@ import { findVisibility, staleAfter, type Visibility } from "./pbs-visibility.ts
 
 export interface PbsCell {
   readonly model: PbsModel;
-  /** The column of the published table. */
   readonly column: string;
   readonly read: number;
   readonly write: number;
@@ -27,7 +26,6 @@ const SEED = 1;
 /** The rounding error of the published latencies. */
 const ROUNDING_MS = 0.005;
 
-/** Runs the cache for one cell of the published table, with this many trials. */
 export async function validateCell(system: System, cell: PbsCell, trialCount: number): Promise<Comparison[]> {
   const { model, column, read, write } = cell;
   const published = publishedCells.find((each) => each.read === read && each.write === write);
@@ -68,8 +66,8 @@ export async function validateCell(system: System, cell: PbsCell, trialCount: nu
 }
 
 /**
- * Compares t-visibility (the wait until a write is readable) twice: with the authors' estimator, which is biased low, and with
- * the true quantile.
+ * Compares the published t-visibility (the wait until a write is readable) with two simulated figures. One uses the authors'
+ * estimator, which is biased low, and the other is the true quantile.
  */
 function visible(
   name: string,
@@ -80,7 +78,7 @@ function visible(
 ): Comparison[] {
   const gridMs = GRID_MS[column] ?? 1;
   const { trialCount } = visibility;
-  // The relative error of the share of stale reads, which is estimated from only a few trials.
+  // The relative error in the measured share of stale reads, which is large because few trials are stale.
   const doubt = Math.min(0.9, deviations(CONFIDENCE) / Math.sqrt(SHARE * trialCount));
   const interval: Interval = {
     low: firstPassage(visibility, gridMs, (1 - CONFIDENCE) / 2, 1 - doubt),

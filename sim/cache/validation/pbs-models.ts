@@ -8,7 +8,6 @@ import type { NetworkOptions } from "../../engine/world/network/network-settings
  */
 export interface PbsModel {
   readonly name: string;
-  /** A footnote for this model's figures, or an empty string. */
   readonly remark: string;
   readonly write: LatencyModel;
   /** The latency of write acknowledgements, read requests and read responses (A, R and S in the paper). */
@@ -48,7 +47,7 @@ export const pbsModels: readonly PbsModel[] = [
   { name: "WAN", remark: "", write: disk, other: ssd, awayMs: 75 },
 ];
 
-/** The YMMR model with the exponent that the paper prints. The authors' code uses a different one. */
+/** The latency model of Yammer (YMMR) with the Pareto exponent that the paper prints. The authors' code uses a different one. */
 export const ymmrAsPrinted: PbsModel = {
   name: "YMMR, as printed",
   remark: "α 3.35 for W",
@@ -102,7 +101,7 @@ export const publishedCells: readonly PublishedCell[] = [
   cell(1, 3, [0.65, 4.09, 0], [0.65, 112.65, 0], [5.63, 1870.86, 0], [3.44, 241.55, 0]),
 ];
 
-/** The share of reads that are consistent without waiting, for R = W = 1. */
+/** The published share of reads that find a write immediately, with read and write quorums of 1. */
 export const publishedAtOnce: Readonly<Record<string, number>> = {
   "LNKD-SSD": 0.974,
   "LNKD-DISK": 0.439,
@@ -110,7 +109,6 @@ export const publishedAtOnce: Readonly<Record<string, number>> = {
   WAN: 0.33,
 };
 
-/** The number of trials behind each published number. */
 export const PUBLISHED_TRIALS = 50_000;
 
 /** The step size of the authors' search over waits, as inferred from the published digits. */

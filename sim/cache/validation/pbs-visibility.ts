@@ -11,7 +11,7 @@ export interface Visibility {
   readonly consistentAtOnce: number;
 }
 
-/** Exact waits are found for this multiple of the requested share of trials, which is needed to compute the interval. */
+/** Exact waits are measured for this many times as many slow trials as the quantile needs, to compute its confidence interval. */
 const TAIL_FACTOR = 3;
 const STEP_FACTOR = 4;
 const FIRST_STEP_MS = 0.25;

@@ -13,7 +13,7 @@ import { type Comparison, judged } from "./comparison.ts";
 
 const table = "sampling";
 const remark = "a complete run takes the place of the published number; ours is from ten sampled runs";
-/** These are the smallest samples that the two setups allow. */
+/** The share of keys to simulate in each setup, which is the smallest that the setup allows. */
 const SAMPLES = { nodeLoss: "2%", restart: "4%" };
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 const TOLERANCE = 0.1;
@@ -45,7 +45,10 @@ const restartAt = (rate: number): Setup => ({
   faults: [{ kind: "crash", count: 1, between: "8s..8.1s", lasts: "10ms" }],
   phases: { safety: "28s", settle: "2s" },
 });
-/** The critical rate lies between the origin's capacity and the rate that overloads it even with a warm cache. */
+/**
+ * The search range for the rate at which the system collapses: from the origin's capacity to a rate that overloads even a warm
+ * cache.
+ */
 const SEARCH = { low: 250, high: 650, steps: 4 };
 
 export async function validateSampling(system: System): Promise<Comparison[]> {

@@ -34,7 +34,6 @@ export function renderValidation(findings: readonly Comparison[], { style }: Pag
   });
 }
 
-/** How many numbers agree, and how many do not. */
 export function validationSummary(findings: readonly Comparison[]): string {
   const countOf = (verdict: Comparison["verdict"]): number =>
     findings.filter((finding) => finding.verdict === verdict).length;

@@ -14,7 +14,6 @@ const written = {
   ttlMs: millis.gt(0).optional(),
 };
 
-/** The operations of the cache and their inputs. */
 export const INPUTS = {
   get: z.strictObject({}),
   set: z.strictObject(written),
@@ -53,7 +52,6 @@ export function inputOf({ input }: Pick<PlanOperation, "input">): CacheInput {
   return (input ?? {}) as CacheInput;
 }
 
-/** A client's request to the cache. */
 export interface CacheRequest extends OperationRequest {
   readonly kind: OperationKind;
   readonly value: string | null;
@@ -89,10 +87,7 @@ export interface Loader {
 }
 
 export interface CacheAnswer extends OperationAnswer {
-  /**
-   * The value that a get returned, or that an operation with the effect `found` found. Null for a miss and for all other
-   * operations.
-   */
+  /** The value that the operation read: the result of a get, or the existing value if `effect` is `found`. Otherwise null. */
   readonly value: string | null;
   /** The operation's effect, if it succeeded and its kind has several possible effects. */
   readonly effect?: OperationEffect;

@@ -18,7 +18,7 @@ import { isRedisOperation, type PipelineInput } from "./redis-input.ts";
 export function createClientSide(operations: readonly PlanOperation[], nowUs: () => number): ClientSide {
   const knowledge = createClientKnowledge(operations);
   const loadLog = createLoadLog(nowUs);
-  /** All started pipelines, newest first. `inDoubt` has those that are in flight or were interrupted by a crash. */
+  /** All pipelines sent so far, newest first. */
   const pipelines: PipelineInput[] = [];
   const inDoubt = new Set<Data | undefined>();
 
@@ -138,7 +138,6 @@ function outputOf({ kind, value, effect, found = null }: RegisterView): Data {
   }
 }
 
-/** A value and the version with which a client last saw it. */
 interface Known {
   readonly value: string;
   readonly version: string;
@@ -181,11 +180,9 @@ function createClientKnowledge(operations: readonly PlanOperation[]): ClientKnow
   };
 }
 
-/** Records every loader call in a run. */
 export interface LoadLog {
   /** @param onBegan called when the system calls the loader */
   loaderFor(planned: LoadingOperation, machine: string, onBegan?: () => void): Loader;
-  /** Ends all loads on a machine that has crashed. */
   machineCrashed(machine: string): void;
   loads(): readonly Load[];
 }

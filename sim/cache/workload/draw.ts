@@ -36,7 +36,7 @@ export function drawOperation(turn: Turn): OperationChoice {
   } = {};
   if (!isTouch) input.value = `${client}:${number}`.padEnd(length, ".");
   if (isMortal) input.ttlMs = drawTtlMs(ttl, turn);
-  // The `cas` of a recorded trace never creates a key.
+  // A compare-and-set from a recorded trace never creates a key, so it never gets `orIfAbsent`.
   if (f === "compareAndSet" && turn.recorded === undefined && draw.uniform("absent") < IF_ABSENT_SHARE)
     input.orIfAbsent = true;
   if (f === "getOrLoad") {
@@ -77,8 +77,8 @@ function drawApiName(f: (typeof NAMES)[number], draw: Turn["draw"]): ApiName {
 const VARIANTS = 5040;
 
 /**
- * Draws the ID that determines all choices of an API operation (see `ApiCall`). The random numbers make the choices differ
- * between seeds. There are two, so that choices based on the last number are independent of choices based on the sum.
+ * Draws the ID that determines all choices of an API operation (see `ApiCall`). It ends with two random numbers, because some
+ * choices use the last number and others the sum, and they must be independent.
  */
 function drawCallId({ draw, client, number }: Turn): string {
   const [one, other] = ["choice", "variant"].map((name) => draw.int(name, 0, VARIANTS - 1));

@@ -12,7 +12,6 @@ import { REDIS_INPUTS } from "./redis-input.ts";
 
 const SCHEMAS = { ...INPUTS, ...REDIS_INPUTS };
 
-/** Validates the operations of a plan and returns the problems found. */
 export function problemsOf(operations: readonly PlanOperation[]): readonly OperationProblem[] {
   const writers = new Map<string, number>();
   return operations.flatMap((operation, index): OperationProblem[] => {
@@ -51,7 +50,6 @@ function problemsIn({ f, input = null }: PlanOperation): Omit<OperationProblem, 
   );
 }
 
-/** The workload of the cache's clients. */
 export const cacheWorkload: Workload = {
   isKeyed: true,
   createApplication,

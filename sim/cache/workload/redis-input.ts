@@ -19,8 +19,8 @@ export const REDIS_INPUTS = {
       .max(1000),
   }),
   /**
-   * Reads the keys of a pipeline in reverse order. It prefers a pipeline that is in flight or was interrupted, skipping the
-   * `skips` newest ones.
+   * Reads the keys of a pipeline in reverse order. It picks a pipeline that is in flight or was interrupted, after skipping the
+   * newest `skips` of those. If there is none, it picks the latest pipeline.
    */
   readPipeline: z.strictObject({ skips: z.int().min(0) }),
   /** A transaction that reads lists and appends to them. The `rename` form instead sets a key, renames it and reads it back. */
@@ -38,8 +38,8 @@ export type PipelineInput = z.infer<typeof REDIS_INPUTS.pipeline>;
 export type TransactionInput = z.infer<typeof REDIS_INPUTS.transaction>;
 
 /**
- * The outcome of one pipeline command. `cut` means that the server crashed before replying and no command had failed there. The
- * write may then be lost, but later commands cannot have succeeded without it.
+ * The outcome of one pipeline command. `cut` means that the server crashed before replying, and had not failed any command. The
+ * write may then be lost, but only if the pipeline's later writes are lost too.
  */
 export type CommandResult = ResultKind | "cut";
 
@@ -51,7 +51,6 @@ export type TimedOutput = { readonly count: number; readonly timeMs: number; rea
 
 export const isRedisOperation = (f: string): boolean => Object.hasOwn(REDIS_INPUTS, f);
 
-/** Returns the list element that a transaction step appends. */
 export const elementOf = (input: TransactionInput, step: number): string => `${input.value}/${step}`;
 
 export function drawRedisOperation(

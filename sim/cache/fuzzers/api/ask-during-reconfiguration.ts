@@ -9,7 +9,7 @@ import { has, mustBe } from "./events-and-statistics.ts";
 
 const TOPIC = "topic";
 
-/** One node misses the membership change. */
+/** Checks `ask` while one node has missed a membership change. */
 export function checkAskedMembers(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = {

@@ -9,10 +9,10 @@ import { has, mustBe } from "./events-and-statistics.ts";
 
 const USUAL_MS = 30;
 const BYTES_MAX = 40;
-/** More concurrent requests than background work ever has in flight. */
+/** A number of concurrent requests that is higher than a node's background work ever has in flight. */
 const AT_ONCE = 3;
 const BODIES: readonly Json[] = [null, false, 0, "", [], {}, { answer: 1 }, { problem: "none" }, "ä😀"];
-/** The cache uses some of these topic names internally. */
+/** Topic names to test, including some that the cache uses internally. */
 const TOPICS = [
   "topic",
   "keys",

@@ -73,7 +73,8 @@ async function refuseAll(
       const counted = (): number => Reflect.get(cache.getStats().failuresByKind, code) ?? 0;
       const [before, sentBefore] = [counted(), links.sent.length];
       const { error } = await endOf(run(part, { ...right, [name]: wrong }));
-      // A namespace may read its generation before it validates the arguments.
+      // Only calls outside a namespace must send nothing: a namespace may check whether it was cleared before it validates
+      // arguments.
       const seen = {
         isRefused: has(error, { code }),
         counted: counted() - before,

@@ -74,7 +74,6 @@ const compareAndSet: DrawCall = (held, pick) => {
   };
 };
 
-/** Returns generators for the calls that the policy supports. */
 export function callsOf(policy: string): readonly DrawCall[] {
   const usual = [read, read, read, set, remove, touch];
   if (policy === "async-primary") return [...usual, compareAndSet, compareAndSet];

@@ -6,7 +6,6 @@ import { type End, endOf, must } from "../../workload/api/api-call.ts";
 type Counts = Record<string, number>;
 
 export interface Account extends End<unknown> {
-  /** The operation events that the call emitted, in order. */
   readonly events: readonly CacheEvent[];
 }
 

@@ -24,7 +24,6 @@ import { checkPolicyExceptions } from "./policy-errors.ts";
 import { checkUnreadableValue } from "./unreadable-values.ts";
 import { checkValueTypesByMethod } from "./value-types.ts";
 
-/** The fuzzers of single calls, batches and listings. */
 export const API_FUZZERS = {
   "asked-members": checkAskedMembers,
   batches: checkBatches,

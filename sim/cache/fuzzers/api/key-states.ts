@@ -11,7 +11,7 @@ export const DEAD_TAG = "dead tag";
 
 /** The state of a key as stored on its replicas. */
 export interface StoredKeyState {
-  /** Undefined for a negative entry, which records that a loader found no value. */
+  /** The stored value, or undefined for a negative entry, which records that a loader found no value. */
   readonly value: unknown;
   /** The remaining TTL, including the stale period. */
   readonly leftMs: number;

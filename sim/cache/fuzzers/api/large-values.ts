@@ -18,7 +18,7 @@ import { lookUpOrLoad } from "../../workload/api/load-methods.ts";
 import type { RandomInt } from "../harness/random.ts";
 
 const POLICIES = ["abd", "quorum", "async-primary", "paxos", "paxos"];
-/** The keys have equal length. Only the first two are given values. */
+/** The keys, all of equal length. Only "old" and "two" are given values. */
 const KEYS = ["old", "two", "new", "del"] as const;
 const NAME = "part";
 const SMALL_BYTES = 12;
@@ -96,7 +96,7 @@ async function tryWrites(
   const ways = Object.entries(WRITES).slice(0, WRITES_OF[policy] ?? 2);
   const anyWay = (): [string, Write] => ways[pick(ways.length)] as [string, Write];
   const smallBytes = fixedBytes + SMALL_BYTES;
-  // Without eviction, the last initial value fills the nodes exactly, or takes them over the limit.
+  // Without eviction, make the "old" value so large that it fills the nodes exactly, or takes them over the limit.
   const oldBytes = evicts ? smallBytes : bytesMax - smallBytes + pick(2) * pick(SMALL_BYTES);
   const held = new Map<string, string>();
   const store = (key: string, value: string, write: Write = anyWay()[1]): Promise<unknown> => {
@@ -111,7 +111,7 @@ async function tryWrites(
     const heldBytes = key === "old" ? oldBytes : smallBytes;
     const bytes = (evicts ? bytesMax : heldBytes) + 1 + pick(2) * pick(bytesMax);
     const [value, [way, write]] = [sized(bytes, "x"), anyWay()];
-    // Sometimes start a same-size overwrite first. The large write may run concurrently, unless its method could overtake the
+    // Sometimes overwrite the key with a value of the same size first. Run the large write concurrently, unless it could finish
     // first.
     const isSecond = held.has(key) && pick(3) > 0;
     const first = isSecond ? endOf(store(key, sized(heldBytes, String(time)), WRITES["set"])) : null;

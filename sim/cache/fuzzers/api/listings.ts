@@ -5,7 +5,7 @@ import { inTimedCluster, POLICIES, SAFE_POLICIES } from "../harness/timed-cluste
 import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** The keys of each pair have the same hash. */
+/** Pairs of keys with the same hash. */
 const TWINS = [
   ["key 1eytqbh", "key 1rrz3vr"],
   ["key a7jy6o", "key 11czpzg"],
@@ -58,7 +58,8 @@ export function checkListingDuringRebalance(pick: RandomInt): Promise<string | n
     const namespace = await fill(pick, cache, KEYS);
     const remove = [oneOf(pick, ["b", "c"])];
     await requireListed(KEYS, cache, { namespace, count: 1 + pick(2) }, () => {
-      // Speed up the links: a node reuses its key list if a later page's request arrives faster than the first one did.
+      // Speed up the links, so that the next page request arrives faster than the first. The node then reuses its cached key
+      // list.
       links.delayOf = () => 1;
       return cache.changeMembers({ remove });
     });

@@ -36,7 +36,7 @@ async function cutOff(trial: Trial, afterMs: number): Promise<boolean> {
   const hasFailed = error instanceof UnavailableError || error instanceof IndeterminateError;
   mustBe(hasFailed ? tookMs === deadlineMs : tookMs <= deadlineMs, `${what} took`, tookMs, deadlineMs);
   if (!hasFailed) return false;
-  // A call with tags consists of several operations, and may fail between two of them.
+  // Check the error count only for calls without tags. A call with tags is several operations, and may fail between two of them.
   if (tags.length === 0) mustBe(errors() === before + 1, `${what} counted errors:`, errors() - before, 1);
   if (deadlineMs > afterMs + TRIP_MS) requireBlame(trial, what, error, end);
   return true;
@@ -64,7 +64,7 @@ function requireBlame(
   );
   if (!error.message.includes(key)) return;
   const said = answers?.replicas.find(({ node }) => node === cache.self)?.said;
-  // Even a call that changes nothing may have written the value back.
+  // The local replica may report "stored" even for a call that changes nothing, because a read may write its value back.
   const right = error instanceof IndeterminateError || said === "stored" ? "stored" : { version };
   mustBe(isDeepStrictEqual(said, right), `${what} its error had the node itself say`, said, right);
 }

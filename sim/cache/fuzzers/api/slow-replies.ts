@@ -95,8 +95,8 @@ export function checkExpiryDuringRead(pick: RandomInt): Promise<string | null> {
       const part = partOf(oneOf(pick, caches), isNamed);
       await part.set(key, 1, SHORT_MS, { tags: oneOf(pick, [[], [], TAGS]) });
       const heldMs = latestEndOf(caches, key);
-      // With relative TTLs, each copy subtracts the possible message delay, so a later copy may expire later than the current
-      // ones.
+      // With relative TTLs, each transfer shortens a copy's TTL by a different amount, so only the full TTL is a safe upper
+      // bound.
       const endMs = ttlMode === "relative" ? clock.now().monoMs + SHORT_MS : heldMs;
       const reportedMs = (await part.remainingMs(key)) ?? 0;
       const leftMs = endMs - clock.now().monoMs;

@@ -19,7 +19,7 @@ type Call = (part: KeyedOperations) => Promise<unknown>;
 const errorIn = (result: object | undefined): unknown => result && "error" in result && result.error;
 const thrownBy = async (call: Promise<unknown>): Promise<unknown> => (await endOf(call)).error;
 
-/** Each function returns the error that its call threw or returned. */
+/** The calls that need the key's value. Each returns the error that it threw or reported. */
 const READS: Readonly<Record<string, Call>> = {
   get: (part) => thrownBy(part.get(KEY)),
   read: (part) => thrownBy(part.read(KEY)),

@@ -15,7 +15,7 @@ const loadBy =
   (cache, key, value) =>
     load(way, cache, key, () => value, { ttlMs: TTL_MS });
 const LOADS = { getOrLoad: loadBy(0), getOrLoadMany: loadBy(1), lookupOrLoad: loadBy(2) };
-/** Each function writes the value, and returns it as the caller would receive it. */
+/** The write methods. Each writes the value, and returns it as the caller would receive it. */
 const WRITES: Readonly<Record<string, Way>> = {
   set: (cache, key, value) => cache.set(key, value).then(() => value),
   setMany: (cache, key, value) => cache.setMany([[key, value]]).then(() => value),

@@ -3,7 +3,7 @@ import { type FuzzCall, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 
 const NAME = "work";
-/** `LOCK_MS` is the lock's TTL after its last renewal. `WAIT_MS` is how long another node waits to acquire it. */
+/** The lock's TTL after its last renewal. */
 const LOCK_MS = 60;
 const WAIT_MS = 500;
 

@@ -9,7 +9,7 @@ const TAGGING = ["abd", "quorum", "paxos"] as const;
 const COMPARING = ["paxos", "async-primary"] as const;
 const POLICIES = [...TAGGING, "async-primary"] as const;
 const REPLICAS = [1, 3] as const;
-/** These keys have different first replicas. */
+/** Keys that each have a different first replica. */
 const KEYS = ["one", "two", "three"];
 const KEY = "value";
 const TAG = "tag";

@@ -12,7 +12,7 @@ import {
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { aheadOf } from "../harness/skew.ts";
 
-/** `quorum` is chosen most often, because only it orders writes by wall-clock time. */
+/** The policies to draw from. `quorum` is the most frequent, because only it orders writes by wall-clock time. */
 const POLICIES = ["quorum", "quorum", "quorum", "abd", "paxos", "async-primary"] as const;
 const AHEAD_MS = [300, 2000, 60_000] as const;
 

@@ -1,6 +1,6 @@
 /**
- * Deletes tags and namespaces while a node with delayed messages writes to them. The node reads the generation before the
- * deletion, and its value arrives after the deletion.
+ * Deletes tags and namespaces while a node with delayed messages writes to them. The node starts its write before the deletion,
+ * and its value arrives after the deletion.
  */
 import { ms } from "@phyxius/clock";
 import type { Cache, Namespace } from "../../../../src/index.ts";
@@ -37,7 +37,7 @@ async function withLateNode(
   await withOwnCluster(fuzzCall, options, ({ caches }) => work(caches));
 }
 
-/** If a tag or namespace is deleted after a write or load has read its generation, the value must never become visible. */
+/** If a tag or namespace is deleted after a write or load has read its state, the written value must never become visible. */
 export async function deleteMeanwhile(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, number } = fuzzCall;
   const pick = createPick(id);
@@ -58,7 +58,7 @@ export async function deleteMeanwhile(fuzzCall: FuzzCall): Promise<void> {
       await deleting;
     } else {
       const writing = partOf(writer).set(KEY, id, TTL_MS, tags);
-      // Wait until the writer's generation read has arrived.
+      // Wait until the replicas have received the writer's request for the state of the tag or namespace.
       await clock.sleep(ms(SOON_MS + (isSaidLate ? DELAY_MS : 0)));
       await Promise.all([deleteAll(), writing]);
     }

@@ -6,16 +6,16 @@ import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { load } from "../../workload/api/load-methods.ts";
 
-/** `WAIT_MS` is how long a node waits for another node's load. The loading node crashes after `GONE_MS`. */
+/** How long a node waits for another node's load. */
 const WAIT_MS = 100;
 const GONE_MS = 20;
 const USUAL_MS = 20;
-/** The loader takes almost its whole time limit. */
+/** How long the loader takes, which is almost its whole time limit. */
 const LOAD_MS = 100;
 const LIMIT_MS = 110;
 const LATE_MS = 5;
 const NEEDED_MS = 500;
-/** Different nodes coordinate the loads of these keys. */
+/** Keys whose loads are each coordinated by a different node. */
 const KEYS = ["one", "two", "three"];
 
 /**

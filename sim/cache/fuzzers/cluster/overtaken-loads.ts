@@ -5,7 +5,7 @@ import { type FuzzCall, createPick, endOf, must } from "../../workload/api/api-c
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { load } from "../../workload/api/load-methods.ts";
 
-/** `naive` appears twice because it has no versions, and so handles this race with separate code. */
+/** The policies to draw from. `naive` appears twice because it has no versions, and so handles this race with separate code. */
 const POLICIES = ["naive", "naive", "abd", "quorum", "paxos", "async-primary"] as const;
 const KEY = "value";
 const TTL_MS = 60_000;

@@ -18,11 +18,11 @@ import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 
 const POLICIES = ["abd", "quorum", "paxos"] as const;
-/** `USUAL_MS` is the node's default deadline. `TIMES_MS` lists the per-call deadlines to try. */
+/** The node's default deadline. */
 const USUAL_MS = 60;
 const TIMES_MS = [undefined, 40, 90] as const;
 const OTHERS = ["back soon", "gone", "silent"] as const;
-/** In the "back soon" case, the partition heals after this time. The short retry delay lets calls notice quickly. */
+/** When the partition heals in the "back soon" case. Calls notice this quickly, because their retry delay is short. */
 const BACK_MS = 15;
 const RETRY_MS = 5;
 /** Tolerance for a call that runs several timers in sequence. */
@@ -49,19 +49,19 @@ const CALLS: Calls = {
   clear: ({ cache, limit }) => cache.namespace("cleared").clear(limit),
   deleteTag: ({ cache, limit }) => cache.deleteTag("tag", limit),
 };
-/** These calls need a policy that totally orders the updates of a key. */
+/** Calls that need a policy that totally orders the updates of a key. */
 const IN_ORDER: Calls = {
   increment: ({ part, limit }) => part.increment("counted", 1, TTL_MS, limit),
   update: ({ part, limit }) => part.update("updated", () => 1, TTL_MS, limit),
   updateEntry: ({ part, limit }) => part.updateEntry("changed", () => ({ result: 1 }), limit),
   compareAndSet: ({ part, limit }) => part.compareAndSet("compared", null, 1, TTL_MS, limit),
 };
-/** These calls send each node one request without retries, and skip nodes that are known to be down. */
+/** Calls that send each node one request without retries, and skip nodes that are known to be down. */
 const ONCE: Calls = {
   countKeys: ({ cache, namespace, limit }) => cache.countKeys({ namespace, ...limit }),
   listKeys: ({ cache, namespace, limit }) => cache.listKeys({ namespace, ...limit }),
 };
-/** A load reads the cache before it calls the loader, and that read takes at most the default deadline. */
+/** The loading calls. Each reads the cache before it calls the loader, and that read takes at most the default deadline. */
 const LOADS: Calls = {
   getOrLoad: ({ part, limit }) => part.getOrLoad("loaded", () => 1, { whenUnavailable: "fail", ...limit }),
 };

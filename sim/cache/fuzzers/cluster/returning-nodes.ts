@@ -5,7 +5,7 @@ import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { load } from "../../workload/api/load-methods.ts";
 
-/** These keys have different first replicas. */
+/** Keys that each have a different first replica. */
 const KEYS = ["one", "two", "three"];
 const TTL_MS = 60_000;
 const RETRY_MS = 5;

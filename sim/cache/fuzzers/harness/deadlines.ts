@@ -2,7 +2,7 @@
 import { type Clock, ms } from "@phyxius/clock";
 import { endOf, must } from "../../workload/api/api-call.ts";
 
-/** `LOOK_MS` is how often to check whether the machine has paused. `LATE_MS` is the tolerated timer delay. */
+/** How often to check whether the machine has paused. */
 const LOOK_MS = 10;
 const LATE_MS = 10;
 

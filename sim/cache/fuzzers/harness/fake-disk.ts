@@ -7,7 +7,7 @@
 import { type Disk, DiskError, type DiskErrorCode } from "../../../../src/storage/wal/disk.ts";
 import type { RandomInt } from "./random.ts";
 
-/** With `sync-failed`, appends still succeed. With `disk-full`, syncs still succeed. */
+/** The ways in which the disk can fail. With `sync-failed`, appends still succeed. With `disk-full`, syncs still succeed. */
 export const DISK_PROBLEMS = ["disk-full", "disk-failed", "sync-failed"] as const;
 export type DiskProblem = (typeof DISK_PROBLEMS)[number];
 
@@ -28,7 +28,7 @@ export class FakeDisk implements Disk {
   bytes: Uint8Array;
   /** The synced contents, which survive any crash. */
   safe: Uint8Array;
-  /** Calls are rejected while this is set. */
+  /** The current disk failure, which makes calls fail, or null if the disk works. */
   problem: DiskProblem | null = null;
   /** If true, appends succeed, but there is no space for the second file that a replacement needs. */
   isCramped = false;

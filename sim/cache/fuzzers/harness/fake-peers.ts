@@ -32,7 +32,6 @@ export interface FakeOptions extends Omit<TestNodeOptions, "policy" | "connect">
 export interface FakePeerStage extends VirtualTime {
   readonly cache: Cache;
   readonly kit: BackgroundKit;
-  /** Returns the node's monotonic time. */
   readonly nowMs: () => number;
   /** Calls the listener synchronously whenever the node sends a message. */
   readonly onSend: (listener: (to: string, message: Message) => void) => void;

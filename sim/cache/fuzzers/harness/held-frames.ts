@@ -7,7 +7,6 @@ const codec = createCodec({ frameBytesMax: 16_777_216 });
 
 type Rule = (from: string, to: string, message: Message) => boolean;
 
-/** Holds back the messages that match `rule`. */
 export class Gate {
   rule: Rule | null = null;
   private held: { readonly to: string; readonly send: () => void }[] = [];

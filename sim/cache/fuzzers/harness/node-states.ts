@@ -14,7 +14,6 @@ export function holds(cache: Cache, value: string): boolean {
   return [...cache.getStateSnapshot().records.values()].some((record) => record.value?.includes(value));
 }
 
-/** Whether the cache's failure detector suspects all of these nodes. */
 export function suspects(cache: Cache, nodes: readonly string[]): boolean {
   return nodes.every((node) => cache.getStateSnapshot().nodes.get(node)?.isSuspected);
 }

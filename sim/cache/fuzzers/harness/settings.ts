@@ -1,4 +1,3 @@
-/** Settings that many fuzzers share. */
 export const KEY = "key";
 export const FIVE = ["a", "b", "c", "d", "e"];
 /** A TTL long enough that no value expires while a fuzzer runs. */

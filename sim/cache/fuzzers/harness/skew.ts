@@ -15,7 +15,6 @@ export function delayIncoming(transport: Transport, clock: Clock, byMs: number, 
   };
 }
 
-/** Delays all of the node's outgoing messages. */
 export function delayOutgoing(transport: Transport, clock: Clock, byMs: number): Transport {
   return {
     ...transport,
@@ -48,7 +47,6 @@ export function shifted(clock: Clock, shift: Readonly<Shift>): Clock {
   };
 }
 
-/** Returns a clock whose wall time is `byMs` ahead of `clock`. */
 export function aheadOf(clock: Clock, byMs: number): Clock {
   return shifted(clock, { wallMs: byMs, monoMs: 0 });
 }

@@ -24,14 +24,11 @@ export interface TestNodeOptions extends Omit<CacheSetup, "transport" | "clock">
 }
 
 export interface TestClusterOptions extends TestNodeOptions {
-  /** All nodes that may ever start. */
   readonly nodes: readonly string[];
   readonly clock: Clock;
   readonly pick?: RandomInt;
   readonly latencyMs?: number;
-  /** Overrides `createCache`. */
   readonly create?: (setup: CacheSetup) => Cache;
-  /** Overrides `openCache`. */
   readonly open?: (setup: CacheSetup) => Promise<Cache>;
 }
 
@@ -48,11 +45,9 @@ export interface TestCluster {
   readonly open: (node: string, start?: Start) => Promise<Cache>;
   /** @throws Error if the node is down */
   readonly node: (node: string) => Cache;
-  /** The disk with which the node was opened last. */
   readonly diskOf: (node: string) => FakeDisk | undefined;
   /** Disconnects the nodes before stopping them, so that their shutdown messages are lost. */
   readonly crash: (...nodes: readonly string[]) => Promise<unknown>;
-  /** Stops every incarnation that was started. */
   readonly stop: () => Promise<unknown>;
 }
 

@@ -14,7 +14,7 @@ export const POLICIES: readonly string[] = ["abd", "quorum", "paxos", "async-pri
 /** The policies that keep every acknowledged write when a minority of replicas fails. */
 export const SAFE_POLICIES: readonly string[] = ["abd", "quorum", "paxos"];
 const NODES = ["a", "b", "c"];
-/** Nodes that exceed this many steps without time advancing are assumed to be in a livelock. */
+/** The most steps that nodes may take without time advancing. More are reported as a livelock. */
 const STIRS_MAX = 200_000;
 
 export interface TimedCluster extends VirtualTime {

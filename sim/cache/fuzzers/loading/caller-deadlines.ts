@@ -15,7 +15,7 @@ import { growthOf, mustBeSame } from "./same.ts";
 
 const ONE_WAY_MS = 5;
 const USUAL_MS = 60;
-/** Some of these deadlines expire in the same millisecond in which a response arrives. */
+/** The deadlines to try. Some expire in the same millisecond in which a response arrives. */
 const DEADLINES_MS = [10, 11, 11, 21, 27, 43, 90];
 
 const COUNTED_READS: Readonly<Record<string, PartCall>> = {

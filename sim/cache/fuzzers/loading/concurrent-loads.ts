@@ -11,7 +11,7 @@ import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const MEMBERS = ["a", "b", "c"];
-/** The guest node is not a member, so it has purged no tombstones itself. */
+/** The name of a node that is not a member, and so has purged no tombstones itself. */
 const GUEST = "guest";
 const OTHER = "other";
 const TIMING = { expiryMs: 20, repairMs: 100, graceMs: 400 };
@@ -35,7 +35,7 @@ export function checkConcurrentLoads(pick: RandomInt): Promise<string | null> {
     await pass(1);
     const countHolders = (): number => caches.filter((cache) => hasRecord(cache, OTHER)).length;
     const [early, late] = shuffled(pick, caches) as [Cache, Cache];
-    // The time of the purge is unknown, so each step starts loading a new key, and only the last key is checked.
+    // The time at which the tombstone is purged is unknown, so each step starts loading a new key. Only the last key is checked.
     let [key, ends] = ["", [] as (() => Promise<unknown>)[]];
     for (let step = 0; countHolders() > 0; step++) {
       must(step < STEPS_MAX, "the owners kept a deleted key long after its grace");

@@ -13,7 +13,6 @@ const WRONG_TTLS = [-1, Number.NaN, "1", undefined, Number.MAX_SAFE_INTEGER];
 
 export interface DrawnLoad {
   readonly failure: (typeof FAILURES)[number] | null;
-  /** The value that the loader returns. */
   readonly value: unknown;
   readonly tookMs: number;
   /** How long the loaded value stays fresh. It is then served as stale for `staleMs`. */
@@ -57,9 +56,8 @@ export function drawLoad(pick: RandomInt, hasVersions: boolean): DrawnLoad {
   };
 }
 
-/** The expected cache entry of a key. */
 export interface Kept {
-  /** Undefined for a negative entry, which records that a loader found no value. */
+  /** The cached value, or undefined for a negative entry, which records that a loader found no value. */
   readonly value: unknown;
   readonly freshUntilMs: number;
   readonly untilMs: number;

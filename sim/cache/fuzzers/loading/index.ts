@@ -35,7 +35,6 @@ import { checkWaitingLoaders } from "./waiting-loaders.ts";
 import { checkWaitingReads } from "./waiting-reads.ts";
 import { checkWrongLoaders } from "./invalid-loaders.ts";
 
-/** The fuzzers of loaders, tags and namespaces. */
 export const LOADING_FUZZERS = {
   "blind-loads": checkLoadsWithoutLookup,
   "cleared-versions": checkClearedVersions,

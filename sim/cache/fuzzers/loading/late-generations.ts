@@ -1,4 +1,7 @@
-/** Responses with the generations of namespaces and tags are delayed. This must not bring back old values or extend TTLs. */
+/**
+ * A node's reads of generations, the records that say whether a namespace was cleared or a tag deleted, are delayed. This must
+ * not bring back old values or extend TTLs.
+ */
 import { type Clock, ms } from "@phyxius/clock";
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";

@@ -23,7 +23,7 @@ interface Load {
 interface Call extends End<number | undefined> {
   readonly startMs: number;
   readonly endMs: number;
-  /** How the caller gives up. `limitMs` is the time at which it does. */
+  /** How the caller gives up waiting, at the time `limitMs`. */
   readonly limit: "none" | "deadline" | "signal";
   readonly limitMs: number;
 }
@@ -78,7 +78,10 @@ async function crowd(
   }
 }
 
-/** Whether a new load is justified: the previous load failed, expired, or was superseded by the stored result of an older load. */
+/**
+ * Whether the node may start another load. It may if the previous load failed or its value expired, or if an older load stored
+ * its result after the previous one began.
+ */
 function isNeeded(nowMs: number, earlier: readonly Load[], ttlMs: number): boolean {
   const last = earlier.at(-1);
   if (last === undefined || nowMs >= last.startMs + ttlMs || (last.fails && nowMs >= last.endMs)) return true;
@@ -93,7 +96,8 @@ function isRight(
 ): boolean {
   if (endMs >= limitMs)
     return endMs === limitMs && error instanceof (limit === "signal" ? AbortedError : UnavailableError);
-  // If `ttlMs` is a function, a caller learns that a load is too old only when it ends. A newer load may have finished by then.
+  // If `ttlMs` is a function, a waiting caller learns only at the end of a load that its value has expired. The caller may then
+  // get the value of a newer load that has finished meanwhile.
   const tooOld = isDecided
     ? loads.find((each) => !each.fails && each.endMs === endMs && startMs >= each.startMs + ttlMs)
     : undefined;

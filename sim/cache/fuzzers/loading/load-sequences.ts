@@ -12,7 +12,7 @@ import { type KeyModel, STALE_PAUSE_MS, tryLoad } from "./load-step.ts";
 import { drawPlace, namespaceOf, NO_NAMESPACE, type Place } from "./places.ts";
 import { mustBeSame } from "./same.ts";
 
-/** Each run is a sequence of steps on a single key. */
+/** The number of step sequences to run, each on a single key. */
 const RUNS = 6;
 const STEPS_PER_RUN = 6;
 const SET_MS = 50;
@@ -60,7 +60,10 @@ async function takeStep(scene: Scene, model: KeyModel): Promise<void> {
   await cluster.pass(drawWaitMs(scene, model, cache));
 }
 
-/** Draws a delay that usually ends at, or 1 ms before, the moment when a value goes stale or expires, or a pause ends. */
+/**
+ * Draws a wait that usually ends at a boundary, or 1 ms before it. The boundaries are the times at which the value goes stale,
+ * the value expires, and the pause after a failed load ends.
+ */
 function drawWaitMs({ pick, cluster }: Scene, { kept, failures, pauseMs }: KeyModel, cache: Cache): number {
   const pausedUntilMs = (failures.get(cache)?.atMs ?? Infinity) + (pauseMs ?? STALE_PAUSE_MS);
   const { freshUntilMs = Infinity, untilMs = Infinity } = kept ?? {};

@@ -20,7 +20,6 @@ const LOOKED = {
 
 export interface KeyModel {
   readonly key: string;
-  /** The `pauseMs` option that all calls for this key use. */
   readonly pauseMs: number | undefined;
   kept: Kept | undefined;
   /** The last failed load on each node. A successful load on the node removes its entry. */

@@ -16,7 +16,6 @@ function valueOf(found: object | undefined): unknown {
   return found !== undefined && "value" in found ? found.value : undefined;
 }
 
-/** Read calls, each of which returns the value that it found. */
 export const READS: Calls = {
   get: (part, key, options) => part.get(key, options),
   lookup: async (part, key, options) => valueOf(firstOf(new Map([[key, await part.lookup(key, options)]]))),
@@ -54,7 +53,6 @@ export const OTHER_WRITES: Calls = {
   touch: (part, key, options) => part.touch(key, TTL_MS, options),
 };
 
-/** Returns all the value-storing calls that the policy supports. */
 export function storesOf(policy: string): Calls {
   if (policy === "paxos") return { ...SETS, ...SWAPS, ...UPDATES };
   return policy === "async-primary" ? { ...SETS, ...SWAPS } : SETS;

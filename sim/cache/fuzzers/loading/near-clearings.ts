@@ -71,7 +71,7 @@ async function requireCleared({ pick, part }: Scene, what: string): Promise<void
   await Promise.all(reads);
 }
 
-/** Another node clears the namespace while the response to the guest's read is delayed. */
+/** Another node clears the namespace while the response to the reading node's request is delayed. */
 async function clearElsewhere(scene: Scene): Promise<void> {
   const { pick, caches, pass, links, place, part } = scene;
   const lateMs = oneOf(pick, [1, LATE_MS, LATE_MS]);
@@ -84,7 +84,7 @@ async function clearElsewhere(scene: Scene): Promise<void> {
   await requireCleared(scene, `another node cleared ${place.text} ${STALE_MS} ms ago`);
 }
 
-/** The guest clears the namespace itself, possibly during a read or through a different `Namespace` object. */
+/** The reading node clears the namespace itself, possibly during a read or through a different `Namespace` object. */
 async function clearHere(scene: Scene): Promise<void> {
   const { pick, caches, pass, place, part } = scene;
   const clearing = pick(2) === 0 ? part : named(caches, GUEST).namespace(place.name);
@@ -94,7 +94,7 @@ async function clearHere(scene: Scene): Promise<void> {
   await reading;
 }
 
-/** The guest has not learned of the clear yet, but its writes must still go to the new generation. */
+/** A node that has not learned of a clear yet writes to the namespace. Its write must survive. */
 async function writeAfterClearing({ caches, policy, place, part }: Scene): Promise<void> {
   const [other, what] = [place.at(caches[0]), `another node cleared ${place.text}, and the next`];
   await other.clear();

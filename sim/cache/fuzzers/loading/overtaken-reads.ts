@@ -9,7 +9,7 @@ import { drawNamespace, GUEST, WITH_GUEST } from "./places.ts";
 
 const STALE_MS = 200;
 
-/** With near copies, only the clearing node must see the clear immediately, so the guest does the clearing in that case. */
+/** With near copies, only the clearing node must see the clear immediately, so in that case the reading node clears the namespace. */
 export function checkOvertakenGenerationReads(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const nearCopies = oneOf(pick, [undefined, { staleMsMax: STALE_MS }]);

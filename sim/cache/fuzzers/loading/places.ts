@@ -8,7 +8,6 @@ export const GUEST = "guest";
 export const WITH_GUEST = { nodes: ["a", "b", "c", GUEST], members: ["a", "b", "c"] };
 
 export interface Place {
-  /** A description for failure messages. */
   readonly text: string;
   /** The namespace's name, or undefined for the root. */
   readonly name: string | undefined;

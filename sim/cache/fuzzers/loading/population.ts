@@ -5,7 +5,7 @@ import { type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { namespaceOf, NO_NAMESPACE, type Place } from "./places.ts";
 
-/** "new tag" was never deleted. "used tag" was deleted before any value was given it. */
+/** Tags that do not hide their values. "new tag" was never deleted, and "used tag" was deleted before any value had it. */
 export const LIVE_TAGS = ["new tag", "used tag"];
 const DELETED_TAG = "deleted tag";
 const SHORT_MS = 5;
@@ -37,7 +37,6 @@ export interface Population {
   readonly inhabitants: readonly Inhabitant[];
 }
 
-/** Whether a read finds a value for this key. */
 export const isLive = ({ fate }: Inhabitant): boolean =>
   fate === "set" || fate === "endless" || fate === "loaded";
 

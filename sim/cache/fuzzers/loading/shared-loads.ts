@@ -15,7 +15,7 @@ import { mustBeSame } from "./same.ts";
 
 const DEADLINE_MS = 100;
 const SLOW_MS = 3 * DEADLINE_MS;
-/** Longer than the default loader timeout. */
+/** A load duration that is longer than the default loader timeout. */
 const VERY_SLOW_MS = 32_000;
 const CALLERS = 3;
 const VALUE = { list: ["loaded"] };

@@ -17,7 +17,7 @@ const PATIENCE_MS = 5000;
 const OTHERS_MAX = 4;
 const BALLAST = 6;
 const BALLAST_LENGTH = 100;
-/** Store limits that the ballast fills more than half, while leaving enough capacity for all loads. */
+/** Store limits under which the filler keys use more than half of the capacity, but leave enough for all loads. */
 const CAPACITIES = [
   { limits: { recordsMax: 2 * BALLAST } },
   { limits: { bytesMax: 1.5 * BALLAST * BALLAST_LENGTH } },

@@ -1,4 +1,4 @@
-/** A node can reach the replicas of a key, but cannot read the generation of its tag. */
+/** A node can reach the replicas of a key, but cannot read whether the key's tag was deleted. */
 import { isGenerationKey } from "../../../../src/base/key-names.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { load } from "../../workload/api/load-methods.ts";
@@ -9,7 +9,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const DEADLINE_MS = 50;
 
-/** Any value that the node stores in this state must still be removed by `deleteTag`. */
+/** A value that a node stores without knowing the state of its tag must still be removed by `deleteTag`. */
 export function checkUnknownTags(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = {

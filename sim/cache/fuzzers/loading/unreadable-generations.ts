@@ -1,4 +1,7 @@
-/** A node cannot read the generations of namespaces and tags. Loads must proceed without storing, and other calls must fail. */
+/**
+ * A node cannot read whether namespaces were cleared or tags deleted. Loads must proceed without storing, and other calls must
+ * fail.
+ */
 import { LoadError, type Namespace, UnavailableError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { load, lookUpOrLoad } from "../../workload/api/load-methods.ts";
@@ -21,7 +24,7 @@ export function checkUnreadableGenerations(pick: RandomInt): Promise<string | nu
   });
 }
 
-/** The node can still reach the keys of the last generation that it knows, but must not return their values. */
+/** A node misses a clear. It can still reach the namespace's old keys, but must not return their values. */
 export function checkMissedClear(pick: RandomInt): Promise<string | null> {
   return withLostQuestions(pick, async ({ caches, place, part, lose }) => {
     await part.set(KEY, "cleared", TTL_MS);

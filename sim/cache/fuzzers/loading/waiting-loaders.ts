@@ -61,7 +61,6 @@ interface Scene extends TimedCluster {
   readonly pick: RandomInt;
   readonly part: KeyedOperations;
   readonly loaders: Loaders;
-  /** The steps so far, for the failure message. */
   readonly trail: string[];
 }
 

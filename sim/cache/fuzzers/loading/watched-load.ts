@@ -22,7 +22,6 @@ export interface WatchedLoad extends End<Loaded> {
   readonly tookMs: number;
   /** The keys that were passed to the loader. */
   readonly asked: readonly string[];
-  /** The error that the loader is set up to throw, or null. */
   readonly thrown: Error | null;
   readonly events: readonly string[];
   /** The `isStored` field of the last `cache.load.completed` event. */

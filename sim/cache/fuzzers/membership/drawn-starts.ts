@@ -49,11 +49,14 @@ export function drawSetting(pick: RandomInt): Setting {
 
 export const fallsSilent = ({ role, before }: Peer): boolean => role === "silent" && before !== null;
 
-/** Whether the node cannot simply catch up, and exactly one alternative is correct. */
+/**
+ * Whether the setting is worth testing: the node cannot recover by simply copying its peers' records, and the rules allow exactly
+ * one other outcome.
+ */
 export function hasOneOutcome({ peers, replication }: Setting): boolean {
   const lacking = peers.filter(({ role }) => role !== "voter");
   if (lacking.length <= replication - 1 - neededOf(replication)) return false;
-  // A member that returns during a roll call may still be counted as silent in that round.
+  // Ambiguous: a member that comes back while the node is polling the members may or may not count as silent in that round.
   if (peers.some(fallsSilent) && peers.some(({ before }) => before === "over")) return false;
   // At least one peer must respond, to report which incarnations have been declared dead.
   const hasEnds = peers.some(({ role, before }) => role === "over" || before === "over");

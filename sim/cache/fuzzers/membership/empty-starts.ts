@@ -27,8 +27,8 @@ const WAITING: Expected = { deeds: [], fromMs: 0, untilMs: Infinity };
 const silenceMsOf = ({ wasOvertaken }: Setting): number => WAITS.silenceMs * (wasOvertaken ? 2 : 1);
 
 /**
- * Returns the earliest time at which the node may declare the silent members dead. Returns Infinity unless all responding members
- * are empty and numerous enough to proceed alone.
+ * Returns the earliest time at which the node may declare the silent members dead. That time is Infinity unless all responding
+ * members have lost their data, and there are enough of them to continue alone.
  */
 function declaredMs(setting: Setting): number {
   const { peers, silentMax, callMs, isChanging } = setting;
@@ -43,7 +43,7 @@ function declaredMs(setting: Setting): number {
   return silenceMs + (hasRestarted ? WAITS.patienceMs.blank : silenceMs);
 }
 
-/** Returns when the node deletes the keys that too few members remember. It first waits for stuck members with lower names. */
+/** Returns when the node deletes the keys that too few members remember. Members that are also stuck take turns in name order. */
 function buriedMs({ self, peers, replication, isChanging, movedMs }: Setting): number {
   if (isChanging && movedMs === 0) return Infinity;
   const givers = peers.filter(({ role }) => role === "voter" || role === "partial");
@@ -61,14 +61,14 @@ function expectedOf(setting: Setting): Expected {
   const dueMs = declared.length > 0 ? declaredMs(setting) : isRemembered ? buriedMs(setting) : 0;
   if (dueMs === Infinity) return WAITING;
   const untilMs = dueMs + SPARE_MS;
-  // A member that goes silent after sending its records misses only one roll call, so the node may act earlier.
+  // A member that sends its records and then goes silent misses only one poll, so the node may act earlier.
   const fromMs = dueMs - (peers.some(fallsSilent) ? silenceMsOf(setting) : 0);
   if (present.length + 1 < quorum) return { deeds: declared, fromMs, untilMs: untilMs + WATCHED_MS };
   const blank = [...(isChanging ? [] : ["clears"]), ...givers.map(({ node }) => `pulls ${node} again`)];
   return { deeds: [...declared, ...(isRemembered ? ["buries"] : blank), "votes"], fromMs, untilMs };
 }
 
-/** Checks that the node got each member's records and roll call response before voting, and what it knows about past incarnations. */
+/** Checks that the node received each member's records and state before it voted, and checks what it knows about past incarnations. */
 function mustHaveAsked(
   { peers }: Setting,
   { deeds, heard, catchUp, incarnations }: Played,

@@ -10,7 +10,10 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const NODES = ["a", "b", "c", "d", "e", "f"];
 const FIVE = NODES.slice(0, 5);
-/** Bounds for the documented half-second wait. Nodes notice that it has ended only at their next retry. */
+/**
+ * The accepted range for the documented wait of 500 ms. It is wide because nodes notice the end of the wait only at their next
+ * retry.
+ */
 const SILENCE = { fromMs: 400, untilMs: 1000 };
 
 /**

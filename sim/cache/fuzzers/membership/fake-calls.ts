@@ -4,7 +4,6 @@ import type { Standing } from "../../../../src/replication/membership/roll-call.
 import type { PendingCall, Rpc } from "../../../../src/wire/transport/rpc.ts";
 import type { KnownIncarnation, Message, PullReply } from "../../../../src/base/messages.ts";
 
-/** The incarnation of the node under test. */
 export const OWN_INCARNATION = 2;
 
 export interface FakeCalls {
@@ -33,7 +32,7 @@ export function playCalls({ onSent, onIncarnationsSent = () => {} }: Listeners):
   return { rpc: rpc as never, pending };
 }
 
-/** Builds a member's reply to a roll call. */
+/** Builds a member's reply to a roll call, in which a restarted node asks each member for its state. */
 export function replyOf(standing: Standing, known: readonly KnownIncarnation[], request: number): PullReply {
   const nothing = { records: [], coveredTo: null, votes: NO_VOTES };
   return { type: "pull-reply", request, requester: OWN_INCARNATION, ...standing, known, ...nothing };

@@ -13,17 +13,26 @@ export const WAITS = { retryMs: 20, silenceMs: 150, patienceMs: { blank: 400, pa
 /** By this time, every fake member has taken its final role. */
 const SETTLED_MS = 40;
 
-/** A "partial" member can vote on only some keys. An "over" member has been declared dead, which the other members report. */
+/**
+ * The state of a fake member. A "partial" member can vote on only some keys. An "over" member has been declared dead by the
+ * others.
+ */
 export type Role = "empty" | "partial" | "voter" | "down" | "over" | "silent";
 
 export interface Peer {
   readonly node: string;
   readonly role: Role;
-  /** The peer's state until the first roll call is sent, or, for "empty until it is called", until it has replied to it. */
+  /**
+   * The peer's state before it takes its `role`, which happens when the node first polls the members. A peer that is "empty until
+   * it is called" changes only after it has replied to that poll.
+   */
   readonly before: "empty" | "empty in another life" | "empty until it is called" | "down" | "over" | null;
   readonly knowsNode: boolean;
   readonly hadNothing: boolean;
-  /** The message that the peer misses: the first roll call, or the first announcement of dead incarnations. */
+  /**
+   * The message that the peer misses: the node's first poll of the members ("call"), or its first list of dead incarnations
+   * ("news").
+   */
   readonly misses: "call" | "news" | null;
 }
 
@@ -33,7 +42,7 @@ export interface Setting {
   readonly replication: number;
   readonly quorum: number;
   readonly silentMax: number;
-  /** The delay of a reply to a roll call. */
+  /** How long a member takes to reply when the node polls its state. */
   readonly callMs: number;
   readonly isChanging: boolean;
   /** When the ongoing membership change completes, or 0 for never. */
@@ -45,7 +54,10 @@ export interface Setting {
 export interface Played extends MemberParts {
   /** The time of the node's first action of each kind, such as "votes" or "declares b". */
   readonly deeds: Map<string, number>;
-  /** The replies that the node got from members in their final role before it voted: "gift b" (a pull) or "call b" (a roll call). */
+  /**
+   * The replies that the node received before it voted, from members in their final role. "gift b" means that b sent its records,
+   * and "call b" that b reported its state.
+   */
   readonly heard: Set<string>;
 }
 
@@ -101,7 +113,7 @@ class Stage {
     for (const { run } of due) run();
   }
 
-  /** Simulates a peer's reply to a roll call, or to a pull if `request` is null. */
+  /** Simulates a peer's reply to a poll of its state or, if `request` is null, to a request for its records. */
   ask(node: string, request: number | null): void {
     const { incarnations, catchUp, heard, membership } = this.fake;
     const peer = this.peerNamed(node);

@@ -23,7 +23,6 @@ import { checkSilentNodes } from "./silent-nodes.ts";
 import { checkStoppedChange } from "./stopped-changes.ts";
 import { checkMissedDecision } from "./unheard-decisions.ts";
 
-/** The fuzzers of membership changes, and of nodes that restart with empty memory. */
 export const MEMBERSHIP_FUZZERS = {
   arrivals: checkEmptyStarts,
   "awaited-vote": checkAwaitedVote,

@@ -22,13 +22,12 @@ const STORIES = 8;
 const STEPS = 40;
 const ASKER = { incarnation: 7, request: 9 };
 
-/** The model of the member's state. */
 interface Voter {
   configuration: Configuration;
   votes: Votes;
   remembers: boolean;
   hasTakenOver: boolean;
-  /** How many takeover requests arrived before the member had taken over. */
+  /** How many requests to confirm the takeover arrived before the member had taken over its new keys. */
   awaited: number;
 }
 

@@ -37,7 +37,8 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
       NODES.filter((node) => node !== reader),
     );
     await named(caches, second).changeMembers({ add, remove: [holder] });
-    // The gate holds the responses. Wait for a retry, whose rejection names the new members and queues behind them.
+    // The responses are still held back. Wait until the reader retries, so that a rejection with the new members queues behind
+    // them.
     await pass(400);
     const replicas = createPlacement({ nodes: [second, third, ...add] }).ownersOf(key);
     // Deliver the write-back only to the first replica that it is sent to.

@@ -107,7 +107,10 @@ async function waitForSilent(scene: Scene): Promise<string | null> {
     : "a node that had waited for a silent one did not catch up";
 }
 
-/** A node declares a silent peer dead, but its announcement is lost. The other two declare that node dead, and they must prevail. */
+/**
+ * Node A declares a silent peer dead, but its announcement is lost. The other two then declare A dead, and their decision must
+ * win.
+ */
 async function takeBack(scene: Scene): Promise<string | null> {
   const { pick, network, start, declarers, pass, until, within } = scene;
   const [a, b, c] = scene.nodes;
@@ -125,7 +128,7 @@ async function takeBack(scene: Scene): Promise<string | null> {
   await until(RESTARTED.untilMs, () => declarers.length > 0);
   const [gone, other] = declarers[0] === a ? [first, second] : [second, first];
   await until(RESTARTED.untilMs, () => votes(other) && votes(third));
-  // Skip the case in which both nodes declared the peer dead at the same time, because the peer has then been told.
+  // Skip the run if both nodes declared the peer dead at the same time, because the peer has then received the announcement.
   const isUnheard = incarnationOf(gone) < (third.getStateSnapshot().incarnations.get(gone.self) ?? 1);
   if (!isUnheard || !(await write(scene, other, third))) return null;
   const [incarnation, ended] = [incarnationOf(third), incarnationOf(gone)];

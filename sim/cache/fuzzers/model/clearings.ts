@@ -11,14 +11,14 @@ import { drawNode, partOf, type Session, sparesOf } from "./session.ts";
 import { STALE_MS } from "./world.ts";
 
 /**
- * Clears the namespace just after another node has read it. That node's reads may be briefly stale, but its writes must use the
- * new generation.
+ * Clears the namespace just after another node has read it. That node's reads may be briefly stale, but its later writes must
+ * survive.
  */
 export async function clear(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock, model } = session;
   if (world.namespace === undefined) return null;
   const cache = drawNode(session, draw);
-  // Include non-members: unlike the replicas of the generation, they do not learn of the clear immediately.
+  // Include non-members, because only the replicas of the namespace's own record learn of the clear immediately.
   const other = cluster.cacheOf(
     draw.pick("other", [drawNode(session, draw.at("other")).self, ...sparesOf(session)]),
   );
@@ -33,10 +33,10 @@ export async function clear(session: Session, draw: Draw): Promise<string | null
 }
 
 const LOOK = { deadlineMs: 40 };
-/** The message types that let a primary respond to clients without replicating anything. */
+/** The message types that still get through, so that the primary responds to clients but replicates nothing. */
 const ANSWERS: ReadonlySet<string> = new Set(["policy-reply", "ping", "pong"]);
 
-/** A primary crashes and loses a clear that one node has already seen. That node must return to the generation that the others use. */
+/** A primary crashes and loses a clear that one node has already seen. That node must then see the same values as the others. */
 export async function loseClearing(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock, trail } = session;
   const { namespace, replication } = world;

@@ -28,7 +28,7 @@ export interface ClusterOptions {
 
 /** The limit on messages sent at one instant. Without latency, a message loop would otherwise hang the run. */
 const AT_ONCE_MAX = 50_000;
-/** Message delays when `backsLate` is set: a near copy is confirmed late, and invalidated even later. */
+/** Extra delays by message type, for runs in which replicas confirm a near copy late, and invalidate it even later. */
 const LATE_BACKING_MS: Readonly<Record<string, number>> = {
   "watch-reply": BACKING_MS,
   invalidate: 2 * BACKING_MS,
@@ -53,7 +53,6 @@ export class Cluster {
   private readonly hooks: NonNullable<CacheSetup["hooks"]>;
   private readonly running: TestCluster;
   private readonly holdings = new Map<string, Holdings>();
-  /** The single-node caches that `openAlone` has started. */
   private readonly alone: Cache[] = [];
   /** The time of the latest message, and the number of messages sent at that instant. */
   private readonly moment = { atMs: 0, sent: 0 };
@@ -94,7 +93,6 @@ export class Cluster {
     return this.running.node(node);
   }
 
-  /** Injects a fault into the node's disk. Null clears the fault. */
   spoilDisk(node: string, problem: DiskProblem | null): void {
     const disk = this.running.diskOf(node);
     if (disk !== undefined) disk.problem = problem;

@@ -24,7 +24,7 @@ import { drawNode, eventually, partOf, type Session } from "./session.ts";
 import { drawWorld, type EventName, skewMsOf, SLEEP_MS_MAX, STALE_MS, worldText } from "./world.ts";
 
 export const STEPS = 32;
-/** The number of steps in a world with long values, where each step is expensive. */
+/** The number of steps in a test with long values, where each step is expensive. */
 const LONG_STEPS = 15;
 const KINDS = [
   "use",
@@ -48,7 +48,6 @@ const HARMLESS: ReadonlySet<EventName> = new Set(["sleep", "setBack", "deleteTag
 /** A change feed subscriber must be notified within this time. */
 const NOTIFICATION_MS = 30;
 const LAST_TTL_MS = 100;
-/** How many of the last steps a failure message lists. */
 const SHOWN = 12;
 
 export interface ModelComparison {

@@ -81,7 +81,8 @@ export async function fullRestart(session: Session, draw: Draw): Promise<string 
   if (hasPrimary(session) || !mayRestart(session) || world.capacity === "tight") return null;
   // A `multi-paxos` election has to write to disk.
   if (world.policy === "multi-paxos") return null;
-  // Under `paxos`, a read has to write if a replica holds an unvoted copy. This event rewrites all keys, but not the generations.
+  // Under `paxos`, a read has to write if a replica holds a record that it did not vote for. This event avoids that by rewriting
+  // all keys, but it cannot rewrite the records of cleared namespaces and deleted tags.
   const hasGenerations = session.happened.has("clear") || session.happened.has("deleteTag");
   if (world.policy === "paxos" && hasGenerations) return null;
   await recover(session);

@@ -36,7 +36,7 @@ const SET_BACK_MS_MAX = 2500;
 
 async function setBack(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, model, happened } = session;
-  // Under `quorum`, a node that does not read its clock between two clock steps sees only their sum.
+  // Under `quorum`, allow only one clock step. A node that does not read its clock between two steps would see only their sum.
   const isUncounted = cluster.shift.wallMs !== cluster.shift.monoMs;
   if (world.policy === "quorum" && (isUncounted || happened.has("setBack"))) return null;
   const byMs = draw.pick("by", [100, 1200, 1200, SET_BACK_MS_MAX]);
@@ -86,7 +86,6 @@ const EVENT: Readonly<Record<EventName, Event>> = {
   crampedRestart,
 };
 
-/** The events that write keys. */
 const WRITING: ReadonlySet<EventName> = new Set([
   "move",
   "lose",

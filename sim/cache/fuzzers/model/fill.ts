@@ -39,7 +39,10 @@ const FILLERS: readonly Filler[] = [
   },
 ];
 
-/** If all members hold the same keys, one sequential client must use almost none of their reserve capacity. */
+/**
+ * Checks that one sequential client takes a node at most slightly over its record limit. Applies only if all members hold all
+ * keys.
+ */
 function requireReserve({ world, cluster }: Session, countBefore: number): void {
   if (cluster.members().length > world.replication) return;
   const count = mostRecords({ cluster });

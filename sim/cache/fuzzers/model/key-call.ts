@@ -18,10 +18,9 @@ export interface Call {
   readonly cache: Cache;
   readonly part: KeyedOperations;
   readonly key: string;
-  /** A unique value for the operation to write. */
   readonly value: string;
   readonly ttlMs: number;
-  /** Null if every call must succeed. */
+  /** The settings for calls during an outage, or null if there is no outage and every call must succeed. */
   readonly trouble: OutageSettings | null;
 }
 

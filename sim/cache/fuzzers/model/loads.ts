@@ -61,7 +61,8 @@ export async function getOrLoad(call: Call): Promise<boolean> {
   const span = { ...answered, untilMs: nowMs(session) };
   // If the old value had not expired on all replicas, either value may win.
   if (model.keptOf(key, span) === "either") return overwrite(call);
-  // A replica that has purged the record that the load saw cannot order the load after it, so the store may be skipped.
+  // The load may also skip storing if a replica has meanwhile purged the old record, since it cannot order the value after that
+  // record.
   const isExcused = wasImpatient || mayGiveUp(session, cache) || countRecords(session, key) < heldBefore;
   const isStored = loaded.status === "loaded" ? loaded.isStored : !isExcused;
   must(isStored || isExcused, `${what} was not stored`);

@@ -31,7 +31,7 @@ async function writeWithout(session: Session, draw: Draw, missing: string | null
 
 /** Returns the keys whose latest value may survive on too few replicas. */
 function keysAtRisk({ world, cluster, happened }: Session, forgetting: readonly string[]): readonly string[] {
-  // The generations of namespaces and tags have their own replicas, so losing one can affect any key.
+  // The records of namespace clears and tag deletions have their own replicas, so losing one of them can affect any key.
   if (happened.has("clear") || happened.has("deleteTag")) return world.keys;
   const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });
   const held = forgetting.flatMap((node) => [...cluster.cacheOf(node).getStateSnapshot().records.keys()]);

@@ -4,7 +4,7 @@
  */
 
 export interface Entry {
-  /** Undefined for a negative entry, which records that a loader found no value. */
+  /** The expected value, or undefined for a negative entry, which records that a loader found no value. */
   readonly value: string | undefined;
   readonly tags: readonly string[];
   /** How long after its expiry the value is still returned to loads as stale. */

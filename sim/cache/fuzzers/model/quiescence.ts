@@ -14,7 +14,6 @@ function recordsOf({ cluster }: Session, node: string): readonly CacheRecord[] {
   return [...records.values()].filter(({ key }) => namedKeyOf(key) !== null);
 }
 
-/** Counts the key's records across all nodes. */
 export function countRecords(session: Session, key: string): number {
   const records = session.world.nodes.flatMap((node) => recordsOf(session, node));
   return records.filter((record) => namedKeyOf(record.key)?.key === key).length;
@@ -117,8 +116,8 @@ export function unrepaired(session: Session): string | null {
 /** Reports a record that remains after all values have expired. */
 export function leftOver(session: Session): string | null {
   const { world, happened } = session;
-  // Cleared values stay until their original expiry. With tight capacity, records stay for the long grace period while space
-  // lasts.
+  // Skip runs that keep records longer. Cleared values stay until they expire, and runs with tight capacity have a long grace
+  // period.
   if (happened.has("clear") || world.capacity === "tight") return null;
   return firstProblem(world.nodes, (node) => {
     const [record] = recordsOf(session, node);

@@ -12,7 +12,7 @@ import { skewMsOf } from "./world.ts";
 /** One event of the race: a loader call, a write, or a call that returned a value. */
 export interface Act extends Span {
   readonly node: string;
-  /** Undefined for a deletion, and for a read that missed. */
+  /** The value written or read, or undefined for a deletion and for a read that missed. */
   readonly value: string | undefined;
   /** True for a loaded value without the tag, which tag deletions do not affect. */
   readonly isUntagged?: boolean;
@@ -93,8 +93,7 @@ export function judgeRace({
       return (isOnce || node === second.node) && second.fromMs < fromMs + ttlMs - earlyMs - BEFORE_LOADER_MS;
     });
     if (first === undefined) continue;
-    // Another load that finished in between justifies a new load: its value may have replaced a tombstone, even if it has
-    // expired.
+    // The second load is justified if another load finished in between, because that one may have changed the key's record.
     const isNewer = loads.some((other) => {
       return (
         other !== first && other.untilMs >= first.fromMs - BEFORE_LOADER_MS && other.untilMs <= second.fromMs

@@ -16,7 +16,6 @@ export interface Session {
   readonly clock: Clock;
   /** Each node's `Namespace` object. It is reused, as in a real application, because it caches the namespace's generation. */
   readonly namespaces: Map<Cache, KeyedOperations>;
-  /** The kinds of events that have happened so far. */
   readonly happened: Set<EventName>;
   /** The value read for each key and version, to check that a version identifies a single write. */
   readonly versions: Map<string, unknown>;
@@ -24,11 +23,8 @@ export interface Session {
   cutOff: string | null;
   sleptMs: number;
   setBackMs: number;
-  /** A counter for generating unique keys and values. */
   lastNumber: number;
-  /** The fencing token of the lock's last holder. */
   lastToken: number;
-  /** The steps so far, for the failure message. */
   readonly trail: string[];
 }
 
@@ -41,7 +37,6 @@ export function nowMs({ clock, sleptMs }: Session): number {
   return clock.now().monoMs + sleptMs;
 }
 
-/** Call options that contain at most a deadline. */
 export interface Limit {
   readonly deadlineMs?: number;
 }
@@ -60,7 +55,6 @@ export async function timed<Result>(
   return [result, { fromMs, untilMs: nowMs(session) }];
 }
 
-/** Returns a unique key or value. */
 export function newName(session: Session, name: string): string {
   return `${++session.lastNumber} ${name}`;
 }

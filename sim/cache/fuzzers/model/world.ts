@@ -1,4 +1,4 @@
-/** The random configuration of a model test: the cluster's options, and the events that may happen to it. */
+/** Defines the "world" of a model test: its random cluster options, and the events that may happen to the cluster. */
 import type { CacheSetup } from "../../../../src/node/setup.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { SMALL_SIZES } from "../../adapter/cache-settings.ts";
@@ -82,7 +82,7 @@ export const TIGHT_BYTES = 4000;
 const LONG_VALUE = 250_000;
 /** The most calls that one step makes on a key. */
 export const CALLS_PER_KEY = 3;
-/** One call can delete and reload a value, which is two changes. With a smaller change log, subscribers could miss changes. */
+/** The change log entries needed per key. One call can delete and reload a value, which makes two changes. */
 const CHANGES_PER_KEY = 2 * CALLS_PER_KEY;
 
 /** The nodes' capacity. With `short`, they always act as if under memory pressure. With `tight`, a client can really fill them. */
@@ -100,7 +100,6 @@ export interface World {
   /** How long a sync of the write-ahead log takes, or null if the nodes have no logs. */
   readonly syncMs: number | null;
   readonly isRelative: boolean;
-  /** How far each node's wall clock is ahead. */
   readonly aheadsMs: readonly number[];
   readonly isHedged: boolean;
   readonly hasNear: boolean;
@@ -120,7 +119,6 @@ export interface World {
   readonly valueLength: number;
   /** The events enabled in this world. Most are disabled, so that one event does not mask another's effects. */
   readonly events: readonly EventName[];
-  /** The fraction of steps that are events. */
   readonly eventShare: number;
 }
 
@@ -130,7 +128,8 @@ export function drawWorld(policy: string, draw: Draw): World {
   const isLong = isSo("long", 0.07);
   const keyCount = isLong ? 8 : draw.pick("keys", [1, 3, 8]);
   const hasJournal = !isLong && isSo("journal", 0.4);
-  // With long values, capacity is ample: a node waits for a long value that was lost in transit, and purges nothing meanwhile.
+  // Runs with long values get ample capacity, because a node purges nothing while it waits for a long value that was lost in
+  // transit.
   const capacity = isLong
     ? "ample"
     : draw.pick<Capacity>("room", ["ample", "ample", "short", "short", "tight"]);
@@ -199,7 +198,6 @@ export function sizesOf({ sizes, capacity }: World): World["sizes"] {
   return capacity === "short" ? { ...sizes, shortPercent: ALWAYS_SHORT_PERCENT } : sizes;
 }
 
-/** Returns the cache options that all nodes of the world share. */
 export function setupOf(world: World): CacheSetup {
   return {
     policy: world.policy,

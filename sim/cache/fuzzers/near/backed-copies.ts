@@ -74,7 +74,7 @@ export function checkMissedInvalidation(pick: RandomInt): Promise<string | null>
   });
 }
 
-/** Returns random cluster options, and the documented number of replicas that must back a near copy. */
+/** Returns random cluster options, and the documented number of replicas that must confirm a near copy before it may be served. */
 function drawBacking(
   pick: RandomInt,
   policy: Policy,

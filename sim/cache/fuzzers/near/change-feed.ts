@@ -133,7 +133,7 @@ function change({ pick, log, changes, sizes }: Story): string {
     ] as const);
     changes.push([key, `${counter}.a@1`, `a@1#${counter}`, typeof now?.value === "string"]);
     if (log.isFollowed) log.note(before, now);
-    // These two transitions are invisible to applications, and must not be reported.
+    // These two changes are invisible to applications, so the change feed must not report them.
     if (log.isFollowed) log.note(record, again);
     if (log.isFollowed) log.note(stub, undefined);
   }

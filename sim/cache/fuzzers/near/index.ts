@@ -11,7 +11,6 @@ import { checkSilentPublishers } from "./silent-publishers.ts";
 import { checkNearCopiesAfterSuspend } from "./suspend.ts";
 import { checkReportedChanges } from "./change-feed.ts";
 
-/** The fuzzers of near copies and the change feed. */
 export const NEAR_FUZZERS = {
   "dropped-copies": checkDroppedCopies,
   "followed-outages": checkChangeFeedOutages,

@@ -1,7 +1,9 @@
 /**
- * A node must serve a near copy exactly while enough replicas back it and none has reported it expired. Both times count from
- * when the request was sent. Replicas respond at different speeds, hold other versions, disagree on the expiry, catch up and go
- * silent. Anything that ends a copy must also cancel a pending one, and leave no state behind.
+ * A node must serve a near copy exactly as long as enough replicas have recently confirmed it, and none has reported it expired.
+ * Both times count from when the node sent its request.
+ *
+ * The fuzzer's replicas respond at different speeds, hold other versions, disagree on the expiry, catch up and go silent.
+ * Anything that ends a copy must also cancel a copy that awaits confirmation, and leave no state behind.
  */
 import { type CacheRecord, isNewer } from "../../../../src/base/record.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -114,7 +116,7 @@ function begin(pick: RandomInt, trail: string[]): Story {
   return { pick, startMs: world.nowMs(), world, replicas, staleMs, answers: [] };
 }
 
-/** Makes the reader open channels to the replicas, by creating and dropping an unrelated copy. */
+/** Makes the reader contact all replicas once, by creating and dropping an unrelated near copy. */
 function meetReplicas(world: NearWorld): void {
   world.near.offer("earlier", "1", COPY.version, null, 0);
   world.deliverAll();

@@ -4,7 +4,6 @@ import { must } from "../../workload/api/api-call.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import type { NearWorld } from "./near-world.ts";
 
-/** One value of each JSON type. */
 const VALUES: readonly unknown[] = ["text", -1, 0, true, false, null, [1], { list: [1] }];
 
 export interface Written {

@@ -8,11 +8,9 @@ export interface Letter {
   readonly message: Message;
 }
 
-/** The RPC endpoint of one incarnation of a node. */
 export class NearLink {
   readonly rpc: Rpc;
   readonly calls = new Map<number, PendingCall>();
-  /** The latest known incarnation of each peer. */
   private readonly incarnations = new Map<string, number>();
 
   constructor(from: string, incarnation: number, post: (letter: Letter) => void) {

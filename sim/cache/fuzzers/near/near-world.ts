@@ -1,4 +1,7 @@
-/** A reader with near copies and the replicas that back them, without the rest of the cache, so that thousands of steps are cheap. */
+/**
+ * A reader with near copies and the replicas that confirm them, without the rest of the cache, so that thousands of steps are
+ * cheap.
+ */
 import { createControlledClock } from "@phyxius/clock";
 import { DEFAULT_LIMITS } from "../../../../src/index.ts";
 import { type CacheRecord, isNewer } from "../../../../src/base/record.ts";

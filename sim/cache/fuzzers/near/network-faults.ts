@@ -58,7 +58,10 @@ function drawSettings(pick: RandomInt): NearSettings {
   };
 }
 
-/** @param fates the possible outcomes for invalidations (first list) and for other messages (second list) */
+/**
+ * Delivers, holds, drops or duplicates each pending message.
+ * @param fates the possible outcomes for invalidations (first list) and for other messages (second list)
+ */
 function carry({ pick, world }: Story, fates: readonly [string[], string[]]): void {
   for (const letter of world.letters.splice(0)) {
     const fate = oneOf(pick, fates[letter.message.type === "invalidate" ? 0 : 1]);

@@ -1,6 +1,7 @@
 /**
- * A replica must back a near copy unless it holds a newer version. It must send one invalidation when the value is replaced or
- * the peer has too many copies, with consecutive sequence numbers. Whenever it forgets a peer, it must use a new channel number.
+ * A replica must confirm a peer's near copy unless it holds a newer version. It must send one invalidation when the value is
+ * replaced or the peer has too many copies. Invalidations are numbered consecutively within a channel, and a replica that has
+ * forgotten a peer must open a new channel to it.
  */
 import { isDeepStrictEqual } from "node:util";
 import { type CacheRecord, isNewer } from "../../../../src/base/record.ts";
@@ -29,7 +30,7 @@ interface Peer {
   askedMs: number;
   /** Whether the peer was silent for so long that the replica may have dropped it. */
   wasSilent: boolean;
-  /** The peer's backed copies, from least to most recently backed. */
+  /** The peer's near copies that the replica has confirmed, from least to most recently confirmed. */
   readonly copies: Map<string, CacheRecord>;
 }
 

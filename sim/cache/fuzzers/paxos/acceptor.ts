@@ -65,7 +65,7 @@ function drop({ replica, words, key }: Turn): void {
   words.noteDrop();
 }
 
-/** A node that catches up from this acceptor must receive a counter that covers all its promises. */
+/** Checks that the ballot counter that this acceptor gives a restarted peer is at least as high as all its promises. */
 function handOn({ replica: { node, kit }, words }: Turn): void {
   const reported = Math.max(node.promised?.() ?? 0, kit.store.promisedUpTo(), kit.store.forgotten());
   const promised = words.open?.counter ?? 0;
@@ -89,7 +89,8 @@ function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
     answer = ask("prepare", ballot);
   }
   must(answer?.outcome === "holds", "an owner refused a ballot above the counters that it had named");
-  // The watermark that replaces evicted promises may rule out the next ballot.
+  // Stop if the acceptor may reject the next ballot: it is full, or has replaced its evicted promises by a lower bound on
+  // counters.
   if (store.isFull() || ballot.counter <= store.promisedUpTo()) return;
   const votes = [ask("accept", ballot), ask("accept", ballot)];
   if (pick(3) === 0) {

@@ -6,7 +6,6 @@ import type { Call } from "../../../engine/check/models/call.ts";
 import { endOf, failKnown, must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
 
-/** The key's value, or null if it has none. */
 type State = number | null;
 
 interface Kind {

@@ -32,7 +32,7 @@ interface Effort {
 class History {
   private record: Changed | null = null;
   private counter = 0;
-  /** `changed` is the ballot of the last change. `written` is the ballot of the last change that was not a touch. */
+  /** The ballot of the last change. For `written`, touches (TTL extensions) do not count. */
   private changed: Version | null = null;
   private written: Version | null = null;
   private readonly efforts = new Map<string, Effort>();

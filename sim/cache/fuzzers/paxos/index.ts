@@ -12,7 +12,6 @@ import { checkInheritedPromises, checkOutbidRead } from "./outside-proposers.ts"
 import { checkReplicaRules } from "./acceptor.ts";
 import { checkCoalescedCalls, checkQueuedCalls } from "./waiting-calls.ts";
 
-/** The fuzzers of the `paxos` policy. */
 export const PAXOS_FUZZERS = {
   "ballot-costs": checkBallotCosts,
   "crowded-keys": checkContendedKeys,

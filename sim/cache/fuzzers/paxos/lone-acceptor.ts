@@ -92,7 +92,6 @@ export class LoneReplica {
     for (const callback of this.whenMoved) callback(this.kit.membership.configuration);
   }
 
-  /** Completes all pending disk writes successfully. */
   sync(): void {
     for (const write of this.writes.splice(0)) write("kept");
   }

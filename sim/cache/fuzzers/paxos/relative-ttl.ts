@@ -16,7 +16,7 @@ const TRANSFER_MS = 50;
 /** One write, together with the later changes that keep its TTL. */
 interface Value {
   readonly trueEndMs: number;
-  /** Recent proposals, newest first. `endOf` is the version whose expiry the proposal inherits. */
+  /** Recent proposals, newest first. Each has its own version, and the version whose expiry it inherits (`endOf`). */
   proposals: readonly (readonly [version: Version, endOf: Version])[];
   /** The expiry that the replica assigned most recently. */
   bestMs: number;
@@ -44,7 +44,10 @@ export function checkKnownExpiry(pick: RandomInt): string | null {
     return [value, nextVersion(), written];
   }
 
-  /** Draws a proposal that builds on a recent version, or a late one whose version the replica knows only as another's `endOf`. */
+  /**
+   * Draws a proposal that builds on a recent version. Sometimes it instead delivers an older version late, after later proposals
+   * have already inherited that version's expiry.
+   */
   function propose(value: Value): readonly [Value, Version, Version] {
     const [version, endOf] = oneOf(pick, value.proposals);
     return pick(5) === 0

@@ -19,7 +19,7 @@ const CALLS = {
   touch: (cache: Cache) => cache.touch(KEY, 500_000),
   get: (cache: Cache) => cache.get(KEY),
   hurriedGet: (cache: Cache) => endOf(cache.get(KEY, HURRIED)),
-  // This read waits for the request ahead of it, and times out during its own.
+  // This read's deadline lets it wait for the request ahead of it, but expires during its own round trip.
   impatientGet: (cache: Cache) => endOf(cache.get(KEY, { deadlineMs: TRIP_MS + 2 })),
   hurriedTouch: (cache: Cache) => endOf(cache.touch(KEY, 500_000, HURRIED)),
 };

@@ -12,7 +12,6 @@ import { FakePrimary } from "./fake-primary.ts";
 const STORIES = 8;
 const STEPS = 30;
 
-/** The model of one key's history. */
 interface Past {
   /** The next write must have a higher counter. */
   floor: number;

@@ -73,7 +73,6 @@ export class FakeNode {
     this.kit = { ...this.createKit(options), ttl } as PolicyKit;
   }
 
-  /** Adds an event to the history shown in failure messages. */
   note(event: string): void {
     this.story.push(event);
   }
@@ -86,7 +85,6 @@ export class FakeNode {
     mustEqual(found, wanted, () => `${this.story.join("; ")}; and ${what}`);
   }
 
-  /** Makes the node suspect exactly these peers. */
   suspect(peers: readonly string[]): void {
     this.note(`it suspected [${peers.join()}]`);
     this.parts.state.swap((current) => ({
@@ -118,7 +116,6 @@ export class FakeNode {
     membership.adopt({ epoch: epoch + 1, members: next, previous: previous === null ? members : null });
   }
 
-  /** Checks that the node has no pending requests, timers or other work. */
   mustBeIdle(): void {
     this.passRound();
     const held = [...this.holdings].filter(([, count]) => count() > 0).map(([what]) => what);

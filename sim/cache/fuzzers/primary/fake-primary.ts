@@ -29,7 +29,6 @@ export interface Asked {
   readonly number: number;
   /** All replies to the request so far. */
   readonly answers: (PrimaryReply & { readonly record: CacheRecord | null })[];
-  /** Delivers the same request again. */
   readonly repeat: () => void;
 }
 

@@ -9,7 +9,6 @@ import { checkRightsToLead } from "./leadership.ts";
 import { checkStreamedWrites } from "./streamed-writes.ts";
 import { checkTakeovers } from "./takeovers.ts";
 
-/** The fuzzers of the `async-primary` policy. */
 export const PRIMARY_FUZZERS = {
   "asked-primaries": checkRequestForwarding,
   "cleared-leads": checkEvictedLeadership,

@@ -14,7 +14,7 @@ export interface Request extends Required<Omit<Wish, "key">> {
   readonly wanted: Reply[];
 }
 
-/** One arrival of a request, with the total backward clock step at that time. */
+/** One arrival of a request. `backMs` is how far the wall clock had been set back by then. */
 interface Turn {
   readonly request: Request;
   readonly backMs: number;
@@ -47,14 +47,13 @@ export class Register {
   }
 
   /**
-   * Whether the fuzzer may fail the pending write. If a write fails after a touch, it is unspecified whether later fills count
-   * the touch as a write.
+   * Whether the fuzzer may fail the pending write. It may not once the value's TTL has been extended, unless the write is another
+   * extension, because the outcome of later loads would then be unspecified.
    */
   mayFail(): boolean {
     return this.sameValue.length === 1 || this.writing?.request.kind === "touch";
   }
 
-  /** Records that the pending disk write has finished with this outcome. */
   end(end: WriteEnd): void {
     if (this.writing === null) return;
     const { request, content } = this.writing;
@@ -64,7 +63,10 @@ export class Register {
     for (const turn of this.waiting.splice(0)) this.take(turn);
   }
 
-  /** Writes wait for the pending write. A read waits only if it would miss while the pending write derives from the expired value. */
+  /**
+   * Whether a request must wait for the pending disk write. Writes always wait. A read waits only if the value has expired, and
+   * the pending write is a touch or swap of that value.
+   */
   private mustWait({ kind }: Request): boolean {
     if (this.writing === null) return false;
     const ahead = this.writing.request;

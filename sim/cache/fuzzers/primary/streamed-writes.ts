@@ -20,7 +20,7 @@ interface Write {
   readonly sinceMs: number;
   /** The messages for this write that replicas have not yet replied to. */
   silent: Sent[];
-  /** `age` is the number of rounds since the write was last sent. It is resent when `age` reaches `gap`. */
+  /** The number of rounds since the write was last sent. The write is resent when this reaches `gap`. */
   age: number;
   gap: number;
 }
@@ -28,7 +28,6 @@ interface Write {
 interface Scene {
   readonly pick: RandomInt;
   readonly node: FakePrimary;
-  /** The keys that the node leads. */
   readonly keys: Set<string>;
   /** The unacknowledged writes by key, oldest first. */
   readonly writes: Map<string, Write>;

@@ -6,7 +6,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import type { Sent } from "./fake-node.ts";
 import { type Asked, epochIn, FOLLOWS, type FakePrimary, recordOf } from "./fake-primary.ts";
 
-/** Replicas reply within `answers` rounds or never. The node must stop waiting for silent ones within `silence` rounds. */
+/** Limits in rounds: `answers` for a replica to reply if it ever does, and `silence` for the node to stop waiting for the others. */
 const ROUNDS = { answers: 4, silence: 12 };
 
 export interface TakeoverScene {
@@ -16,7 +16,7 @@ export interface TakeoverScene {
   readonly suspects: readonly string[];
   /** The highest epoch that the node has seen. */
   heard: number;
-  /** The node's watermark of purged versions, or 0 if it holds a record of the key. */
+  /** The highest version counter that the node has purged, or 0 if it holds a record of the key. */
   forgotten: number;
 }
 

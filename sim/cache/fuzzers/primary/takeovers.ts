@@ -18,7 +18,10 @@ const STORIES = 25;
 /** Each attempt queues one read, so the number of attempts is limited by the queue size. */
 const ATTEMPTS = SIZES.requestsWaiting;
 
-/** Checks the new primary's first write: it must use the new epoch, exceed all earlier versions, and name its base version. */
+/**
+ * Checks the new primary's first write. It must use the new epoch, exceed all earlier versions, and name the version that it
+ * replaces.
+ */
 function mustLead({ node, heard, forgotten }: TakeoverScene): void {
   const base = node.store.get(KEY)?.version ?? null;
   const { answers } = node.ask({ kind: "set" });

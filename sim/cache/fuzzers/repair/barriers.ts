@@ -1,7 +1,7 @@
 /**
- * Under memory pressure, a node purges tombstones and expired records within seconds. First, all work that any node had started
- * when the replicas confirmed them must finish, and all nodes must ignore its requests. This includes non-members, and nodes that
- * restart or are silent.
+ * Under memory pressure, a node purges tombstones and expired records within seconds, but only after a barrier. The barrier waits
+ * for all work that was in flight when the replicas confirmed the records, and makes all nodes ignore that work's late requests.
+ * It must cover non-members too, and nodes that restart or are silent.
  */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { generationKeyOf, tagKeyOf } from "../../../../src/base/key-names.ts";
@@ -20,7 +20,7 @@ const GUEST = "d";
 const NODES = [SELF, ...REPLICAS, GUEST];
 const RETRIES = { retryMs: 20, retryMsMax: 40 };
 const GRACE_MS = 128_000;
-/** Generation keys, which are not purged early and so keep the node under memory pressure. */
+/** The records of cleared namespaces and deleted tags. They are not purged early, and so keep the node under memory pressure. */
 const LASTING = [generationKeyOf("names"), tagKeyOf("tag"), ...keysOf(8).map(tagKeyOf)];
 const EVENTS = 24;
 const ASKED_MAX = 5;
@@ -73,7 +73,10 @@ export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Ends records and starts work while peers restart, go silent and lose their connections. Afterwards, only the guest may be down. */
+/**
+ * Deletes or expires records and starts work, while peers restart, go silent and lose their connections. Afterwards, only the
+ * non-member may be down.
+ */
 async function disturb(
   pick: RandomInt,
   stage: FakePeerStage,
@@ -109,7 +112,7 @@ async function disturb(
   }
 }
 
-/** With all peers responsive but busy, the node must purge its records within two barriers: the current one and the next. */
+/** Checks that the node purges its records in time while all peers are busy. It may wait for their in-flight work at most twice. */
 async function mustFreeCapacity(
   pick: RandomInt,
   { cache, kit, pass }: FakePeerStage,

@@ -26,7 +26,6 @@ export interface FakeHintTargets {
   readonly silent: Set<string>;
   /** If true, all replicas store and acknowledge every hint. */
   isCalm: boolean;
-  /** Queues a hint on the node under test. */
   readonly add: (replica: string, record: CacheRecord, writtenMs: number) => void;
   /** Resets the connection to the replica, which loses any long value in transit. */
   readonly reset: (replica: string) => void;

@@ -2,7 +2,6 @@
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { RequestMessage } from "../../../../src/base/messages.ts";
 
-/** Returns the header fields of a reply to this request. */
 export function headOf({ request, incarnation: requester }: RequestMessage, incarnation = 1) {
   return { incarnation, request, requester, known: [] };
 }

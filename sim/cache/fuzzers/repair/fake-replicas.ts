@@ -7,7 +7,7 @@ import { must } from "../../workload/api/api-call.ts";
 import { SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { headOf } from "./fake-messages.ts";
 
-/** How a replica responds to one settle request. */
+/** How a replica responds to one request to confirm tombstones. */
 export interface Treatment {
   /** The delay of each copy of the reply. An empty list drops the reply. */
   readonly delaysMs: readonly number[];
@@ -42,7 +42,7 @@ export class FakeReplicas {
   private readonly stage: FakePeerStage;
   private readonly options: ReplicasOptions;
   private confirmations: Confirmation[] = [];
-  /** The forget messages that the node has sent and that are not yet matched to a purge, as "replica counter key". */
+  /** The purges that the node has announced to replicas but not yet carried out, as "replica counter key". */
   private readonly reported = new Set<string>();
 
   constructor(stage: FakePeerStage, options: ReplicasOptions) {
@@ -83,7 +83,7 @@ export class FakeReplicas {
     return this.stage.kit.membership.ownersOf(key).filter((replica) => replica !== SELF);
   }
 
-  /** Checks a settle request, and returns the node's records that it refers to. */
+  /** Checks a request to confirm tombstones, and returns the node's records that it refers to. */
   private recordsIn(replica: string, request: SettleRequest): readonly CacheRecord[] {
     const length = request.records.slice(0, -1).reduce((sum, { key }) => sum + key.length, 0);
     must(

@@ -1,4 +1,7 @@
-/** Fake nodes that have work in flight, report it to barriers, and ignore the requests that a barrier declares finished. */
+/**
+ * Fake nodes that have work in flight. They report that work when the real node prepares to purge tombstones, and afterwards
+ * ignore the requests that it declares finished.
+ */
 import { isBarrier, readOver } from "../../../../src/replication/repair/barrier.ts";
 import type { Json, PolicyRequest } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -57,7 +60,6 @@ export class FakeWork {
 
   readonly incarnationOf = (node: string): number => this.latestOf(node).incarnation;
 
-  /** Starts a piece of work on a node, which may be the real one. */
   begin(node: string): void {
     const { kit, after, nowMs } = this.stage;
     const incarnation = this.latestOf(node);

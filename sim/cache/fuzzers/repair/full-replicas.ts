@@ -30,6 +30,7 @@ function recordOf(key: string, value: string, counter: number): CacheRecord {
 const counterOf = (records: Records, key: string): number => records.get(key)?.version.counter ?? 0;
 
 /**
+ * Draws the records of the node and its peer.
  * @param isCut whether pages are too small to list all keys. A comparison can then finish only if the node has enough capacity
  * and no newer records.
  */

@@ -25,7 +25,6 @@ import { checkSupervisedWork } from "./supervision.ts";
 import { checkTombstoneConfirmations } from "./hold-requests.ts";
 import { checkPullCompleteness } from "./pulls.ts";
 
-/** The fuzzers of background work, such as repair, expiry and health checks. */
 export const REPAIR_FUZZERS = {
   "barrier-answers": checkBarrierAnswers,
   "brisk-clearing": checkPurgePacing,

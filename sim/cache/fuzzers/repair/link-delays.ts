@@ -1,7 +1,6 @@
 /** Random delays, losses and duplicates for messages between a node and its fake peers. */
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** The maximum message delay. */
 export const LATE_MS_MAX = 100;
 
 export interface LinkDelays {

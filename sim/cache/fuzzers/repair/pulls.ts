@@ -100,7 +100,7 @@ function watchBeginnings({ nowMs, onSend }: FakePeerStage, pulls: Pulls): void {
   });
 }
 
-/** Checks that pulls end through `tend` alone, once the peer either replies to everything or is down. */
+/** Checks that periodic maintenance (`tend`) ends every record transfer, once the peer either replies to everything or is down. */
 async function mustEnd(
   { cache, pass }: FakePeerStage,
   pulls: Pulls,

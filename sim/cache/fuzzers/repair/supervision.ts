@@ -12,7 +12,10 @@ import { recordOf } from "./fake-messages.ts";
 
 const WORKS = ["expiry", "health", "statistics", "repair", "hints"] as const;
 const PERIODS_MS = [250, 400, 650, 1100];
-/** Maps a message type to the background work whose round it reveals, provided that no peer replies. */
+/**
+ * Maps a message type to the background task that sends it. While no peer replies, each such message marks a new round of that
+ * task.
+ */
 const SIGNS: Readonly<Record<string, BackgroundWork>> = {
   settle: "expiry",
   ping: "health",

@@ -40,7 +40,7 @@ function drawOptions(pick: RandomInt): FakeOptions & { readonly members: readonl
     works: ["expiry"],
     hooks: { ...NO_HOOKS, sizes },
     timing: { graceMs: GRACE_MS, expiryMs: EXPIRY_MS, retryMs: 20 },
-    // Apply memory pressure only with a policy that cannot purge early.
+    // Sometimes make the store tight, but only with a policy that never purges early, because this fuzzer tests the grace period.
     ...(pick(4) === 0
       ? { limits: { recordsMax: KEYS.length }, policy: { endsWithOperations: false } }
       : { limits: { recordsMax: 2 * KEYS.length } }),
@@ -133,7 +133,7 @@ async function disturb(
   for (const key of KEYS) if (pick(2) === 0) write(key);
 }
 
-/** Checks that records are purged in time. Replicas take turns to start the purge, one grace period apart in rank order. */
+/** Checks that records are purged in time. Each replica starts a purge one grace period later than the replica ranked before it. */
 async function mustDropInTime(
   { kit, pass }: FakePeerStage,
   { held }: FakeReplicas,

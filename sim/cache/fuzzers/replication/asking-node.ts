@@ -12,7 +12,6 @@ export const SELF = "a";
 export class AskingNode {
   epoch = 1;
   nowMs = 0;
-  /** The response latencies that hedged reads have recorded. */
   readonly latencies: number[] = [];
   replicas: Owners = { nodes: [], groups: [] };
   /** The node's reply to its own request, or null while it may not vote. */

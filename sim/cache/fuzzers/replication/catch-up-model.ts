@@ -1,4 +1,7 @@
-/** A model of the pulls that a catching-up node has completed, and what they allow under the rules at the top of `catch-up.ts`. */
+/**
+ * Models which peers a restarted node has copied records from, and what it may then do under the rules at the top of
+ * `catch-up.ts`.
+ */
 import { mergeVotes } from "../../../../src/replication/membership/agreement.ts";
 import { NO_VOTES, type Votes } from "../../../../src/base/votes.ts";
 import type { Member } from "../../../../src/base/configuration.ts";
@@ -32,7 +35,10 @@ export class CatchUpModel {
     this.kept.clear();
   }
 
-  /** Records a pull. It counts only if it comes from the peer's current incarnation, and lacks less than the peer's previous pull. */
+  /**
+   * Records a transfer of a peer's records. The transfer counts only if it comes from the peer's current incarnation, and is more
+   * complete than the previous one from that peer.
+   */
   note(peer: string, gift: Pulled, votes: Votes, isPresentIncarnation: boolean): void {
     this.last.set(peer, gift);
     const reserves = this.inTime().get(peer)?.missing.length ?? Infinity;
@@ -79,8 +85,8 @@ export class CatchUpModel {
   }
 
   /**
-   * Returns the pulls whose source is not known to have restarted since. If every peer is needed and the membership is stable,
-   * all count.
+   * Returns the record transfers that still count, because their source is not known to have restarted since. If every peer is
+   * needed and the membership is stable, all transfers count.
    */
   private inTime(
     group: Group = this.membership.others,
@@ -116,8 +122,8 @@ export class CatchUpModel {
   }
 
   /**
-   * Whether catch-up is complete. A member needs enough replicas of every key. A non-member needs a majority to confirm that it
-   * is not one.
+   * Whether the node has caught up. A member must have copied every key from enough replicas. A non-member only needs a majority
+   * to confirm that it is not a member.
    */
   private hasAll(): boolean {
     const { configuration, replication } = this.membership;

@@ -28,7 +28,7 @@ const headOf = (incarnation: number) => ({ incarnation, request: 1, requester: 1
 /** A replica's reply to a request from an outdated configuration. */
 export const MOVED_ON: ReplyMessage = { type: "configuration", ...headOf(1), configuration };
 
-/** Describes a read request. A replica without a record returns its purge watermark, which only a writer treats as a version. */
+/** Describes a read request. A replica without a record returns the highest version that it has purged, which only writers use. */
 function readOf(wants: "record" | "version"): Question {
   return {
     request: { type: "read", ...ASKED, key: KEY, wants },

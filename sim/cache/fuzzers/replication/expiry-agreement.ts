@@ -1,4 +1,7 @@
-/** Under `paxos`, all ways of reading a value must agree on its version and its expiry, which is early by `clockSkewMs`. */
+/**
+ * Under `paxos`, all ways of reading a value must agree on its version and expiry. The value expires `clockSkewMs` before its TTL
+ * ends.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { keysOf, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";

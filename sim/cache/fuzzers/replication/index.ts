@@ -10,7 +10,6 @@ import { checkAbdReads, checkAbdWrites, checkQuorumReads, checkQuorumWrites } fr
 import { checkLostConfirmation, checkRenewedMeanwhile } from "./lost-replies.ts";
 import { checkSkewedTimestamps } from "./skewed-timestamps.ts";
 
-/** The fuzzers of quorums and replicas. */
 export const REPLICATION_FUZZERS = {
   "abd-reads": checkAbdReads,
   "abd-writes": checkAbdWrites,

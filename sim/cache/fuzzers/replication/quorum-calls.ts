@@ -91,7 +91,10 @@ function compare(
   mustMatch(done, { awaited: call.unanswered() }, { awaited });
 }
 
-/** Checks a call that the local reply completed. A read then awaits no replica, while a store still awaits all the others. */
+/**
+ * Checks which replies a call still awaits after the local replica alone has completed it: none for a read, and all others for a
+ * write.
+ */
 function compareUnasked(done: string, model: QuorumModel, call: QuorumCall): void {
   const { type } = call.request;
   if (type !== "read" && type !== "store") return;

@@ -42,7 +42,6 @@ export class QuorumModel {
     return outdated.map(([from]) => from);
   }
 
-  /** Checks everything that the call reports about its replies against the model. */
   compare(pick: RandomInt, done: string, call: QuorumCall): void {
     const { nodes } = this.replicas;
     const gone = new Set(nodes.filter(() => pick(3) === 0));

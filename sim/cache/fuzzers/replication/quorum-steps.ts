@@ -9,7 +9,7 @@ import { mustMatch } from "./expected.ts";
 import type { QuorumModel } from "./quorum-model.ts";
 
 const NODES = [SELF, "b", "c", "d", "e", "f"];
-/** The number of consecutive replies from an outdated incarnation. The call must stop retrying before they run out. */
+/** How many replies in a row come from an outdated incarnation. The call must stop retrying before it has received them all. */
 const OUTDATED = 30;
 
 export interface Calling {
@@ -125,7 +125,10 @@ const waitLong: Step = ({ node, model }) => (node.widen?.(), model.spared());
 
 const STEPS = Object.entries({ answer, answerInVain, repeat, repeatToFormerLife, move, reset, waitLong });
 
-/** Draws a step. Favours replies, and resets while a hedged read still skips a replica, since most steps end that state. */
+/**
+ * Draws the next event, favouring replies. While a hedged read has not yet contacted every replica, it also favours connection
+ * resets, because that state rarely lasts long enough to meet one.
+ */
 export function drawStep({ pick, model }: Calling): readonly [name: string, step: Step] {
   if (model.spared().length > 0 && pick(4) === 0) return ["reset", reset];
   return pick(3) === 0 ? ["answer", answer] : oneOf(pick, STEPS);

@@ -20,7 +20,6 @@ export interface ReplicationScene extends ScriptedCluster {
   readonly voters: readonly ScriptedNode[];
   /** A version counter above those of earlier scenarios. It may be ahead of the clocks, within the allowed limit. */
   readonly counter: number;
-  /** The scenario's steps so far, for the failure message. */
   readonly notes: string[];
 }
 

@@ -58,7 +58,6 @@ export class ScriptedNode {
     return { ...kit, catchUp, placement, store: { ...kit.store, forgottenEver } };
   }
 
-  /** Clears the state left by the previous scenario. */
   reset(): void {
     this.kit.store.clear();
     this.kit.state.swap((state) => ({ ...state, forgotten: 0 }));

@@ -15,12 +15,12 @@ import {
 } from "./scene.ts";
 import { DEADLINE_MS, LATE_MS, type ScriptedNode } from "./scripted-cluster.ts";
 
-/** A margin around the late-reply limit, which grows by an eighth of `clockSkewMs` because the grace period does. */
+/** The tolerance around the time limit for late replies. That limit is an eighth of the grace period, which includes `clockSkewMs`. */
 const MARGIN_MS = 3;
 
 /**
- * Checks that a write leaves hints for the replicas that missed it, and counts as in flight meanwhile, which blocks purging newer
- * tombstones.
+ * Checks that a write is queued as a hint for each replica that missed it. Until the hints are delivered, the write must count as
+ * in flight, so that newer tombstones are not purged.
  */
 export async function requireHints(
   scene: ReplicationScene,

@@ -35,7 +35,10 @@ export async function tryWriteAhead(scene: ReplicationScene): Promise<void> {
   }
 }
 
-/** A record far in the future must block a write. A purged counter must not, or clocks could never be set back. */
+/**
+ * An existing record with a timestamp far in the future must block a write. Once that record is purged, writes must work again,
+ * or a wrong clock could never be corrected.
+ */
 export async function tryWriteBehind(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, write, clock } = scene;
   const version = { counter: scene.counter + 3 * FAR_MS * STAMPS_PER_MS, node: "y", incarnation: 1 };

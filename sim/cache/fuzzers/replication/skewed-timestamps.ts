@@ -63,7 +63,8 @@ async function writeAtLimit(scene: Scene): Promise<void> {
 async function writeBehind(scene: Scene): Promise<void> {
   const [behind, other] = scene.caches;
   scene.firstShift.wallMs = -FAR_MS;
-  // A node accepts timestamps from before its own backward step. To avoid one, advance the other clocks and keep this one still.
+  // Advance the other clocks instead of setting this one back, because a node still accepts timestamps from before its own clock
+  // step.
   scene.shift.wallMs = FAR_MS;
   must(await write(scene, other, "first"), "one wrong clock made a write through a right one fail");
   await write(scene, behind, "second");

@@ -8,7 +8,10 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STEPS = 30;
 const COUNTER = 7;
-/** The revision numbers of loads are multiples of this. Weeks of touches can bring a revision number close to it. */
+/**
+ * The step between the revision numbers of two loads. TTL extensions use the numbers in between, and can nearly use them up in
+ * weeks.
+ */
 const LOAD_STEP = 0x1_0000_0000;
 const LOADS_MAX = Math.floor(Number.MAX_SAFE_INTEGER / LOAD_STEP) - 1;
 
@@ -29,7 +32,8 @@ export function tryRevisions(pick: RandomInt): void {
   const made: Made[] = [{ version: first, origin: number < LOAD_STEP ? write : first }];
   if (first !== write && number < LOAD_STEP) made.unshift({ version: write, origin: write });
   const laterWrites = [{ ...write, counter: COUNTER + 1, node: "a", incarnation: 1 }];
-  // Skip these writes when revision numbers are nearly exhausted, because a load then takes the next counter.
+  // Later writes with the same counter. Skip them if revision numbers are nearly exhausted, because a load then takes the next
+  // counter.
   if (number < LOAD_STEP) laterWrites.push({ ...write, node: "n" }, { ...write, incarnation: 3 });
   for (let step = 0; step < STEPS; step++) {
     const met = oneOf(pick, pick(2) === 0 ? made : made.slice(-2));

@@ -6,7 +6,7 @@ import { KEY, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** `quorum` is excluded, because it orders writes by wall clock in both TTL modes. */
+/** The policies to test. `quorum` is excluded, because it orders writes by wall clock in both TTL modes. */
 const POLICIES = ["abd", "paxos", "paxos", "async-primary"];
 /** Clock errors, from one second to ten years. */
 const ERRORS_MS = [1000, 100_000, 4_000_000, 100_000_000, 320_000_000_000];

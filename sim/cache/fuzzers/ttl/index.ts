@@ -6,7 +6,6 @@ import { checkWrongWallClocks } from "./clock-offsets.ts";
 import { checkMixedTtls } from "./mixed-expiries.ts";
 import { checkSteppedClocks } from "./stepped-clocks.ts";
 
-/** The fuzzers of TTLs and faulty clocks. */
 export const TTL_FUZZERS = {
   "counted-lives": checkCountedTtls,
   "drifting-ends": checkExpiryUnderDrift,

@@ -87,7 +87,10 @@ function mustRefuse(pick: RandomInt, { plain, hear }: LinkEnd, peer: string, inc
   }
 }
 
-/** Even if the sender misjudges the node's clock, the value must expire no later than if the message had taken no time. */
+/**
+ * Checks that a valid frame is accepted. Even if the sender misjudges the node's clock, the value must expire no later than its
+ * remaining TTL after the frame arrives.
+ */
 function mustTake(
   pick: RandomInt,
   { plain, codec, clock, hear }: LinkEnd,

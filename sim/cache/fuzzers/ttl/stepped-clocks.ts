@@ -28,7 +28,8 @@ async function change(
 
 export function checkSteppedClocks(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, ["abd", "paxos", "paxos", "async-primary"]);
-  // Repair trusts the expiry stated in an old record, so this fuzzer lets every replica receive every write immediately.
+  // Let every replica receive every write at once. Otherwise repair would copy an old record with its expiry from before a clock
+  // step.
   return inTimedCluster(
     pick,
     { policy, replication: oneOf(pick, [1, 3]) },
@@ -38,7 +39,7 @@ export function checkSteppedClocks(pick: RandomInt): Promise<string | null> {
       const leftMs = (key: string): number => Math.max(0, (ends.get(key) ?? 0) - nowMs());
       for (let round = 1; round <= ROUNDS; round++) {
         for (const key of KEYS) {
-          // A TTL counts from the start of the call, which may then have to wait for a later ballot.
+          // Take the time now: a TTL counts from the start of the call, even if the call then has to wait for a later ballot.
           const calledMs = nowMs();
           const ttlMs = await change(pick, oneOf(pick, caches), key, leftMs(key), policy === "paxos");
           ends.set(key, calledMs + ttlMs);

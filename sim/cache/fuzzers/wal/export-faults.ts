@@ -11,7 +11,7 @@ import { DISK_FULL_CODES, FaultyComputer } from "./faulty-computer.ts";
 
 const FOLDER = "/backups";
 const FILE = `${FOLDER}/values`;
-/** The key "values" resembles the trailer line of an export file. */
+/** The keys to export. The key "values" resembles the last line of an export file. */
 const KEYS = ["a", "values", "caf\u00e9"];
 /** Multi-byte characters that may be split between chunks, plus line separators and a byte order mark. */
 const TEXT = "\u00e9\u{1f600}\u2028\ufeff\r\n";

@@ -52,7 +52,10 @@ export class LoggingNode implements LogOwner {
   callCount = 0;
   failureCount = 0;
   readonly rewrittenBytes: number[] = [];
-  /** The index of the last incarnation state that the node asked the log to keep. `keptIncarnation` is the last one acknowledged. */
+  /**
+   * The index of the last incarnation state that the node asked the log to store. `keptIncarnation` is the last that the log
+   * confirmed.
+   */
   askedIncarnation = 0;
   keptIncarnation = 0;
   private readonly incarnationStates = [firstIncarnationState()];

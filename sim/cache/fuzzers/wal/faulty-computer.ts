@@ -42,7 +42,7 @@ export class FaultyComputer {
   isOff = false;
   /** The number of `datasync` calls so far. */
   syncCount = 0;
-  /** Whether a directory entry was still unsynced at the last `datasync`. */
+  /** Whether the last `datasync` ran while a directory entry was still unsynced, so that a power cut could lose the synced file. */
   wasSyncInVain = false;
   private planned: Plan = { fault: "", callsLeft: Infinity };
   private readonly unsynced = new Set<string>();

@@ -22,7 +22,6 @@ interface Call {
   readonly kind: (typeof KINDS)[number];
   readonly text: string;
   readonly end: Promise<End<Uint8Array | void>>;
-  /** The offset at which a read starts. */
   readonly from: number;
 }
 

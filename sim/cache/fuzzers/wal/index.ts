@@ -14,7 +14,6 @@ import { checkExportFaults } from "./export-faults.ts";
 import { checkJournalFaults } from "./file-faults.ts";
 import { checkWaitingRequests } from "./waiting-requests.ts";
 
-/** The fuzzers of write-ahead logs, snapshots and restarts. */
 export const WAL_FUZZERS = {
   "cramped-starts": checkStartsOnFullDisk,
   "disk-calls": checkDiskCalls,

@@ -24,8 +24,8 @@ const FOLDER = "/journal";
 const FILE = "/values";
 const LATEST_VERSION = 7;
 /**
- * The layout of a log entry: a prefix, then a frame that ends with a checksum. In an incarnation entry, the version follows the
- * type byte.
+ * Byte offsets and sizes in a log entry, which is a prefix followed by a frame that ends with a checksum. In an incarnation
+ * entry, the version follows the frame's type byte.
  */
 const [FRAME_AT, VERSION_AT, CHECKSUM_BYTES] = [8, 9, 4];
 /** Entries written by the first release: an incarnation, a value, and a touched value whose version later releases cannot order. */

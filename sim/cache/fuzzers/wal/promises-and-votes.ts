@@ -89,7 +89,7 @@ function vote(pick: RandomInt, trail: string[]): void {
     const record =
       way === 1 && before !== undefined ? before : recordOf(key, 1 + pick(2), oneOf(pick, ["a", "b"]));
     trail.push(`${way === 0 ? "drop" : "vote for"} ${textOf(record)}`);
-    // The same version can be stored again only after it was dropped.
+    // A store ignores a record with the version that it already holds, so remove the old record first.
     if (record !== before && before !== undefined && textOf(record) === textOf(before))
       held = held.remove(key);
     held = held.put(record);

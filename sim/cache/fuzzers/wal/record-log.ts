@@ -27,7 +27,6 @@ interface Story {
   readonly node: LoggingNode;
   readonly log: RecordLog;
   readonly slackBytes: number;
-  /** The disk call outcomes from which this scenario draws. */
   readonly outcomes: readonly Outcome[];
 }
 
@@ -119,7 +118,7 @@ async function grow({ trail, disk, node, log, slackBytes }: Story): Promise<void
   const key = KEYS.find(node.mayHold) as string;
   for (const isFirst of [true, false]) {
     const [startBytes, { length }] = [disk.bytes.length, node.rewrittenBytes];
-    // An earlier rewrite that ran out of space may have postponed the first one here.
+    // Allow more growth before the first rewrite, because an earlier rewrite that ran out of space may have postponed it.
     const limitBytes = (isFirst ? 4 * startBytes + 2000 : 2 * startBytes) + slackBytes;
     let bytes = startBytes;
     while (node.rewrittenBytes.length === length) {

@@ -23,7 +23,7 @@ export class WaitingNode {
   readonly writes: Write[] = [];
   /** For each handled request, whether the state revealed by its last reply was already on disk. */
   readonly wasSafe = new Map<RequestMessage, boolean>();
-  /** A counter of changes to the node's durable state other than records. `keptIncarnation` is the value that is on disk. */
+  /** Counts the changes to the node's durable state other than records. `keptIncarnation` counts those that are on disk. */
   incarnation = 1;
   keptIncarnation = 1;
   mayVote = true;

@@ -22,12 +22,11 @@ const NODES = ["a", "b"];
 const KEYS = keysOf(6);
 const HEAD = { incarnation: 2, request: 7 };
 
-/** A request whose outcome has not been checked yet. */
 interface Call {
   readonly name: string;
   readonly needs: readonly Write[];
   readonly answers: string[];
-  /** Returns the expected reply, given the worst outcome of the writes in `needs`. An empty string means no reply. */
+  /** Returns the expected reply, given the worst outcome among the log writes that it depends on. An empty string means no reply. */
   readonly right: (worst: NonNullable<Write["end"]>) => string;
 }
 

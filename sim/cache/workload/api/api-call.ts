@@ -66,7 +66,6 @@ export interface ApiCall {
   readonly left: () => { readonly deadlineMs: number };
 }
 
-/** The subset of `ApiCall` that fuzzers use. */
 export type FuzzCall = Pick<ApiCall, "clock" | "id" | "number" | "left">;
 
 const WRONG = "wrong answer: ";
@@ -81,9 +80,12 @@ export function problemOf(error: unknown): string {
   return isWrong ? error.message.slice(WRONG.length) : String(error);
 }
 
-/** The limit on retries within one millisecond. It is higher than any network allows. */
+/** The limit on retries within one millisecond. A request that really crosses the network never reaches it. */
 const AT_ONCE_MAX = 1000;
-/** A reset fails all open requests to a node that is down, and each retry causes another reset. So concurrent retries multiply. */
+/**
+ * The limit on all retries of a request. Concurrent retries multiply, because each one to a dead node fails all the other open
+ * requests.
+ */
 const TRIES_MAX = 3000;
 
 /** Retries a request that fails as unavailable, until the operation's deadline. */
@@ -99,7 +101,8 @@ export async function repeated<Result>(
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
       atOnce = left().deadlineMs === deadlineMs ? atOnce + 1 : 0;
-      // Requests to a node that has left fail immediately. In a fault-free run, the rethrown error is a violation.
+      // Give up eventually, because requests to a node that has left fail immediately. In a fault-free run, this error is a
+      // violation.
       if (atOnce >= AT_ONCE_MAX || tries >= TRIES_MAX) throw error;
     }
   }
@@ -118,7 +121,6 @@ export function isFailure(error: unknown): error is CacheError {
 
 export interface End<Result> {
   readonly value?: Result;
-  /** The error, or null if the call succeeded. */
   readonly error: unknown;
 }
 
@@ -147,15 +149,14 @@ export async function inTime<Result>(
 }
 
 /**
- * Picks a choice by the sum of the numbers in the ID. If this function also selected the calling operation, a second call may
- * always return the same choice, so use `createPick` there.
+ * Picks a choice by the sum of the numbers in the operation's ID. Two calls with the same ID give correlated results, so use
+ * `createPick` if the operation itself was selected with this function.
  */
 export function choiceOf<Choice>(choices: readonly Choice[], { id }: Pick<ApiCall, "id">): Choice {
   const sum = (id.match(/\d+/g) ?? []).reduce((all, number) => all + Number(number), 0);
   return choices[sum % choices.length] as Choice;
 }
 
-/** Creates a pseudo-random number generator seeded by a string. */
 export function createPick(id: string): (count: number) => number {
   let state = 0;
   for (const character of id) state = (Math.imul(state, 31) + character.charCodeAt(0)) | 0;
@@ -165,14 +166,12 @@ export function createPick(id: string): (count: number) => number {
   };
 }
 
-/** Creates a promise together with the function that resolves it. */
 export function createLatch(): { readonly opened: Promise<void>; readonly open: () => void } {
   let open = (): void => {};
   const opened = new Promise<void>((resolve) => (open = resolve));
   return { opened, open };
 }
 
-/** Entries for `setMany` that give all keys the same value. */
 export function entriesOf(keys: readonly string[], value: string): [string, string][] {
   return keys.map((key) => [key, value]);
 }

@@ -45,7 +45,6 @@ const CHANGES = {
 } as const;
 type Key = keyof typeof CHANGES;
 const KEYS = Object.keys(CHANGES) as Key[];
-/** The TTLs of the keys that do not use the default. */
 const TIMES_MS: Partial<Record<Key, number>> = {
   kept: Number.POSITIVE_INFINITY,
   loaded: HOUR_MS,
@@ -63,7 +62,6 @@ const DAMAGES: readonly ((lines: readonly string[]) => readonly string[])[] = [
   (lines) => lines.map((line, place) => (place === lines.length - 2 ? line.slice(0, -1) : line)),
 ];
 
-/** The result of an import, as a node reports it. */
 interface Answer {
   readonly values: number;
   readonly stored: number;

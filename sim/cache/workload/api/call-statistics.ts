@@ -29,7 +29,7 @@ const CALLS: { readonly [Name in keyof KeyedOperations]?: (result: never) => Par
   remainingMs: isThere,
   read: ({ value }: { readonly value: unknown }) => isThere(value),
   lookup: ofLookup,
-  // A "hit" is not checked, because the load may find another client's write after the lookup counted a miss.
+  // Expect nothing for "hit": the lookup may have counted a miss before the load found another client's write.
   lookupOrLoad: ({ status }: Loaded) => (status === "hit" ? {} : hits(status === "stale")),
   set: oneWrite,
   delete: oneWrite,
@@ -39,7 +39,7 @@ const CALLS: { readonly [Name in keyof KeyedOperations]?: (result: never) => Par
   updateEntry: oneWrite,
   compareAndSet: oneWrite,
 };
-/** These methods write again if they find a tagged value, so they may count as two writes. */
+/** The methods that may count as two writes, because they write again if they find a tagged value. */
 const AGAIN: ReadonlySet<string> = new Set(["increment", "update", "updateEntry", "compareAndSet"]);
 
 /** Wraps a namespace so that each call throws if the statistics count it wrongly. */

@@ -16,11 +16,11 @@ const LOAD_MS = 10;
 const CIRCLE = ["one", "two", "three"];
 /** A recursion limit, because the loaders would never finish if the cache failed to detect a cycle. */
 const DEPTH_MAX = 20;
-/** The duration of a slow load on another node. Loads of other keys must start within `HELD_UP_MS`. */
+/** The duration of a slow load on another node. */
 const LONG_MS = 600;
 const HELD_UP_MS = 500;
 
-/** A key whose loaded value is not stored, so the next caller reloads it. `ELSEWHERE` has such special cases for remote loads. */
+/** A key whose loaded value is not stored, so that the next caller has to load it again. */
 const NOT_KEPT = "not kept";
 const ELSEWHERE: Readonly<Record<string, Partial<Wanted>>> = {
   two: { value: null },
@@ -176,7 +176,7 @@ async function timeQuickLoad(apiCall: ApiCall, namespace: string, headStartMs: n
 }
 
 const BATCH_KEYS = Array.from({ length: 40 }, (_, number) => `key ${number}`);
-/** The loader's timeout. `BATCH_LOAD_MS` is the time that it really takes. */
+/** The timeout of the batch loader. */
 const BATCH_LIMIT_MS = 100;
 const BATCH_LOAD_MS = 30;
 

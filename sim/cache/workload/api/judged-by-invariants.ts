@@ -21,7 +21,6 @@ export function increment({ cache, key, left }: ApiCall): Promise<number> {
   return cache.namespace(API_NAMESPACE).increment(`count of ${key}`, 1, FOREVER_MS, left());
 }
 
-/** The external copies of each node incarnation. */
 const copies = new WeakMap<Cache, OutsideCopies>();
 
 export function copiesOf({ cache, clock }: Pick<ApiCall, "cache" | "clock">): OutsideCopies {

@@ -9,7 +9,7 @@ export const KEY = "key";
 export const NO_VERSION = "1.nobody@1";
 /** TTLs that outlast any run. */
 export const TIMES_MS = [3_600_000, 86_400_000, Number.POSITIVE_INFINITY] as const;
-/** The stale period of loaded values. A touch of one hour does not make a stale value fresh again, but a longer touch does. */
+/** The stale period of loaded values, two hours. Extending the TTL to one hour therefore leaves a stale value stale. */
 export const STALE_MS = 7_200_000;
 export const SHORT_MS = 40;
 /** A safety factor for waiting, because a machine's clock may run up to 20% slow. */
@@ -17,11 +17,9 @@ const SLOW = 1.25;
 /** The time after which a value with a TTL of `SHORT_MS` has expired on every machine. */
 export const OVER_MS = SHORT_MS * SLOW;
 
-/** The expected state of the key. */
 export interface Expected {
   /** The expected value. Null if a loader reported that there is none, which the cache may or may not have stored. */
   readonly value: number | null | undefined;
-  /** The TTL with which the value was written. */
   readonly ttlMs?: number;
   readonly isTagged?: boolean;
   /** A stale value, which only loading calls return. If this is set, `value` is undefined. */
@@ -39,7 +37,6 @@ export interface Sequence {
   readonly tag: string;
   readonly left: ApiCall["left"];
   readonly internalCheck: ApiCall["internalCheck"];
-  /** Returns a pseudo-random integer below `count`, which varies by step and sequence. */
   readonly pick: (count: number) => number;
   readonly expected: Expected;
   /** Every version of the key that the client has seen so far. */

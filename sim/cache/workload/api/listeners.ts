@@ -10,7 +10,10 @@ const KEYS = ["a", "b", "c", "d"];
 const LOOK_MS = 10;
 /** In the absence of faults, a node sends its next notification within this time. */
 const QUIET_MS = 500;
-/** These policies may repeat a write under a new version: `paxos` after a higher ballot, and `multi-paxos` after a leader change. */
+/**
+ * The policies that may repeat a write under a new version: `paxos` after a higher ballot, and `multi-paxos` after a leader
+ * change.
+ */
 const REPEATING: ReadonlySet<string> = new Set(["paxos", "multi-paxos"]);
 
 /** A user-supplied policy may also repeat writes, and on real processes the policy is unknown. */

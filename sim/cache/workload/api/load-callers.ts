@@ -5,7 +5,7 @@ import { AbortedError } from "../../../../src/index.ts";
 import { API_NAMESPACE, type ApiCall, createLatch, endOf, hasEnded, must, SPARE_MS } from "./api-call.ts";
 import { load } from "./load-methods.ts";
 
-/** The maximum duration of a load. Impatient callers give up after `SOON_MS`. */
+/** The maximum duration of a load. */
 const LOAD_MS = 200;
 const SOON_MS = 30;
 

@@ -250,7 +250,7 @@ export const SOURCES: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
   },
 ];
 
-/** The time within which the loader must be called. Every `LOOK_MS`, the test checks whether the peers are back. */
+/** The time within which the loader must be called. */
 const SOON_MS = 20;
 const LOOK_MS = 5;
 

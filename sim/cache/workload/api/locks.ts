@@ -18,7 +18,6 @@ import {
 interface Shift {
   /** How long the lock lasts after its last renewal. */
   readonly ttlMs: number;
-  /** How long the client works while holding the lock. */
   readonly workMs: number;
   /** The deadline for acquiring or renewing the lock. */
   readonly askMs: number;
@@ -27,11 +26,11 @@ interface Shift {
 }
 
 const BRIEF: Shift = { ttlMs: 1000, workMs: 5, askMs: Infinity, hasCall: true };
-/** The work outlasts the TTL, so the lock must be renewed. */
+/** Timings in which the work outlasts the TTL, so that the lock must be renewed. */
 const LONG: Shift = { ttlMs: 60, workMs: 150, askMs: Infinity };
-/** The work ends before the lock can expire, even if every renewal fails. */
+/** Timings in which the work ends before the lock can expire, even if every renewal fails. */
 const MEDIUM: Shift = { ttlMs: 150, workMs: 100, askMs: 25 };
-/** The lock is rarely renewed. Clients that request a shorter TTL must still respect this longer one. */
+/** Timings with a long TTL that is rarely renewed. Clients that request a shorter TTL must still respect this one. */
 const QUIET: Shift = { ttlMs: 1000, workMs: 150, askMs: Infinity };
 const SHIFTS: readonly Shift[] = [BRIEF, LONG, MEDIUM, LONG, QUIET];
 /** The normal client deadline. With a longer deadline, the work and the TTL are scaled up in proportion. */
@@ -53,15 +52,14 @@ export interface LockReport {
   readonly agoMs: number;
 }
 
-/** Acquires the lock and holds it for a while. */
 export async function lock(apiCall: ApiCall): Promise<Data> {
   const times = Math.max(1, Math.floor(apiCall.left().deadlineMs / USUAL_MS));
   const { ttlMs, workMs, askMs, hasCall } = choiceOf(SHIFTS, apiCall);
   const shift = { ttlMs: times * ttlMs, workMs: times * workMs, lookMs: times * LOOK_MS, hasCall };
   const sinceMs = apiCall.clock.now().monoMs;
   const { value: lock, error } = await endOf(take(apiCall, shift.ttlMs, askMs));
-  // A caller with a short deadline tolerates failure. But "not supported" is rethrown, so that the run does not seem to have
-  // tested locks.
+  // A caller with a short deadline ignores failures, except "not supported". Ignoring that would make the run seem to have tested
+  // locks.
   const isUnsupported = isFailure(error) && error.code === REFUSED;
   if (error !== null && (askMs === Infinity || isUnsupported)) throw error;
   if (error !== null) failKnown(error);
@@ -98,7 +96,8 @@ async function work(
     const dueMs = clock.now().monoMs + Math.min(leftMs, stepMs);
     await clock.sleep(ms(Math.min(leftMs, stepMs)));
     if (!looks || !isHeld()) break;
-    // A timer aborts the signal. After a process pause, only the timers that were due before this one have fired.
+    // After a process pause, the timer that aborts the signal may not have fired yet. So the signal proves ownership only until
+    // `dueMs`.
     heldMs = (number % 3 === 1 ? clock.now().monoMs : dueMs) - takenMs;
   }
   const endMs = clock.now().monoMs;
@@ -147,7 +146,7 @@ async function take(
 const LASTING_MS = 3_600_000;
 /** A deadline that is often too short while a machine is unresponsive, so that the release fails. */
 const HURRIED_MS = 20;
-/** The number of times that the lock is acquired. Each turn holds it for `WORK_MS` and needs at least `TURN_MS`. */
+/** The number of times that the lock is acquired. */
 const TURNS = 5;
 const WORK_MS = 30;
 const TURN_MS = 100;
@@ -162,7 +161,7 @@ export async function release({ cache, clock, id, number, left, isUndisturbed }:
 
   /** Acquires the lock, and retries while its replicas are unresponsive. In a fault-free run, the call gets all the remaining time. */
   async function take(longestMs = Infinity): Promise<Lock | undefined> {
-    // The default TTL is also longer than the client's deadline.
+    // Use either a long TTL or the default. Both are longer than the client's deadline.
     const ttlMs = number % 2 === 0 ? LASTING_MS : undefined;
     const ask = (deadlineMs: number) => cache.lock(name, { ttlMs, deadlineMs });
     const lock = await repeated(left, ({ deadlineMs }) =>
@@ -174,7 +173,7 @@ export async function release({ cache, clock, id, number, left, isUndisturbed }:
 
   async function giveBack(lock: Lock): Promise<void> {
     for (;;) {
-      // A release may take as long as an acquisition.
+      // Give up if too little time is left, because a release may take as long as acquiring the lock.
       if (left().deadlineMs < ANSWER_MS) throw new IndeterminateError("no time is left to release a lock");
       try {
         await lock.release();

@@ -8,7 +8,7 @@ import { type ApiCall, FOREVER_MS } from "./api-call.ts";
 const ROUNDS = 5;
 const MADE_MS = 100;
 const LOOK_MS = 10;
-/** A near copy survives this long only if its replicas renew it. */
+/** A wait so long that a near copy survives it only if its replicas renew it. */
 const KEPT_MS = 1.5 * NEAR_STALE_MS;
 
 /**

@@ -6,13 +6,12 @@ import { load } from "./load-methods.ts";
 
 const NAMES = ["one", "two", "three", "four"];
 const PAUSES_MS = 4;
-/** A loader that has returned requests its own key within this time, while the value is being stored. */
+/** The longest delay after which a finished loader requests its own key again, while its value is still being stored. */
 const LATER_MS = 3;
 
 /** The dependency graph: for each loader index, the indexes of the loaders whose values it needs. */
 type Needs = readonly (readonly number[])[];
 
-/** Returns the transitive dependencies of a loader. */
 function allNeeded(needs: Needs, place: number, found = new Set<number>()): ReadonlySet<number> {
   for (const other of needs[place] ?? []) {
     if (found.has(other)) continue;
@@ -51,7 +50,7 @@ export async function waitForLoaders({ cache, clock, id, isUndisturbed, left }: 
       if (error instanceof InvalidArgumentError && error.code === "invalid-loader") refusals++;
       else if (error !== null) throw error;
     }
-    // The loader has finished waiting, so a later request for its own key is not a cycle.
+    // Request the loader's own key again after it has returned. The cache must not mistake that for a cycle.
     if (!hasAnswered.has(place))
       afterwards.push(endOf(clock.sleep(ms(1 + pick(LATER_MS))).then(() => ask(place))));
     hasAnswered.add(place);

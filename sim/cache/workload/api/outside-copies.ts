@@ -3,7 +3,7 @@ import { type Clock, ms } from "@phyxius/clock";
 import type { Cache, KeyChange, OperationOptions } from "../../../../src/index.ts";
 import { must } from "./api-call.ts";
 
-/** How long `followChanges` waits for unresponsive machines. `LATE_MS` is the extra time that it may take. */
+/** How long `followChanges` waits for unresponsive machines. */
 const SILENCE_MS = 3000;
 const LATE_MS = 100;
 

@@ -13,8 +13,8 @@ const CHANGE = "change";
 const LOAD = "load";
 
 /**
- * Returns a wait for remote loads that is slightly longer than the client's deadline. If the "load finished" message is lost, a
- * node waits this long, so the time must not outlast the run.
+ * Returns options that wait for another node's load slightly longer than the client's deadline. If the "load finished" message is
+ * lost, the node waits for the whole time, which must therefore end before the run does.
  */
 export function waitingFor(left: ApiCall["left"]): Waiting {
   return { waitForOthersMs: left().deadlineMs + ANSWER_MS };
@@ -46,7 +46,6 @@ export interface Change {
   readonly value: string | number;
 }
 
-/** Registers the handlers that serve programs on other nodes. */
 export function answerPeers(cache: Cache, clock: Clock): void {
   const asked = new Set<Json>();
   // Unregistering a handler that has been replaced must have no effect.
@@ -114,13 +113,13 @@ export async function ask({ cache, id, number, isCalm, left }: ApiCall): Promise
   const { error } = await endOf(cache.ask(peer, `nobody answers ${id}`, null, left()));
   must(error instanceof UnavailableError, `a question that nobody answers ended with ${String(error)}`);
   const { error: failure } = await endOf(cache.ask(peer, FAIL, id, left()));
-  // Throws if the deadline has passed, which would also explain the error.
+  // `left` throws if the deadline has passed, in which case the error may be a timeout.
   left();
   const isReported = failure instanceof UnavailableError && failure.message.includes(id);
   must(isReported, `a program failed with "${id}", and who had asked heard of ${String(failure)}`);
   const { error: refusal } = await endOf(cache.ask(peer, TALK, id, left()));
   must(refusal instanceof UnavailableError, `a program gave an answer that is too long, and it came`);
-  // Throws if the deadline has passed. The peer must report the error at once.
+  // `left` throws if the deadline has passed. The peer must report the oversized response, rather than let the call time out.
   left();
 }
 
@@ -160,14 +159,12 @@ export interface Wanted {
   readonly ttlMs?: number;
 }
 
-/** Calls `getOrLoad` on another node and resolves with its result. */
 export async function loadElsewhere({ cache, number, left }: ApiCall, wanted: Wanted): Promise<Json> {
   const others = cache.members().members.filter(({ id }) => id !== cache.self);
   const node = others[number % Math.max(1, others.length)]?.id ?? cache.self;
   return cache.ask(node, LOAD, { ...wanted, ...waitingFor(left) }, left());
 }
 
-/** The keys that one node holds. */
 export interface Holder {
   readonly keys: readonly string[];
   /** The keys outside any namespace. */

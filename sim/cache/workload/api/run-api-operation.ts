@@ -76,7 +76,6 @@ async function load(apiCall: ApiCall): Promise<void> {
 /** The operations that work even under a policy that loses acknowledged writes. */
 const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ApiName>(["ask", "load", "crowd"]);
 
-/** The facts about the run that API operations need. */
 export type ApiRunFacts = Pick<
   ApiCall,
   | "files"
@@ -126,7 +125,8 @@ export async function runApiOperation(
     // In a fault-free run, an unexpected `LoadError` is a bug.
     if (!isFailure(error) || (facts.isUndisturbed && error instanceof LoadError)) throw error;
     const isRefused = error.code === REFUSED;
-    // A timeout may only mean that the run is slow. A scenario bounds that with `expect`.
+    // Ignore a failure late in the deadline, which may only mean that the run is slow. A scenario's `expect` can check for
+    // slowness.
     const hasTimeLeft = 2 * (untilMs - clock.now().monoMs) > deadlineMs;
     const isNeedless = facts.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && hasTimeLeft;
     must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
@@ -159,7 +159,6 @@ function suitsModel({ policy, isUndisturbed }: ApiRunFacts, deadlineMs: number):
   );
 }
 
-/** Returns the number at the end of an operation's ID. */
 function numberOf(id: string): number {
   return Number(/\d+$/.exec(id)?.[0] ?? 0);
 }

@@ -76,7 +76,6 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     return { value, ttlMs, isTagged };
   },
 
-  /** Writes a value with a short TTL and waits until it has expired. */
   async setForAMoment(sequence) {
     const { part, left, pick, expected } = sequence;
     if (!canWait(sequence)) return expected;
@@ -273,7 +272,6 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     return NOTHING;
   },
 
-  /** Makes a change on another node and waits for its completion. */
   async elsewhere(sequence) {
     const { part, namespace, tag, left, pick, expected } = sequence;
     const by = ELSEWHERE[pick(ELSEWHERE.length)] as (typeof ELSEWHERE)[number];

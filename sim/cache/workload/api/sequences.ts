@@ -66,7 +66,6 @@ interface Seen {
   readonly version?: string | null;
 }
 
-/** All methods of reading the key. */
 const READS: readonly ((sequence: Sequence) => Promise<Seen>)[] = [
   ({ part, left }) => part.read<number>(KEY, left()),
 

@@ -21,8 +21,8 @@ import { loadedValue } from "./load-methods.ts";
 
 const KEYS = ["a", "b", "c", "d", "e", "f"];
 /**
- * The number of times that keys are counted or listed, followed by the deadlines, the pause between attempts and the time
- * reserved for the end. Frequent attempts hit both the time just after a peer stops responding and the time when it is suspected.
+ * The number of times that keys are counted or listed. Frequent attempts catch a peer both just after it stops responding and
+ * after it is suspected.
  */
 const LOOKS = 12;
 const LIST_MS = 400;
@@ -31,7 +31,6 @@ const PAUSE_MS = 50;
 const LAST_MS = 800;
 /** A deadline that is enough for a batch unless a fault is active. */
 const SHORT_MS = 150;
-/** The maximum duration of a load. */
 const LOAD_MS = 200;
 
 const BEFORE = "before";
@@ -88,10 +87,10 @@ const OUTSIDE = `${API_NAMESPACE} counted outside by `;
 
 /**
  * Counts and lists keys that never change. Every listing must be complete. Every count must be exact, even with unresponsive
- * nodes, if all replicas hold each key before and afterwards without a restart.
+ * nodes, provided that all replicas held each key throughout.
  *
- * An isolated node cannot know whether a namespace was cleared, so it serves no namespace. But it could count the keys outside
- * namespaces on its own, and would then miss those on other nodes.
+ * Keys outside namespaces are counted too. An isolated node rejects all namespace calls, but a buggy one could count those keys
+ * alone, and miss the ones on other nodes.
  */
 export async function count(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, mayBeFlushed, left } = apiCall;
@@ -167,8 +166,7 @@ async function listedIn(
     const page: ListOptions = { namespace, from, count: namespace === undefined ? 20 : 4, deadlineMs };
     const before = nodesOf(cache.members());
     const { keys, next }: KeyPage = await cache.listKeys(page);
-    // Each node returns at most `count` keys, but they may differ between nodes. During a membership change, the previous members
-    // respond too.
+    // Each node adds at most `count` keys to a page. During a membership change, the previous members add keys too.
     const most = (page.count ?? 0) * new Set([...before, ...nodesOf(cache.members())]).size;
     internalCheck(keys.length <= most, `a page of ${page.count} keys has ${keys.length}`);
     listed.push(...keys);

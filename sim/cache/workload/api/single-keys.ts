@@ -19,7 +19,6 @@ import { isUpTo } from "./ttl-changes.ts";
 import { changeSomewhere } from "./peer-programs.ts";
 
 const LIST_LENGTH = 20;
-/** The pause between reads that poll for a change. */
 const PAUSE_MS = 4;
 /** A TTL that outlasts any run. */
 const LASTING_MS = 3_600_000;
@@ -138,7 +137,7 @@ async function swapped(
   return swap ?? { isSet: false };
 }
 
-/** Checks that deleting a tag removes every value that has the tag, even among others, and no other value. */
+/** Checks that deleting a tag removes every value that has the tag, even a value with several tags, and no other value. */
 export async function deleteTag({ cache, key, id, left }: ApiCall): Promise<void> {
   const part = cache.namespace(API_NAMESPACE);
   const own = `tag of ${id}`;

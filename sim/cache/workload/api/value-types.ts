@@ -106,7 +106,7 @@ function change(value: { readonly items: number[] } | Uint8Array): void {
 }
 
 const DIGITS = "1234567890123456789";
-/** These values get a short TTL, because there are many of them and every export has to include them. */
+/** The TTL of the batch's values. It is short, because there are many of them and every export has to include them. */
 const MANY_MS = 10_000;
 
 /** Writes every value to its own key in one batch. Most keys have the previous key as a prefix, as numbered keys often do. */
