@@ -6,7 +6,6 @@ import type { Job } from "../engine/registry/job.ts";
 import { findSubject, type Registry } from "../engine/registry/registry.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 
-/** A remark lists at most this many names. */
 const NAMES_MAX = 4;
 const PARTS = [
   "invariants",
@@ -41,7 +40,10 @@ function cacheOnlyRemark(system: System, scenarios: readonly Scenario[]): string
   return parts.length === 0 ? [] : [`left out, because these apply only to the cache: ${parts.join("; ")}`];
 }
 
-/** Services get no remark: their disks always survive a crash, as in a deployment, whatever the scenario says. */
+/**
+ * Warns if a scenario's crashes should lose data, but the system keeps it. Services get no warning, since their disks always
+ * survive.
+ */
 function dataLossRemark({ name, survives, machines }: System, scenarios: readonly Scenario[]): string[] {
   if (survives === undefined || machines !== undefined) return [];
   const losses = DATA_LOSSES.filter((loss) =>

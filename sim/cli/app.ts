@@ -130,7 +130,6 @@ const initCommands = buildRouteMap({
 });
 outros.set(initCommands, init.outro);
 
-/** The commands, grouped as on the top-level help page. */
 const GROUPS = {
   "START HERE": {
     run: command(run, () => import("./commands/run-command.ts")),

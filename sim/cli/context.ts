@@ -13,7 +13,6 @@ import { isDiskFull, writeProblem } from "./write-problem.ts";
 /** Node's process object, with `exitCode` typed as the argument parser requires. */
 export type CliProcess = Omit<NodeJS.Process, "exitCode"> & { exitCode?: number | string | null };
 
-/** A command's access to the process that it runs in. */
 export interface CliContext extends CommandContext {
   readonly process: CliProcess;
   /** Removes the default signal handlers, which print a message and exit, so that the command can install its own. */
@@ -62,8 +61,8 @@ export const printedNotes = new Set<string>();
 type Command<Args extends readonly unknown[]> = (context: CliContext, ...args: Args) => Promise<ExitCode>;
 
 /**
- * Runs a command, but reports a full disk in place of its verdict or error, which the full disk may have caused. Other exit codes
- * already come with their own message.
+ * Runs a command. If the disk filled up meanwhile, reports that instead of a pass, a violation or an error, which it may have
+ * caused.
  */
 async function unlessDiskWasFull(command: () => Promise<ExitCode>): Promise<ExitCode> {
   const requireDiskSpace = watchForFullDisk();

@@ -4,7 +4,6 @@ export interface Interrupt {
   readonly signal: AbortSignal;
   /** The exit code to use after an interruption, or null if there has been none. */
   readonly exitCode: ExitCode | null;
-  /** Restores the default handling of signals. */
   release(): void;
 }
 

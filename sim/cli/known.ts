@@ -14,7 +14,6 @@ import { type Registry, namesFor, namesOf } from "../engine/registry/registry.ts
 import { invariants, loaders, systems } from "./library/systems.ts";
 import { problemLines, UsageError } from "./usage-error.ts";
 
-/** The built-in systems, invariants and system loaders that commands use. */
 export const registry: Registry = { systems, invariants, loaders };
 
 export const policies = systems.flatMap((system) => system.policies);

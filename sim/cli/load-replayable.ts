@@ -36,13 +36,11 @@ export interface SeedFlags extends ScenarioOverrides {
   readonly release?: GivenReleases;
 }
 
-/** A plan, with a registry that contains its system and policy. */
 export interface Replayable {
   readonly plan: Plan;
   readonly registry: Registry;
 }
 
-/** Generates the plan for a scenario, a policy and a seed. */
 export async function drawFromFile(
   word: string,
   flags: SeedFlags,

@@ -9,7 +9,7 @@ const OPENERS: Readonly<Partial<Record<NodeJS.Platform, readonly string[]>>> = {
   linux: ["xdg-open", "wslview"],
 };
 
-/** An open command that has not failed after this long has found a browser. It may keep running for as long as the browser does. */
+/** How long to wait for the open command to fail. One that is still running has found a browser, and may run as long as that does. */
 const LAUNCH_WAIT_MS = 2000;
 
 /** Opens a file in the default browser. Returns false if no browser could be started. */

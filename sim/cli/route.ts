@@ -3,7 +3,6 @@ import { alternatives, didYouMean } from "../engine/text/suggest.ts";
 import type { CliContext } from "./context.ts";
 
 export interface Route {
-  /** The command's one-line description in the command list. */
   readonly brief: string;
   /** The `--help` text: `intro` comes before the list of flags, and `outro` after it. */
   readonly intro: string;

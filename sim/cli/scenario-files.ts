@@ -28,7 +28,6 @@ export function ownScenarioFiles(cwd: string): string[] {
   return filesIn(OWN, cwd);
 }
 
-/** The folder of the user's own regression plans. */
 export function regressionFolder(): string {
   return join(OWN, "regressions");
 }
@@ -61,7 +60,6 @@ export function scenarioFile(word: string, cwd: string): string {
   throw new UsageError(`no scenario is called "${word}" (cache-sim list --full shows them all)${meant}`);
 }
 
-/** The file of the scenario with that name, if there is one. */
 export function scenarioCalled(name: string, cwd: string): string | undefined {
   return namedFiles(cwd).find((file) => nameOf(file) === name);
 }

@@ -1,6 +1,5 @@
 import type { SCENARIO_SETS } from "../engine/plan/scenario/scenario.ts";
 
-/** The flags with which `cpuSeconds` was measured. */
 export const TIMED_FLAGS = "--seeds 1..5";
 
 export interface SetFacts {

@@ -28,7 +28,6 @@ export function scenarioUnder(file: string, condition: string): Scenario {
   throw new UsageError(`--under: ${expected}`);
 }
 
-/** Whether the file is a valid study. */
 export function isStudy(file: string): boolean {
   return load(file).ok;
 }

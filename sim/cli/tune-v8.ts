@@ -6,12 +6,11 @@ const FLAGS = [
   "--max-inlined-bytecode-size-cumulative=100",
   // The workers already use all cores, so parallel garbage collection would only add coordination overhead.
   "--no-parallel-scavenge",
-  // An object's lifetime depends on when its run ends, not on where it was allocated, and each wrong guess by V8 deoptimizes
-  // code.
+  // Do not predict lifetimes by allocation site. An object lives until its run ends, and each wrong guess by V8 deoptimizes code.
   "--no-allocation-site-pretenuring",
-  // The size is in MB. With a smaller initial heap, a worker would run several full collections while loading its code.
+  // Start with a heap of 128 MB. With a smaller one, a worker would run several full collections while loading its code.
   "--initial-old-space-size=128",
-  // Ten times V8's default. PGlite has thousands of functions that run often enough to be optimized, but too rarely to repay the
+  // Optimize WebAssembly ten times later than V8's default. PGlite has thousands of functions that run too rarely to repay the
   // cost.
   "--wasm-tiering-budget=18000000",
 ];

@@ -8,7 +8,6 @@ import { visible } from "../campaign/report/text/visible.ts";
 import { asUsageError, UsageError } from "./usage-error.ts";
 import { pathFrom } from "./user-subjects.ts";
 
-/** The name and path from each `--release` flag. */
 export type GivenReleases = readonly (readonly [name: string, path: string])[];
 
 /** Fills the given release paths into the scenarios. Throws a UsageError for an unusable release or an unused name. */

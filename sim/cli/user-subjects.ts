@@ -92,7 +92,7 @@ export async function withSystem<Flags extends OneSystem>(flags: Flags, cwd: str
 }
 
 export interface NamedBy {
-  /** For error messages: the file that named the subjects, if any. `what` says whether they are policies or systems. */
+  /** The file that named the policies or systems, for error messages. */
   readonly file?: string;
   readonly what?: "policy" | "system";
   readonly invariants?: readonly string[];
@@ -116,7 +116,6 @@ export async function registryFor(
   );
 }
 
-/** Builds the registry that a plan file needs. */
 export function registryOfPlan(
   { system, policy, invariants, releases }: Plan,
   file: string,

@@ -17,7 +17,7 @@ export interface StoryStep extends Omit<TraceEvent, "index" | "cause"> {
   readonly isAfterTimer?: boolean;
   /** The state changes that the step made on its machine. A change without a trace event gets its own step of kind `state.change`. */
   readonly changes?: readonly ReplicaChange[];
-  /** The step's rank for the short explanation, which shows the lowest-numbered steps. Unranked steps are not candidates. */
+  /** The step's priority for the short explanation, where lower numbers are shown first. Absent if the step was not ranked. */
   readonly priority?: number;
   /** Why the step matters, such as "wrong result" or "data lost". */
   readonly label?: string;
@@ -129,7 +129,8 @@ function stepOf(events: readonly TraceEvent[], index: number): StoryStep | null 
   const event = events[index];
   if (event === undefined) return null;
   const { timeUs, machine, kind, data } = event;
-  // If another activity completed the operation, the messages do not carry its id, so the machines that it reached are unknown.
+  // List the machines that the operation reached, unless other work completed it. Its messages then do not carry the operation's
+  // id.
   const reached =
     kind === "client.return" && ownerOf(event) === event.activity ? reachedBy(events, event) : null;
   return { event: index, timeUs, machine, kind, activity: ownerOf(event), data, reached };

@@ -21,9 +21,15 @@ export interface DataFlow {
   readonly decisive: ReadonlySet<number>;
 }
 
-/** Limits how many messages back a causal chain is followed. Two nodes replying to each other can form a chain as long as the run. */
+/**
+ * How many messages back a chain of causes is followed. Without a limit, two nodes that reply to each other could fill the whole
+ * run.
+ */
 const HOPS_MAX = 4;
-/** Only the last few responses are traced, because a long counterexample would otherwise make every write decisive. */
+/**
+ * How many of the last responses are traced to their writes. Tracing all of a long counterexample would mark every write as
+ * important.
+ */
 const RESPONSES_MAX = 3;
 
 /** @param alsoNecessary operations that the failure needs, although the counterexample does not contain them */
@@ -55,7 +61,8 @@ export function dataFlow(
     operations.some(({ id, kind }) => id === ownerOf(response) && kind === "get"),
   );
   const readers = (reads.length > 0 ? reads : responses).slice(-RESPONSES_MAX).flatMap((response) => {
-    // A coordinator may respond with the copy of the replica whose reply it has just received.
+    // Also follow the replica whose reply the coordinator has just received, because the response may contain that replica's
+    // value.
     const reply = nearestCauses(events, response.index).find(
       ({ kind, machine }) => kind === "net.send" && machine !== response.machine,
     );
@@ -129,7 +136,8 @@ function originOf(
   { event, isSilent, machine, activity, timeUs }: ReplicaChange,
 ): TraceEvent[] {
   if (isSilent) {
-    // Deferred work, such as a node's message to itself, continues an earlier event that has the same timestamp.
+    // A change without a trace event is deferred work, such as a node's message to itself. Find the earlier event at the same
+    // instant.
     for (let index = event; events[index]?.timeUs === timeUs; index--) {
       if (events[index]?.machine === machine && events[index]?.activity === activity)
         return nearestCauses(events, index);

@@ -25,7 +25,6 @@ export interface FailedRun {
   readonly events: readonly TraceEvent[];
   readonly changes: readonly ReplicaChange[];
   readonly claims: ClaimsByKind | undefined;
-  /** The operations of the counterexample. */
   readonly operations: readonly Operation[];
   /** The operation whose result no linearization explains, if there is one. */
   readonly wrong: Operation | null;
@@ -87,7 +86,10 @@ export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
   ];
 }
 
-/** Finds the earlier outcome that `last` contradicts, preferably the latest write's acknowledgement, and its call event. */
+/**
+ * Finds the earlier result that contradicts the result `last`, preferring the latest write's acknowledgement. Also returns the
+ * event at which that earlier operation was called.
+ */
 function contradicted(
   { events, operations }: FailedRun,
   outcomes: readonly DecisiveEvent[],
@@ -133,8 +135,8 @@ function outcomesOf({ events, claims, operations, wrong, necessary }: FailedRun)
 }
 
 /**
- * Finds the event at which to show a node's claim, such as an election. Claims are not traced, so this is the input that the node
- * handled at that moment, or else its last event.
+ * Finds the event at which to show that a node became leader or committed an entry. The trace has no such event, so this is the
+ * input that the node handled at that moment, or else the node's last event.
  */
 function claimEvent(
   events: readonly TraceEvent[],
@@ -161,8 +163,8 @@ function electionsUntil({ events, claims }: FailedRun, { timeUs }: TraceEvent): 
 }
 
 /**
- * The messages that an outcome depended on, latest first. If a timer or the disk completed the outcome, these are the node's last
- * received protocol message and its causes.
+ * Returns the messages that an outcome depended on, latest first. If a timer or the disk completed the outcome, returns the last
+ * protocol message that the node received, and its causes.
  */
 function exchangeBefore(events: readonly TraceEvent[], outcome: TraceEvent): TraceEvent[] {
   const chain = nearestCauses(events, outcome.index);

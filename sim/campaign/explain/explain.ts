@@ -45,8 +45,8 @@ export interface FailureExplanation {
   readonly callStory?: CallStory;
   readonly noReturn: NoReturn;
   /**
-   * The event at which the failure became inevitable: the one affected by the decisive choice, or else the first at that time.
-   * Null if there is none.
+   * The event at which the failure became inevitable, or null if there is none. If one random choice decided the failure, this is
+   * the event that it affected. Otherwise it is the first event at the deciding moment.
    */
   readonly jumpEvent: StoryStep | null;
   /** The effect of the decisive random choice, if a single choice determines the failure. */
@@ -60,8 +60,8 @@ export interface ExplainOptions {
   /** Which violations to consider. Default: all. The first of them is explained. */
   readonly isMeant?: (violation: Violation) => boolean;
   /**
-   * The number of reruns for each moment that is probed. Default: 50. Node.js programs get 8 at the decisive moment, and 3 at a
-   * few others.
+   * How often to rerun the plan from each moment that is examined. Default: 50. Node.js programs are slower, and get 8 reruns at
+   * the moment that decides the failure, and 3 at a few others.
    */
   readonly runs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -70,7 +70,10 @@ export interface ExplainOptions {
 }
 
 const RUNS = 50;
-/** A run of real programs takes about 100 times as long. Fewer runs suffice, because every moment is probed with the same seeds. */
+/**
+ * Reruns per moment for Node.js programs, whose runs take about 100 times as long. Few suffice, since all moments use the same
+ * seeds.
+ */
 const RUNS_OF_PROGRAMS = 8;
 const PROBES_OF_PROGRAMS = 3;
 const EVENTS_FACTOR = 4;
@@ -203,7 +206,10 @@ function storyOf(
   };
 }
 
-/** Finds the event of the decisive choice, which the trace records either just before or just after the choice is made. */
+/**
+ * Finds the event at which the failure became inevitable. The trace records it just before or just after the deciding random
+ * choice.
+ */
 function jumpEventOf(events: readonly TraceEvent[], { jump }: NoReturn): StoryStep | null {
   if (jump === null) return null;
   const { atUs, decisive } = jump;
@@ -215,8 +221,8 @@ function jumpEventOf(events: readonly TraceEvent[], { jump }: NoReturn): StorySt
 }
 
 /**
- * Corrects a client event from the recorded calls. The event names the machine that the plan assigned, but a program may call any
- * machine. This substitutes the machine that was called first or responded last, and lists the others that received the
+ * Corrects the machine of a client's call or response. The trace names the machine that the plan assigned, but a program may call
+ * any machine. This substitutes the machine that was called first or responded last, and lists the others that received the
  * operation.
  */
 export function asServed(step: StoryStep, calls: readonly Call[]): StoryStep {

@@ -11,7 +11,7 @@ export interface FailureOdds {
 /** The moment at which the failure rate changes the most. */
 export interface Jump {
   readonly atUs: number;
-  /** The failure rate when this moment's choices are redrawn (`before`), and when only later choices are (`after`). */
+  /** The failure rate if the random choices from this moment on are redrawn. `after` is the rate if only later choices are redrawn. */
   readonly before: FailureOdds;
   readonly after: FailureOdds;
   /** The random choices made at this moment, in order. */
@@ -23,7 +23,7 @@ export interface Jump {
 export interface NoReturn {
   /** Failure rates in time order, sampled across the whole run and more densely near the largest change. */
   readonly odds: readonly FailureOdds[];
-  /** Null if no moment changes the failure rate by more than random noise would. */
+  /** The moment that decides the failure, or null if no moment changes the failure rate by more than random noise would. */
   readonly jump: Jump | null;
 }
 
@@ -31,8 +31,8 @@ export interface NoReturn {
 export type Redraw = (choiceCount: number, seed: number) => Promise<boolean>;
 
 /**
- * A cheaper search for expensive runs. It skips the curve over the whole run, and uses the full run count only on either side of
- * the largest change.
+ * Options for a cheaper search for the moment that decides a failure. The search does not sample the whole run, and uses the full
+ * number of reruns only just before and after that moment.
  */
 export interface Probing {
   /** The number of runs at each intermediate position of the binary search. */
@@ -42,7 +42,7 @@ export interface Probing {
 }
 
 const POINTS = 12;
-/** A smaller change in the failure rate may be random noise. */
+/** The smallest change in the failure rate that counts. A smaller one may be random noise. */
 const JUMP_MIN = 0.2;
 
 /** Maps an index in the list of choices to the failure rate when all choices from that index on are redrawn. */
@@ -118,7 +118,7 @@ export async function noReturn(
   };
 }
 
-/** Picks the next position to probe: an inner one next to a suspect choice, or else the middle one. */
+/** Picks the position at which to split the binary search: next to a suspected choice if possible, and otherwise in the middle. */
 function pivotOf(places: readonly number[], suspects: readonly number[]): number {
   const beside = places
     .slice(1, -1)

@@ -8,7 +8,7 @@ export interface ReplicaChange {
   readonly machine: string;
   readonly timeUs: number;
   readonly activity: string;
-  /** The event that made the change. For a silent change, the last event before it. */
+  /** The index of the event that made the change or, if the change has no trace event, of the last event before it. */
   readonly event: number;
   /** True if the trace has no event for this change, as when a timer only modifies memory. */
   readonly isSilent: boolean;

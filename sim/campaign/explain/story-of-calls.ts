@@ -5,7 +5,10 @@ import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 
 export interface Pattern {
   readonly kind: "repeat" | "race";
-  /** For a repeat: its attempts. For a race: the read, the intervening write, and the reader's own write. */
+  /**
+   * The calls that form the pattern. For a repeated call, these are its attempts. For a race, they are a read, another request's
+   * write, and then the reader's own write.
+   */
   readonly calls: readonly Call[];
   /** Other calls that are needed to understand the pattern. */
   readonly context: readonly Call[];

@@ -1,6 +1,5 @@
 import { choiceIdentity, type Chooser } from "../../engine/kernel/choices.ts";
 
-/** A random choice that a run made. */
 export interface TakenChoice {
   /** The key under which a plan's `choices` can fix this choice's value. */
   readonly identity: string;

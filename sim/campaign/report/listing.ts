@@ -32,7 +32,6 @@ export interface Overview {
   /** The command-line flags with which `cpuSeconds` was measured. */
   readonly timedFlags: string;
   readonly trials: readonly ListedScenario[];
-  /** The user's scenarios. */
   readonly own: readonly ListedScenario[];
   readonly policies: readonly string[];
 }
@@ -149,7 +148,6 @@ function section(title: string, entries: readonly (readonly [string, string])[],
   return [style.strong(title), ...indented(entries.length === 0 ? ["none"] : lines, INDENT)];
 }
 
-/** The first sentence of a scenario's description, on one line. */
 export function firstSentence(story: string): string {
   const text = story.replaceAll(/\s+/g, " ").trim();
   return /^.*?[.!?](?=\s|$)/.exec(text)?.[0] ?? text;

@@ -1,7 +1,8 @@
 /**
- * Encodes a program's assertion as a coverage feature, such as `watch/sometimes "a retry": happened`, so that it is merged across
- * workers, shards and resumed campaigns like any other. A full tally drops the features that sort last, and these sort late, so
- * they never displace real coverage.
+ * Encodes a program's assertion as a coverage feature, such as `watch/sometimes "a retry": happened`. It is then merged across
+ * workers, shards and resumed campaigns like any other feature.
+ *
+ * These names sort late, and a full tally drops the features that sort last, so assertions never displace real coverage.
  */
 import type { Assertion } from "../../engine/contract/program-reports.ts";
 import { WATCH, watchFeature } from "../../engine/contract/program-steps.ts";

@@ -10,7 +10,6 @@ export interface BatchTask {
   readonly seeds: SeedRange;
   /** For a job with the guided strategy: the generations that these seeds belong to. */
   readonly generations?: readonly Generation[] | undefined;
-  /** The seed range of the whole campaign. */
   readonly campaign: SeedRange;
   /** Whether an earlier job in the campaign tests the same policy or system. */
   readonly isLaterJob?: boolean | undefined;
@@ -18,9 +17,8 @@ export interface BatchTask {
   readonly slot: number;
   /** Whether every violation is a failure, even if the policy does not guarantee the invariant. */
   readonly isStrict: boolean;
-  /** The baseline's failure locations. Failures there do not stop the campaign, since only their final rate matters. */
+  /** Where the baseline report already fails. Failures there do not stop the campaign, since only their final rate matters. */
   readonly known?: ReadonlySet<string> | undefined;
-  /** Whether the first failure ends the campaign. */
   readonly failsFast?: boolean | undefined;
   /** Whether the campaign may stop early, because it has a time budget or a failure limit. */
   readonly mayEndEarly?: boolean | undefined;
@@ -34,7 +32,6 @@ export interface BatchResult {
   readonly busyMs: number;
   /** False if the batch ended before its last seed, because it was stopped or its time was over. */
   readonly isComplete: boolean;
-  /** The seeds with an unexpected problem. */
   readonly failedSeeds: readonly number[];
 }
 

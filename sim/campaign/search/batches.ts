@@ -6,7 +6,7 @@ export interface Batch {
   readonly seeds: SeedRange;
 }
 
-/** Sending a task to a worker costs about a tenth of one run, which is negligible for a batch of 100. */
+/** The largest batch. Sending a task to a worker costs about a tenth of one run, which is negligible for this many seeds. */
 const BATCH_SEEDS_MAX = 100;
 /** Each worker's share of a job is split into this many batches, so that workers finish at about the same time. */
 const BATCHES_PER_SHARE = 4;
@@ -40,7 +40,10 @@ export const PAIRS_PER_RUN = 16;
 
 type Pairs = NonNullable<Job["trials"]>;
 
-/** The batch size for trials: a whole number of blocks that contains about one block's worth of pairs not skipped by `--changed`. */
+/**
+ * Returns the batch size for trials. It is a multiple of `PAIRS_PER_RUN`, large enough that about that many pairs remain after
+ * `--changed` has skipped the unchanged ones.
+ */
 export function seedsPerSearch({ pairs }: Pairs): number {
   const searched = pairs.filter(({ isUnchanged }) => isUnchanged !== true).length;
   return PAIRS_PER_RUN * Math.max(1, Math.round(pairs.length / Math.max(1, searched)));

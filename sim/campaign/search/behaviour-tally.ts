@@ -38,7 +38,8 @@ export function withAnswers({ behaviour, record }: Pick<Outcome, "behaviour" | "
   for (const feature of consensusFeatures(record)) answers.add(feature);
   for (const operation of record.history) {
     const { f, kind, error } = operation;
-    // An unsupported operation can also fail before it reaches the policy, for example on a crashed node.
+    // Record that the policy does not support this operation. One rejection is enough, since others may fail earlier, as on a
+    // crashed node.
     if (f !== undefined && kind !== "call" && error === REFUSED) answers.add(`unsupported/${f}`);
     if (f === undefined || error === REFUSED || record.plan.trials?.refusals?.[f] !== undefined) continue;
     answers.add(`asked/${f}`);

@@ -41,7 +41,7 @@ export interface CampaignOptions {
    * share the time.
    */
   readonly failuresMax?: number | undefined;
-  /** The baseline's failure locations. Failures there do not count towards `failuresMax`. */
+  /** Where the baseline report already fails. Failures there do not count towards `failuresMax`. */
   readonly known?: ReadonlySet<string> | undefined;
   /** Ends the campaign after this much wall-clock time, shared by all jobs, but only once at least one run has finished. */
   readonly timeBudgetMs?: number | undefined;
@@ -64,7 +64,6 @@ export interface CampaignOptions {
   readonly keepsWorkers?: boolean | undefined;
   /** Ends the campaign early, with the results so far. */
   readonly signal?: AbortSignal | undefined;
-  /** Called a few times a second with the progress of the campaign. */
   readonly onProgress?: ((progress: CampaignProgress) => void) | undefined;
   /** Called when a run is predicted to exceed its time limit, at most once per batch. */
   readonly onSlowRun?: ((run: SlowRun) => void) | undefined;
@@ -72,7 +71,6 @@ export interface CampaignOptions {
   readonly checkpointMs?: (() => number) | undefined;
   /** Called at each checkpoint with the results so far, in case the process is killed. */
   readonly onCheckpoint?: ((report: CampaignReport) => void) | undefined;
-  /** Called with the results of each batch. */
   readonly onResults?: ((jobIndex: number, results: SeedResults) => void) | undefined;
   /** Called with each row once it and all rows before it are complete. */
   readonly onRow?: ((row: CampaignRow, timing: RowTiming) => void) | undefined;
@@ -85,7 +83,6 @@ export interface CampaignProgress {
   readonly seedsPartlyDone?: number;
   readonly violatingSeeds: number;
   readonly elapsedMs: number;
-  /** The job of the latest batch. */
   readonly job: Job;
 }
 
@@ -139,7 +136,7 @@ class RunningCampaign {
   private readonly options: CampaignOptions;
   private readonly executor: Executor;
   private readonly startedMs: number;
-  /** Null if the jobs run one after the other. */
+  /** Divides the time among the jobs, or is null if they run one after the other. */
   private readonly schedule: Schedule | null;
   private readonly queue: Queue;
   private readonly watchdog: Watchdog;
@@ -236,8 +233,8 @@ class RunningCampaign {
   }
 
   /**
-   * Trims the results to end exactly at the seed that reached the failure limit. Discards the batches that ran past it, and reruns
-   * the discarded seeds up to it.
+   * Ends the results exactly at the seed that reached the failure limit. A batch that ran past that seed is discarded, and its
+   * earlier seeds are run again.
    */
   async finishAtCut(cut: CampaignEnd): Promise<void> {
     this.executor.control.resume();

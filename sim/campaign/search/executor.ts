@@ -6,7 +6,6 @@ import type { BatchResult, BatchTask } from "./batch-task.ts";
 
 /** Runs batches, either on worker threads or in this thread. */
 export interface Executor {
-  /** How many batches can run at the same time. */
   readonly slotCount: number;
   /** The number of worker threads, or 0 if there are none. */
   readonly workerCount: number;

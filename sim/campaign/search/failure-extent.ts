@@ -49,7 +49,6 @@ export function mergeExtents(a: FailureExtent, b: FailureExtent): FailureExtent 
   };
 }
 
-/** The names of all affected routes, sorted. */
 export function routeNames(failures: readonly FailureExtent[]): string[] {
   return [...new Set(failures.flatMap(({ routes = [] }) => routes.map(({ route }) => route)))].sort();
 }

@@ -6,7 +6,7 @@ import type { Finding } from "./findings.ts";
 
 /** The wildcard route of a failure that lists no routes. It matches every route. */
 const ANY_ROUTE = "*";
-/** A placeholder route that every failure gets, so that a failure without routes can be matched by its scenario. */
+/** A placeholder route that is added to every failure, so that failures without routes can still be matched by scenario. */
 const SOME_ROUTE = "";
 
 /** Whether a finding's fingerprint identifies its cause. If not, it describes a counterexample, which changes with the seed. */
@@ -30,7 +30,7 @@ export function placesOf(failures: readonly Finding[]): ReadonlySet<string> {
   );
 }
 
-/** Whether `places` has the failure in its scenario, and on each of these routes. */
+/** Whether a failure is known in its scenario and on each of these routes, according to the set that `placesOf` returned. */
 export function isInPlaces(
   places: ReadonlySet<string>,
   failure: Finding,

@@ -68,8 +68,8 @@ export function trialCauseOf({ name, shape }: Pick<Finding, "name" | "shape">): 
 }
 
 /**
- * Among findings under the same rule, returns the one whose damage includes this one's and is largest. A missing transaction
- * damages fewer tables the later the fault comes, but it is still a single cause.
+ * Returns the finding of the same check that damages the most data, including all that this finding damages. For example, a
+ * missing transaction damages fewer tables the later the fault comes, but all those findings have one cause.
  */
 export function widestOf(finding: Finding, among: readonly Finding[]): Finding {
   const cause = trialCauseOf(finding);

@@ -51,8 +51,8 @@ export function groupFindings(
 }
 
 /**
- * Merges groups that point to the same bug. Two trial findings are never merged, because each knows its own cause. Another group
- * joins a trial's only if it matches exactly one.
+ * Merges groups of findings that point to the same bug. Two groups from trials are never merged, because a trial identifies its
+ * cause exactly. A group from a seeded run joins a trial's group only if it matches no other trial.
  */
 function joinedByBug(groups: readonly FindingGroup[]): FindingGroup[] {
   const isOfTrial = ({ finding }: FindingGroup): boolean => isTrialScenario(finding.scenario);
@@ -85,7 +85,7 @@ export function groupFingerprints(findings: readonly Finding[]): FindingGroup[] 
   }));
 }
 
-/** A key that is equal for findings with the same fingerprint. Nondeterminism and missed bounds use their scenario instead. */
+/** A key that is equal for findings with the same fingerprint. For nondeterminism and missed bounds, it also includes the scenario. */
 function fingerprintIdentity({ kind, policy, name, shape, scenario }: Fingerprinted): string {
   const isOfScenario = kind === "nondeterminism" || kind === "bound";
   return JSON.stringify([kind, subjectIdentity(policy), name, shape, ...(isOfScenario ? [scenario] : [])]);

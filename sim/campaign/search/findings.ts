@@ -140,7 +140,8 @@ export function idleReasons({
   tested,
 }: JobTally): readonly ProblemKind<string>[] {
   const count = [...untested, ...errors].reduce((sum, problem) => sum + problem.seedCount, 0);
-  // A long campaign decodes the requests of only some runs, so a blocking problem seen in those is assumed to apply to all.
+  // A long campaign inspects the requests of only some runs. If those show a problem that blocks all requests, assume that all
+  // runs had it.
   const reasons = count < seedCount ? untested.filter(({ name }) => isBlocked(name, tested)) : untested;
   return reasons.toSorted((a, b) => b.seedCount - a.seedCount);
 }
@@ -171,8 +172,8 @@ export function untestedFindings(rows: readonly CampaignRow[]): Finding[] {
 }
 
 /**
- * Returns a failure for each policy whose runs all did no work. A scenario may skip all its operations under some policies, which
- * only fails if the whole campaign was skipped.
+ * Returns a failure for each policy that did no work in any of its runs. A policy may skip all the operations of one scenario
+ * without failing, as long as another scenario tests it.
  */
 function idleFindings(rows: readonly CampaignRow[]): Finding[] {
   const ran = rows.filter(({ tally }) => tally.seedCount > 0);
@@ -250,7 +251,10 @@ export function rowFindings(
   ];
 }
 
-/** The tally's run count and first seed. The first seed is the lowest one that discovered a transition. */
+/**
+ * Returns the tally's run count and first seed. A tally does not store that seed, so use the lowest one that discovered a
+ * transition.
+ */
 function allRuns({ seedCount, behaviour }: JobTally): Pick<ProblemKind<unknown>, "seedCount" | "seed"> {
   const seeds = behaviour.transitions.map(([, seed]) => seed);
   return { seedCount, seed: seeds.length === 0 ? 0 : Math.min(...seeds) };

@@ -11,7 +11,6 @@ export interface HuntOptions {
   readonly jobs: readonly Job[];
   readonly isStrict: boolean;
   readonly isExpected: IsExpected;
-  /** This machine's shard of the hunt. */
   readonly shard: Shard;
   /** The first seed, if the hunt is new. Default: 1. */
   readonly firstSeed?: number | undefined;

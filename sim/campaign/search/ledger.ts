@@ -23,7 +23,7 @@ export interface CampaignRow extends ScenarioOverrides {
   readonly isComplete: boolean;
 }
 
-/** Timings are kept apart from the row, because the row itself does not depend on the computer. */
+/** The timing of a row. It is kept apart from the row, whose other results do not depend on the computer. */
 export interface RowTiming {
   /** The time of the row's runs, summed over the workers. */
   readonly busyMs: number;
@@ -38,7 +38,7 @@ export type TimedRow = readonly [row: CampaignRow, timing: RowTiming];
 export interface CampaignReport {
   readonly seeds: SeedRange;
   readonly isComplete: boolean;
-  /** Why the report is not complete. Null if it is. */
+  /** Why the campaign stopped early, or null if the report is complete. */
   readonly stoppedBy: StoppedBy | null;
   /** The rows, in job order. If the campaign was stopped, only the jobs that had started have a row. */
   readonly rows: readonly CampaignRow[];
@@ -53,7 +53,6 @@ export interface CampaignReport {
 /** The reason why a campaign stopped early: a signal, the time budget, or the failure limit. */
 export type StoppedBy = "signal" | "time" | "failures";
 
-/** The results of some seeds of one job. */
 export interface SeedResults {
   readonly seeds: SeedRange;
   readonly tally: JobTally;
@@ -71,7 +70,6 @@ export interface CampaignEnd {
 export interface Ledger {
   begin(jobIndex: number): void;
   add(jobIndex: number, part: SeedResults): void;
-  /** The results of a job so far. */
   tallyOf(jobIndex: number): JobTally;
   /** The rows of all jobs that have begun, in the order of the jobs. */
   rows(): readonly TimedRow[];
@@ -94,7 +92,6 @@ interface Entry {
 
 export interface LedgerOptions {
   readonly jobs: readonly Job[];
-  /** The seeds of each job. */
   readonly seeds: SeedRange;
   /** The results of these jobs from earlier seeds. */
   readonly earlier: readonly TimedRow[];

@@ -8,7 +8,6 @@ import type { Ledger } from "./ledger.ts";
 export interface Queue {
   /** Takes the next batch. For a guided job, waits until the generation that it learns from has finished. */
   take(): Promise<Batch | undefined>;
-  /** Puts batches back into the queue, so that they run again. */
   putBack(batches: readonly Batch[]): void;
   /** Call this when results have reached the ledger. */
   noteResults(): void;
@@ -23,7 +22,6 @@ export interface Queue {
 export interface QueueOptions {
   readonly batches: Iterator<Batch, undefined>;
   readonly jobs: readonly Job[];
-  /** The seeds of each job. */
   readonly seeds: SeedRange;
   readonly ledger: Pick<Ledger, "tallyOf">;
 }

@@ -8,7 +8,6 @@ import { barAtRank, type Bars, barsOf, mergeBars, upperEndOf } from "./histogram
 export interface RecoveryTally {
   /** The kind of fault. A run with several kinds counts for each. */
   readonly kind: string;
-  /** The number of runs. */
   readonly count: number;
   /** The number of runs that had not recovered when they ended. */
   readonly neverCount: number;

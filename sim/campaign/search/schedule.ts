@@ -19,17 +19,15 @@ export interface Schedule extends Iterator<Batch, undefined> {
   abandonOpen(): void;
 }
 
-/** The scheduling parameters of one job. */
 export interface JobDemand {
-  /** The weight of the job's scenario. */
   readonly weight: number;
   /** The number of seeds per batch. Default: as many as run in about two seconds. */
   readonly batchSize?: number | undefined;
-  /** When the job's first run is due, regardless of weight. The unit is the time in which a job of weight 1 earns one average run. */
+  /** The virtual time at which the job's first run is due, whatever its weight. A job of weight 1 gets one average run per unit. */
   readonly firstTurn?: number | undefined;
   /** The behaviour that the job's earlier runs have already covered. Default: none. */
   readonly behaviour?: BehaviourTally | undefined;
-  /** Whether a run that does not use the policy is wasted. Under a built-in policy, such a run still tests the system. */
+  /** Whether a run is wasted if it never reaches the policy. False for built-in policies, where such a run still tests the cache. */
   readonly needsPolicy?: boolean | undefined;
   /** Whether the job should run before all others, given its seeds so far and the time per seed. Default: never. */
   readonly goesFirst?: ((takenCount: number, msPerSeed: number) => boolean) | undefined;
@@ -73,19 +71,19 @@ const BATCH_MS = 2000;
 const BATCH_SHARE = 0.25;
 const BATCH_SEEDS_MAX = 100;
 const MS_PER_SEED_FIRST = 100;
-/** Multiples of the golden ratio spread evenly modulo 1. Used as start offsets, they spread the first runs over all scenarios. */
+/** Multiples of the golden ratio spread evenly modulo 1. They are the jobs' start offsets, so that early runs cover all scenarios. */
 const GOLDEN_RATIO = 1.618_034;
-/** Novelty is ignored until a job has run this long, because every job finds many new transitions at first. */
+/** How long a job must run before its rate of new transitions affects its weight. Every job finds many new transitions at first. */
 const FAMILIAR_AFTER_MS = 4000;
 /** The weight of the latest batch in the moving averages. */
 const LATEST = 0.2;
-/** The limits of the factor by which novelty, relative to the mean of all jobs, scales a job's weight. */
+/** The limits of the factor that scales a job's weight by its rate of new transitions, relative to the mean of all jobs. */
 const NOVELTY_MIN = 0.1;
 const NOVELTY_MAX = 10;
 /** A job is postponed only after this many runs that tested nothing, because one run may skip all its operations by chance. */
 const WASTED_RUNS_MAX = 3;
 
-/** @param isEndless whether there is no time limit, so that low-weight jobs can wait until they have earned a whole run */
+/** @param isEndless whether there is no time limit. A low-weight job can then wait until its share of the time covers a whole run. */
 export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, isEndless = false): Schedule {
   const shares = claims.map(
     ({ weight, behaviour = noBehaviour, goesFirst, batchSize, needsPolicy, firstTurn }, index): JobShare => ({
@@ -109,12 +107,16 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
   let meanNewPerSecond = 0;
   /** The moving average of the time that jobs' first batches took. */
   let firstRunMs: number | null = null;
-  /** The mean of all first runs paces the early ones. A moving average would let high-weight jobs take over after a slow run. */
+  /**
+   * The total time of all jobs' first runs, whose mean sets the pace of later first runs. A moving average would not do, because
+   * one slow run would then let high-weight jobs take over.
+   */
   const firstRuns = { count: 1, totalMs: MS_PER_SEED_FIRST };
 
   function weightOf({ weight, newPerSecond }: JobShare): number {
     if (newPerSecond === null || !(meanNewPerSecond > 0)) return weight;
-    // Never reduce a weight that was raised on purpose. Its author may know something that transitions do not show.
+    // Never reduce a weight above 1. The scenario's author raised it on purpose, perhaps for bugs that new transitions do not
+    // reveal.
     const least = weight > 1 ? 1 : NOVELTY_MIN;
     return weight * Math.min(NOVELTY_MAX, Math.max(least, newPerSecond / meanNewPerSecond));
   }
@@ -189,7 +191,6 @@ function isUrgent({ goesFirst, takenCount, msPerSeed }: JobShare): boolean {
   return msPerSeed === null ? takenCount === 0 : goesFirst(takenCount, msPerSeed);
 }
 
-/** The number of seeds for a job's next batch. */
 function sizeOf({ spentMs, msPerSeed }: JobShare): number {
   const batchMs = Math.min(BATCH_MS, spentMs * BATCH_SHARE);
   return Math.min(BATCH_SEEDS_MAX, Math.max(1, Math.round(batchMs / (msPerSeed ?? MS_PER_SEED_FIRST))));

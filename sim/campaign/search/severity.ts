@@ -34,7 +34,7 @@ export const SEVERITIES = [
   },
 ] as const satisfies readonly { name: string; meaning: string; kinds: readonly Kind[] }[];
 
-/** The damage implied by each check. Used when a finding does not record its own, as trials do in current reports. */
+/** The kind of damage that a violation of each check implies. Used for findings that do not record their own damage. */
 const BY_CHECK: ReadonlyMap<string, Kind> = new Map([
   ["created-stays-readable", "lost data"],
   ["deleted-stays-deleted", "inconsistent data"],
@@ -63,7 +63,6 @@ export interface Severity {
   readonly rank: number;
 }
 
-/** The severity of the worst finding in a group. */
 export function severityOf({ findings }: { readonly findings: readonly Finding[] }): Severity {
   return findings.map(severityOfFinding).reduce((worst, each) => (each.rank < worst.rank ? each : worst));
 }

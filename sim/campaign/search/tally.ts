@@ -112,14 +112,14 @@ export interface OperationCounts {
   readonly longRuns?: number | undefined;
   /** The number of runs in which some operation had to succeed after the faults. Left out if there are none. */
   readonly progressRuns?: number | undefined;
-  /** The number of those runs in which a fault stayed active on machines outside the quorum. */
+  /** How many of the `progressRuns` had to make progress while a fault was still active on machines outside the quorum. */
   readonly keptFaultRuns?: number | undefined;
 }
 
 /** A kind of problem: how many seeds have it, and an example from the lowest of them. */
 export interface ProblemKind<Example> extends FailureExtent {
   readonly name: string;
-  /** The part of a failure's fingerprint other than its name. Shrinking preserves it, so it also tells unshrunk failures apart. */
+  /** The part of a failure's fingerprint other than its name. Shrinking does not change it, so it can be compared before shrinking. */
   readonly shape?: readonly string[];
   readonly seedCount: number;
   readonly seed: number;
@@ -350,9 +350,10 @@ function mergeProblems<Example>(
 }
 
 /**
- * Caps the list by keeping the first shape of each name, then the second, and so on, so that an invariant with many fingerprints
- * cannot push out another. The result is independent of merge order, because an entry never ranks worse in a partial tally than
- * in the whole.
+ * Truncates a list of problems. It keeps the first fingerprint of each invariant, then the second, and so on, so that an
+ * invariant with many fingerprints cannot push out another.
+ *
+ * The result does not depend on the merge order, because an entry never ranks worse in a partial tally than in the whole.
  */
 function withinLimit<Example>(sorted: readonly ProblemKind<Example>[]): readonly ProblemKind<Example>[] {
   if (sorted.length <= PROBLEMS_MAX) return sorted;

@@ -7,13 +7,11 @@ import { receiveSecrets, type WithSecrets } from "../../engine/threads/thread-se
 import { startThreads, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import type { Executor } from "./executor.ts";
 
-/** The data with which every worker starts. */
 export interface WorkerSetup {
   readonly systemsModule: string;
   readonly control: SharedArrayBuffer;
 }
 
-/** The task of running a saved plan in a given worker slot. */
 export interface KeptTask {
   readonly kind: "kept";
   readonly plan: Plan;

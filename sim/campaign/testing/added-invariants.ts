@@ -10,7 +10,6 @@ import type { Registry } from "../../engine/registry/registry.ts";
 
 export interface AddedInvariants {
   readonly registry: Registry;
-  /** The invariant names and file paths to add to each plan. */
   readonly names: readonly string[];
 }
 

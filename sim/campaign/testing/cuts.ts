@@ -21,7 +21,6 @@ export function* cuts(count: number, from: Cut | null): Iterable<Cut> {
   }
 }
 
-/** Returns the list with the slice removed. */
 export function without<T>(items: readonly T[], { size, end }: Cut): T[] {
   return [...items.slice(0, end - size), ...items.slice(end)];
 }

@@ -51,7 +51,10 @@ export interface MatcherResult {
   readonly message: () => string;
 }
 
-/** A single file name, so that while a property shrinks, each smaller failing plan overwrites the previous one. */
+/**
+ * The one file name for all failing plans of a property test, so that each smaller plan overwrites the previous one during
+ * shrinking.
+ */
 const LATEST = "latest.plan.json";
 
 /** Creates the test helpers for a registry. `cache-sim/vitest` exports those for the default registry. */

@@ -118,7 +118,7 @@ function* withFewerMachines(plan: Plan): Iterable<Plan> {
     if (smaller !== null) yield smaller;
   }
   const { cluster, progress } = plan;
-  // Try dropping the quorum phase, which would otherwise prevent removing replicas.
+  // Try dropping the phase that requires progress with only a quorum of replicas, because that phase prevents removing replicas.
   if (progress?.keepMs !== undefined) yield { ...plan, progress: { limitMs: progress.limitMs } };
   if (cluster.replication > 1) {
     yield { ...plan, cluster: { ...cluster, replication: cluster.replication - 1 } };

@@ -57,7 +57,7 @@ export function failureText(
   ]);
 }
 
-/** A smaller plan may consist only of unsupported operations by chance or after shrinking, so it is not reported as untested. */
+/** The fewest operations for which a run can be reported as untested. A smaller plan may have only unsupported ones by chance. */
 const MANY_OPERATIONS = 20;
 
 /** The reasons why a single run, as in a property test, proves nothing. A few unexplained misses are tolerated as chance. */
@@ -81,7 +81,6 @@ export function missingEvidenceText(
   return message([`${test} leaves ${policy} untested:`, ...missing.map(({ summary }) => `  ${summary}`)]);
 }
 
-/** The message of a test whose run ended with an error. */
 export function errorText(
   { scenario, seed, policy }: Plan,
   error: unknown,

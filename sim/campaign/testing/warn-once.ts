@@ -1,6 +1,6 @@
 import { outputText } from "../../engine/files/output.ts";
 
-/** A property test calls the library hundreds of times, so each warning is printed once. */
+/** The warnings already printed. A property test calls the library hundreds of times, and each warning should appear once. */
 const warned = new Set<string>();
 
 export function warnOnce(warning: string): void {

@@ -21,8 +21,8 @@ export function splitCause(cause: string): string[] {
 }
 
 /**
- * Generalizes a cause to "after a redelivery". A handler that stores a redelivered event twice does so after any fault that
- * triggers redelivery.
+ * Replaces the fault in a "stored-twice" cause with "a redelivery". A handler that stores a redelivered event twice has the same
+ * bug, whichever fault caused the redelivery.
  */
 const asRedelivery = (cause: string): string =>
   cause.replace(/^(stored-twice after) [^:]+/, "$1 a redelivery");

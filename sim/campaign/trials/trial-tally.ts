@@ -3,7 +3,6 @@ import { type FaultCount, type RaceCount, TRIAL_FAULTS } from "./trials.ts";
 import { sortedNames } from "../../engine/contract/tested.ts";
 import { compareTexts, groupBy, sumOf } from "../../engine/kernel/collections.ts";
 
-/** A request that no trial includes, and the reason. */
 export interface SkippedRequest {
   readonly request: string;
   readonly why: string;

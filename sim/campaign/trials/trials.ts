@@ -17,9 +17,11 @@ export const SCALE_OUT = "scale-out";
 export const SCALES_OUT = "scales-out";
 
 /**
- * The trial scenarios, which have no scenario file. `checks` are the invariants that their findings violate, and `warning` names
- * findings that do not fail a campaign. `unconfirmed` is the warning for a suspected bug that a rerun from boot does not
- * reproduce.
+ * The trial scenarios, which have no scenario file. Each names its findings:
+ *
+ * - `checks`: the invariants that its failures violate.
+ * - `warning`: a finding that does not fail a campaign.
+ * - `unconfirmed`: a suspected bug that a rerun from boot does not reproduce.
  */
 export const TRIAL_SCENARIOS = {
   [RACES]: {
@@ -71,8 +73,8 @@ export function scenarioOfTrials({ trials }: { readonly trials?: Trials | undefi
 }
 
 /**
- * Selects the system's invariants that a scenario checks. For compatibility, a machine file that enables `no-duplicate-effects`
- * without `all-or-none` gets it checked in ordinary scenarios too.
+ * Selects the system's invariants that a scenario checks. Ordinary scenarios skip the checks of trials. For compatibility, they
+ * still check `no-duplicate-effects` if the machine file enables it without `all-or-none`.
  *
  * @param scenario the trial scenario's name, or null for an ordinary scenario
  */
@@ -100,8 +102,8 @@ export const TRIAL_FAULTS = [
 export type TrialFault = (typeof TRIAL_FAULTS)[number];
 
 /**
- * Identifies one of a request's calls by name and zero-based occurrence. A late call may come from a background worker, so calls
- * of other activities are counted too.
+ * Identifies one of a request's calls by name and zero-based occurrence. If `isLate` is set, the call may come from a background
+ * worker, so calls that do not belong to the request are counted too.
  */
 const pointSchema = z.strictObject({ name: z.string(), nth: z.int().min(0), isLate: z.boolean() });
 export type CallPoint = z.infer<typeof pointSchema>;
@@ -113,13 +115,13 @@ const faultSchema = z.union([
   z.strictObject({ kind: z.enum(["repeat", "reorder", "start"]) }),
   /** The store is unavailable while the programs start. The pair's `reads` are all the requests that are sent afterwards. */
   z.strictObject({ kind: z.literal("away"), store: z.string() }),
-  /** The programs restart, and a call that only the first request after a start makes then fails. `call` is that call's kind. */
+  /** The programs restart, and then a call fails that only the first request after a start makes. `call` is the kind of that call. */
   z.strictObject({ kind: z.literal("cold"), backend: z.string(), call: z.string() }),
 ]);
 
 const holdMs = z.number().min(0).max(3_600_000);
 
-/** A point at which a request is paused: the response to one of its calls, or one of its waits, by kind and zero-based occurrence. */
+/** A point at which a request is paused: a response to one of its calls, or a wait. `nth` counts the points of that kind from 0. */
 const holdPointSchema = z.strictObject({ kind: z.string(), nth: z.int().min(0), holdMs });
 export type HoldPoint = z.infer<typeof holdPointSchema>;
 
@@ -138,7 +140,7 @@ export type Overlap = z.infer<typeof overlapSchema>;
 /** The trial that failed during a search, and what the search learned about its request pair. */
 export const suspectSchema = z.strictObject({
   order: overlapSchema.optional(),
-  /** The injected fault. Absent for a delivery without a fault. */
+  /** The name of the injected fault. Absent if the trial injected none. */
   fault: z.string().optional(),
   restarts: z.boolean().optional(),
 });
@@ -148,12 +150,12 @@ export type SuspectTrial = z.infer<typeof suspectSchema>;
 const ids = z.array(z.string().min(1).max(128)).max(10_000);
 
 const sequenceSchema = z.strictObject({
-  /** `request`: the pair's request goes to the second instance. `jobs`: only `earlier` is sent, and then time passes. */
+  /** `request` sends the tested request to the second instance. `jobs` sends only the `earlier` requests, and then lets time pass. */
   kind: z.enum(["request", "jobs"]),
-  /** The requests sent before and after the pair's request. */
+  /** The requests to send before the tested one. `later` lists those to send after it. */
   earlier: ids,
   later: ids,
-  /** Clients that stay connected to the first instance. For each operation, the first request that is accepted is used. */
+  /** Requests whose clients stay connected to the first instance. For each operation, the first accepted request is used. */
   listeners: ids,
 });
 export type Sequence = z.infer<typeof sequenceSchema>;
@@ -173,20 +175,23 @@ const jobSchema = z.strictObject({
   /** Virtual time advances by this much first, so that the rows are old enough for the job to process. */
   ageMs: daysMs,
   runMs: holdMs,
-  /** The calls at which the job or the request is paused while the other runs. The job's own calls are marked `isLate`. */
+  /** The calls at which to pause the job or the request while the other one runs. The job's own calls are marked `isLate`. */
   holds: z.array(pointSchema).max(100).optional(),
 });
 export type TrialJob = z.infer<typeof jobSchema>;
 
 const pairSchema = z.strictObject({
-  /** Requests sent after the setup, which bring the system to a state in which both requests succeed, or to a limit. */
+  /**
+   * Requests sent after the setup. They prepare a state in which both tested requests succeed, or in which a limit is almost
+   * reached.
+   */
   before: ids,
   requests: z.tuple([z.string(), z.string()]),
   /** Read requests sent after each trial, to observe what clients then see. */
   reads: ids,
   /** How long the requests' background work continues after their responses. */
   settleMs: z.number().min(0).max(3_600_000),
-  /** Replaces `settleMs` for background work so slow that other pairs must not wait for it, or their setup might expire. */
+  /** Replaces `settleMs` for very slow background work. Other pairs do not wait this long, because their setup might expire. */
   workMs: holdMs.optional(),
   /** Whether two users each act on their own data. Both requests go to one machine, and neither may see the other's data. */
   isPrivate: z.boolean().optional(),
@@ -195,8 +200,8 @@ const pairSchema = z.strictObject({
   /** Whether the first request is also tried alone, with slow calls and in a burst. */
   isTriedAlone: z.boolean().optional(),
   /**
-   * Whether a request that makes no calls is overlapped at many offsets rather than two, since a fix may only have narrowed the
-   * race window.
+   * Whether to overlap a request that makes no calls at many time offsets rather than two. A fix may only have narrowed the race
+   * window.
    */
   isThorough: z.boolean().optional(),
   /** Whether both requests are sent at the same moment, because neither has a step at which it could be paused. */
@@ -207,11 +212,17 @@ const pairSchema = z.strictObject({
   observedWrites: z.array(z.string()).optional(),
   /** The request sequence. Its presence makes this a scale-out trial. */
   sequence: sequenceSchema.optional(),
-  /** A background job that receives the fault instead of the request or, without a fault, overlaps the request. */
+  /**
+   * A background job to test. If the trial has a fault, it hits the job instead of the request. Otherwise the job overlaps the
+   * request.
+   */
   job: jobSchema.optional(),
   /** How the service can recognize a repeated request: by an idempotency key, or by an event id. */
   identity: z.enum(["key", "event"]).optional(),
-  /** The suspect trial, which runs first from a fresh boot. The pair's other trials follow only if it passes. */
+  /**
+   * The trial that failed during the search. It runs first, from a fresh boot, and the pair's other trials follow only if it
+   * passes.
+   */
   suspect: suspectSchema.optional(),
 });
 
@@ -226,11 +237,14 @@ export const trialsSchema = z.strictObject({
   bookkeeping: z.array(z.string()).optional(),
   /** The HTTP status with which an operation is expected to be rejected, such as a login with a wrong password. */
   refusals: z.record(z.string(), z.int().min(400).max(499)).optional(),
-  /** The operations whose responses depend only on stored data. A search skips them in a state whose responses it already knows. */
+  /**
+   * The read operations whose responses depend only on stored data. A search does not repeat them in a state that it has already
+   * seen.
+   */
   storedReads: z.array(z.string()).optional(),
   /** Whether all effects of the setup are stored, so that programs can restart without repeating it. */
   keepsSetup: z.boolean().optional(),
-  /** How to replay the recorded requests that lead to the checkpoint of a pair. */
+  /** How to replay the recorded requests that lead to the state from which a pair's trials start. */
   recording: z
     .strictObject({
       /** For each operation, how long its background work continues after the response. */
@@ -241,7 +255,10 @@ export const trialsSchema = z.strictObject({
       withOriginalIds: z.array(z.string()),
     })
     .optional(),
-  /** Whether this run only collects suspects. Otherwise each suspect is retried from a fresh start, and gets a verdict. */
+  /**
+   * Whether this run only searches for suspicious trials. If false, each such trial is repeated from a fresh start to get a
+   * verdict.
+   */
   isSearch: z.boolean().optional(),
 });
 

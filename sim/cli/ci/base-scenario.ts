@@ -1,6 +1,6 @@
 /**
- * Prepares the scenario that the base commit runs. A scenario file holds both a test and the tested system's settings, and the
- * base gets the change's test with its own settings.
+ * Prepares the scenario that the base commit runs. A scenario file holds both a test and the settings of the tested system. The
+ * base must run the changed test, but with its own settings.
  */
 // oxlint-disable-next-line no-restricted-imports -- The temporary scenario must keep its settings whole, and is no output.
 import { mkdirSync, existsSync, writeFileSync } from "node:fs";
@@ -42,7 +42,7 @@ export function baseScenario(row: Row, cwd: string, folder: string): BaseScenari
   }
   if (fields["config"] === undefined && isDeepStrictEqual(fields, now)) return { word };
   const found = isDeepStrictEqual(fields, before) ? { word: counterpart } : writeBeside(counterpart, fields);
-  // The base is run with --policy, which would override the policy that its scenario configures.
+  // Do not compare with a base that is configured with another policy, because `--policy` would override that configuration.
   const [policiesNow, policiesBefore] = [policiesIn(word), policiesIn(found.word)];
   return policiesBefore.length === 0 ||
     policiesBefore.includes(row.policy) ||

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import type { Checkout } from "../../campaign/report/campaign/placed-findings.ts";
 
-/** Returns `cwd` itself if it is not inside a git repository. */
+/** Returns the root of the git repository that contains `cwd`, or `cwd` itself if there is none. */
 export function repositoryRoot(cwd: string): string {
   return foldersAbove(cwd).find((folder) => existsSync(join(folder, ".git"))) ?? cwd;
 }

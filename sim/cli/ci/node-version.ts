@@ -36,7 +36,7 @@ export function nodeMajorForCache(cwd: string, runningMajor: number): number {
   return major >= OLDEST_SUPPORTED ? major : runningMajor;
 }
 
-/** A minimum such as `>=20.19` pins nothing. */
+/** Whether a version range is only a minimum, such as `>=20.19`, and so pins nothing. */
 function isOpenRange(range: string): boolean {
   return range === "*" || Number(/(?:^|\|\s*)>=?\s*v?(\d+)[.\dx]*$/.exec(range)?.[1]) < FASTEST;
 }

@@ -4,7 +4,7 @@ import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parseSync } from "rolldown/utils";
 
-/** All paths are relative to the project folder, and begin with `./`. */
+/** The testable files of a project. All paths are relative to the project folder, and begin with `./`. */
 export interface ProjectFiles {
   readonly systems: readonly string[];
   readonly policies: readonly string[];
@@ -19,7 +19,7 @@ const SIM = /\.sim\.[cm]?[jt]s$/;
 const PACKAGE = /^cache-sim(?:\/|$)/;
 /** Folders that hold third-party code or build output. */
 const SKIPPED = /^(?:\..*|node_modules|dist|coverage)$/;
-/** Larger files are skipped, because they are bundles or data. */
+/** The size of the largest file to inspect. Larger files are bundles or data. */
 const BYTES_MAX = 1_000_000;
 
 /** Lists the project's files, as paths relative to `cwd`. */
@@ -51,7 +51,8 @@ function kindOf(file: string, text: string): Kind {
   const entries = module.staticExports.flatMap((each) => each.entries);
   const names = new Set(entries.filter(({ isType }) => !isType).map(({ exportName }) => exportName.name));
   if (isSim) {
-    // The export names of `export *` and CommonJS are unknown until the file is loaded. Loading also reports syntax errors.
+    // The exported names are unknown for `export *` and CommonJS. Treat such a file, or one with syntax errors, as a possible
+    // system.
     const isOpen = entries.some(({ exportName }) => exportName.kind === "None") || !module.hasModuleSyntax;
     if (names.has("system") || errors.length > 0 || (isOpen && /\bsystem\b|\*/.test(text))) return "system";
     return names.has("policy") ? "policy" : "helper";

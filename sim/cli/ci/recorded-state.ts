@@ -27,7 +27,10 @@ export interface RecordedState {
 const ASSIGNMENT = /^([A-Za-z_]\w*)=/;
 const PLACE = "# Start the test databases here, seed them, and write the service's settings.";
 
-/** Returns undefined if none of the files is a recorded system. @throws UsageError */
+/**
+ * Returns the commands that recreate the state of recorded systems, or undefined if none of the files is one.
+ * @throws UsageError
+ */
 export async function recordedStateOf(
   cwd: string,
   files: readonly string[],
@@ -82,7 +85,7 @@ export async function recordedStateOf(
     sharing.push(`[ ! -f ${there} ] || cp -R --parents ${state} ${shellWords([shown])} "$project"`);
   }
   return {
-    // `set -e` ignores a failure of `a` in `a && b`, but not that of the `eval` around it.
+    // Wrap each command in `eval`, because `set -e` ignores a failure of `a` in `a && b`, but not a failure of `eval`.
     preparation: prepare.length === 0 ? [PLACE] : prepare.map((command) => shellWords(["eval", command])),
     commands,
     // Also copy git-ignored files, such as the `.env` that the job has written.

@@ -1,4 +1,4 @@
-/** Makes CI install each database server's recorded major version from conda-forge, if the default package has another. */
+/** Makes CI install the major version of each database server that was recorded. It comes from conda-forge if the default differs. */
 import { readCopies } from "../../services/backends/copies.ts";
 import { CONDA_PREFIX, recordedPrefixOf, type Software } from "../../services/backends/installed/software.ts";
 import { NEEDS } from "../../services/backends/needs.ts";

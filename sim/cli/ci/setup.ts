@@ -15,9 +15,8 @@ import type { RecordedState } from "./recorded-state.ts";
 import { type RecordedVersion, recordedVersionsOf } from "./recorded-versions.ts";
 import { hostPath } from "../../services/nodejs/host/paths.ts";
 
-/** Folder paths are relative to the repository root, and "" is the root itself. */
+/** What CI must install and build. Folder paths are relative to the repository root, and "" is the root itself. */
 export interface ProjectSetup {
-  /** The project folder. */
   readonly folder: string;
   readonly nodeMajor: number;
   /** The repository's default branch, or `main` and `master` if git does not know it. */

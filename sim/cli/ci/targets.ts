@@ -16,11 +16,9 @@ import { systemSubjects } from "../user-subjects.ts";
 
 /** The system or policy, and the scenarios, that one CI job tests. */
 export interface Target {
-  /** Contains only lowercase letters, digits and '-', so it is safe in any file format and as a folder name. */
+  /** The target's name. It has only lowercase letters, digits and '-', so it is safe in any file format and as a folder name. */
   readonly name: string;
-  /** Command-line arguments for `run` and `hunt`. */
   readonly args: readonly string[];
-  /** The value of `--seeds` for `run`. */
   readonly seeds: string;
   /** Whether the target consists of Node.js services, which are searched with a time budget instead of `hunt`. */
   readonly hasServices: boolean;
@@ -32,13 +30,11 @@ export interface Target {
 
 export interface Targets {
   readonly targets: readonly Target[];
-  /** Whether jobs need `--regressions all`, because the scenarios are split among targets and none would select every regression. */
+  /** Whether the jobs need `--regressions all`. They do if each job runs only some scenarios, and so would skip other regressions. */
   readonly needsAllRegressions: boolean;
-  /** Notes to print for the user, one per line. */
   readonly remarks: readonly string[];
 }
 
-/** A system with some or all of its variants, or a policy. */
 export type CiSubject = Pick<JobFlags, "system" | "variant" | "policy">;
 
 /** Loads the jobs that `cache-sim run` would run with these arguments. @throws UsageError if `run` would reject them */
@@ -52,14 +48,14 @@ interface Selection {
 
 interface OwnScenario {
   readonly file: string;
-  /** Whether the file is in the project's `scenarios/` folder, which replaces the built-in scenarios. */
+  /** Whether the file is in the project's `scenarios/` folder, whose scenarios run by default instead of the built-in ones. */
   readonly isUsual: boolean;
   readonly namesPolicies: boolean;
 }
 
-/** Built-in scenarios get one or two seeds for each of four shards, because `hunt` does the real search. */
+/** The seeds for built-in scenarios: only one or two for each of four shards, because `hunt` does the real search. */
 const SEEDS_SHIPPED = { cache: "1..8", system: "1..4" };
-/** The project's own scenarios get more seeds, because they may set bounds on a rate or a percentile. */
+/** The seeds for the project's own scenarios. There are more, because those scenarios may set bounds on a rate or a percentile. */
 const SEEDS_OWN = { cache: "1..30", system: "1..20" };
 const NAME_LENGTH_MAX = 40;
 /** The server's default policy and the recommended one. */
@@ -99,7 +95,10 @@ export async function targetsOf(
     return found;
   }
 
-  /** Names no scenarios if all are selected, so that the job also picks up scenarios that are added later. */
+  /**
+   * Returns the scenario arguments for a job. If all are selected it returns none, so that the job also runs scenarios added
+   * later.
+   */
   const wordsOf = (usual: readonly OwnScenario[]): string[] =>
     usual.length === usualCount ? [] : usual.map(({ file }) => file);
 

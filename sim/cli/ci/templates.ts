@@ -10,7 +10,7 @@ import { shellWords } from "./shell-words.ts";
 import type { Target, Targets } from "./targets.ts";
 
 export interface CiFile {
-  /** The path is relative to the repository root for GitHub and GitLab, and otherwise to the project folder. */
+  /** The file's path, relative to the repository root for GitHub and GitLab, and otherwise to the project folder. */
   readonly file: string;
   readonly text: string;
 }

@@ -47,7 +47,7 @@ interface Session extends Omit<ExperimentOptions, "base"> {
   readonly document: CampaignDocument;
   readonly experiment: ExtraRuns;
   readonly base: ComparedCheckout;
-  /** The scenario argument that the base commit runs for each report row. Rows that it cannot run have no entry. */
+  /** For each report row, the scenario name or path to run on the base commit. Rows that the base cannot run have no entry. */
   readonly baseWords: Map<DocumentRow, string>;
   leftMs(): number;
 }
@@ -64,7 +64,7 @@ export async function runExperiment(
   const lent = [...new Set(document.rows.flatMap(({ system }) => system ?? []))]
     .filter((file) => isServiceFile(file) && !existsSync(resolve(found.folder, file)))
     .flatMap((file) => copyMachineFileToBase(file, cwd, found));
-  // The change that adds the first machine file usually adds cache-sim too.
+  // If the base has neither a machine file nor cache-sim, run it with this checkout's cache-sim. One change usually adds both.
   const base = lent.length > 0 && found.bin === undefined ? ownSide(found.folder) : found;
   const session: Session = {
     ...options,
@@ -84,7 +84,8 @@ export async function runExperiment(
     }
     const doubtful = rowsWith(session, ({ verdict, needsRuns }) => verdict !== "known" || needsRuns);
     await repeatCampaign(session, doubtful, FIRST_RUNS_MS);
-    // The baseline report may be older than the base commit, and so may excuse a bug that has since been fixed.
+    // Also rerun the known failures. The baseline report may be older than the base commit, and excuse a bug that has since been
+    // fixed.
     const excused = rowsWith(session, () => true).filter((row) => !doubtful.includes(row));
     await repeatCampaign(session, excused, COMMAND_MS_MIN);
     await replayFailingSeeds(session);
@@ -137,11 +138,12 @@ async function repeatCampaign(
   );
   for (const [index, batch] of batches.entries()) {
     const [row] = batch;
-    // For seeded runs, reserve one extra share of the time for the later steps of the experiment.
+    // Divide the time among the remaining batches. For seeded runs, keep one more share for the later steps of the comparison.
     const shares = batches.length - index + (floorMs > 0 && !isOfTrials(row) ? 1 : 0);
     const shareMs = (): number => Math.max(floorMs, session.leftMs() / shares);
     if (shareMs() < COMMAND_MS_MIN) continue;
-    // Warm the base's disk cache first. Under a time budget, `run` would skip some operations when it surveys the service.
+    // Let the base examine the service's requests first, and cache the result. Under a time budget, `run` would skip some of
+    // them.
     if (row.system !== undefined && isServiceFile(row.system))
       await commandIn(base, ["plan", scenarioWord(row, cwd), ...subjectFlags(row), "--seed", "1"], shareMs());
     const count = Math.min(countSeeds(seeds), Math.max(1, ...batch.map(({ tally }) => tally.seedCount)));

@@ -8,7 +8,10 @@ import type { FileJob } from "./campaign-jobs.ts";
 /** The weight of scenarios tagged `core`, which contain the common faults. */
 const CORE_WEIGHT = 3;
 const LEADERLESS: ReadonlySet<string> = new Set(["naive", "abd", "quorum", "paxos"]);
-/** Caps the weight of `protocol` scenarios for leaderless policies. It is high only to find rare leader-change bugs. */
+/**
+ * The highest weight of a `protocol` scenario under a leaderless policy. Such scenarios weigh more only to find leader-change
+ * bugs.
+ */
 const PROTOCOL_WEIGHT_WITHOUT_LEADER = 5;
 /** Many bugs appear in the first run of the right scenario, so each job's first run is scheduled as if the job had this weight. */
 const FIRST_RUN_WEIGHT = 2;
@@ -22,7 +25,7 @@ export function scheduleBuiltInJobs(jobs: readonly FileJob[]): FileJob[] {
     [...scenarios].map(([name, scenario]) => ({
       name,
       features: featuresOf(scenario),
-      // The square root keeps a large weight from outweighing a new feature.
+      // Use the square root of the weight, so that a scenario with a new feature can still come before one with a large weight.
       cost: costOf(scenario) / Math.sqrt(weightOf(scenario, false)),
     })),
   );
@@ -72,8 +75,7 @@ function costOf({ cluster, workload, faults, phases }: Scenario): number {
   if (model > 0) return 20;
   const hasConnections = cluster.transport === "connections" || workload.protocol === "redis";
   const machineCount = cluster.machines.length + cluster.spares.length;
-  // `term` faults end the safety phase early. The 30-second cap is for scenarios that last hours, which have little background
-  // work.
+  // Estimate the simulated time. `term` faults end the safety phase early. Cap it at 30 s, since long scenarios are mostly idle.
   const safetyMs = faults.some(({ kind }) => kind === "term") ? 10_000 : phases.safetyMs;
   const seconds = Math.min(30, (safetyMs + phases.settleMs + phases.auditMs) / 1000);
   // The operations are half of the cost, and background work is the other half.

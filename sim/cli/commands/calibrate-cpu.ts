@@ -1,4 +1,3 @@
-/** Implements `calibrate --cpu`. */
 import { accessSync, constants, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, resolve } from "node:path";

@@ -34,7 +34,6 @@ import { EXIT, type ExitCode } from "../exit-code.ts";
 import { unknownName, UsageError } from "../usage-error.ts";
 import { modelNamed } from "../user-models.ts";
 
-/** Checks recorded histories of any system. */
 async function check(
   { process, takeOver }: CliContext,
   flags: CheckFlags,

@@ -8,20 +8,18 @@ import { readTextFile } from "../../engine/plan/load/load-file.ts";
 import { unpack } from "../../engine/files/unpack.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
 
-/** A history to check. */
 export interface CheckSource {
   readonly file: string;
   readonly expected: RecordedVerdict | null;
   /** Size of the file; 0 for standard input. */
   readonly bytes: number;
   readonly open: () => AsyncIterable<Uint8Array>;
-  /** A note to print with the result. */
   readonly note?: string;
 }
 
 /** File extensions that identify histories in a folder that has no table of expected verdicts. */
 const EXTENSIONS: readonly string[] = [".jsonl", ".log", ".edn", ".txt"];
-/** Reports also use this extension, so such files count as histories only if the folder has no others. */
+/** The extension of files that count as histories only if the folder has no others, because reports also use it. */
 const PERHAPS = ".json";
 
 /**
@@ -101,7 +99,7 @@ function isFolder(path: string): boolean {
   return statsOf(path)?.isDirectory() ?? false;
 }
 
-/** Returns undefined if the path cannot be accessed. Opening the file later reports the reason. */
+/** Returns the file's status, or undefined if it cannot be accessed. Opening the file later reports the reason. */
 function statsOf(path: string): Stats | undefined {
   try {
     return statSync(path);

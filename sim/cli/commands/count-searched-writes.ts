@@ -34,7 +34,8 @@ async function survey(file: string): Promise<number> {
   const endMs = performance.now() + SURVEY_MS_MAX;
   const counts: number[] = [];
   for (const { name } of system.policies) {
-    // Every trial catalog gives the same count. `SCALE_OUT` covers every accepted request, and avoids listing the races.
+    // Any trial scenario would give the same count. `SCALE_OUT` covers every accepted request, without the cost of listing all
+    // races.
     const found = await system.trials?.findPairs(name, SCALE_OUT, () => performance.now() > endMs);
     counts.push(typeof found === "object" && "pairs" in found ? (found.requests?.searchable.length ?? 0) : 0);
   }

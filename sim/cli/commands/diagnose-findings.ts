@@ -30,8 +30,8 @@ const FAILURES_MAX = 10;
 /** This many warnings are diagnosed even if the time for diagnosis has run out. */
 const WARNINGS_MIN = 3;
 /**
- * Costs, measured in plain runs: shrinking starts with one full run, a run that tracks source lines costs three, and shrinking is
- * only worthwhile with time for four more.
+ * The costs of diagnosis, in plain runs: one to start shrinking, three to track source lines, and four for shrinking to be
+ * worthwhile.
  */
 const RUNS = { first: 1, story: 3, worthShrinking: 4 };
 /** Extra time before a diagnosis is aborted. A limit is needed because a shrunk plan may loop forever. */
@@ -39,9 +39,8 @@ const TIMEOUT_MARGIN_MS = 60_000;
 
 type DiagnosisFlags = Pick<RunFlags, "reports" | "html" | "shrink" | "shrinkBudget" | "strict">;
 
-/** A failure or a warning to diagnose. */
 interface Symptom extends Pick<Finding, "scenario" | "policy" | "seed" | "name" | "summary"> {
-  /** Null if this is a warning rather than a failure. */
+  /** The details of a failure, or null for a warning. */
   readonly failure: {
     readonly id: string;
     readonly finding: Finding;
@@ -126,7 +125,6 @@ interface DiagnoserOptions {
 /** Diagnoses failures and warnings in the workers, divides the available time among them, and saves the failures' plans. */
 class Diagnoser {
   readonly diagnoses = new Map<Symptom, Diagnosis>();
-  /** The error messages to print at the end. */
   readonly problems = new Set<string>();
   private readonly options: DiagnoserOptions;
   private readonly store: PlanStore;
@@ -214,7 +212,10 @@ class Diagnoser {
     }
   }
 
-  /** The first failures and warnings are limited only by the time budget. Later warnings get the time left, and later failures none. */
+  /**
+   * Returns the time limit for diagnosing one finding. The first few failures and warnings have none. Further warnings get the
+   * remaining time, and further failures are not diagnosed.
+   */
   private timeLimitMsOf(symptom: Symptom): number {
     const { failures, warnings } = this.options;
     if (symptom.failure !== null) return failures.indexOf(symptom) < FAILURES_MAX ? Infinity : 0;

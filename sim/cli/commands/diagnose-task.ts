@@ -35,7 +35,7 @@ export interface Diagnosed {
   readonly retest?: Pick<PlanRegression, "worked" | "operations">;
 }
 
-/** Returns null if the rerun does not reproduce the finding. */
+/** Shrinks and explains one finding. Returns null if a rerun does not reproduce it. */
 export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<Diagnosed | null> {
   const { name, shrinkMs, pageCommand, isStrict } = task;
   const isMeant = ({ invariant }: Violation): boolean => invariant === name;
@@ -52,7 +52,7 @@ export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<
   const shown = withoutSecrets(replayed);
   const all = [...shown.outcome.violations, ...warningsOf(shown.outcome.record)];
   const named = all.filter(isMeant);
-  // A trial's plan has a single finding, but its name depends on the machine file's `checks`, so accept any name.
+  // For a trial, accept a finding with any name. Its plan has only one, and the name depends on the machine file's `checks`.
   const violation =
     named.find(({ summary }) => summary === meant.summary) ?? named[0] ?? (plan.trials && all[0]);
   if (violation === undefined) return null;

@@ -10,7 +10,6 @@ import { tryWrite } from "../write-problem.ts";
 
 export interface ExplainedPageOptions {
   readonly registry: Registry;
-  /** The command line that replays the run. */
   readonly command: string;
   readonly nodeVersion: string;
   /** Extra name and value pairs to show on the page. */

@@ -61,7 +61,7 @@ export function usualPolicies(earlier: CampaignDocument | null): readonly string
   return [soundPolicies, ...FORMER_POLICIES].find((list) => lists.has(list.join())) ?? soundPolicies;
 }
 
-/** Throws a UsageError if the folder belongs to a different hunt, or if a hunt is already running in it. */
+/** Opens a hunt's folder. Throws a UsageError if it belongs to a different hunt, or if a hunt is already running in it. */
 export function openHunt(options: HuntFolderOptions): HuntFolder {
   const { folder, shard, jobs, isStrict, earlier } = options;
   requireWritableFolder(folder);

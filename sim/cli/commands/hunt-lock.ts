@@ -14,7 +14,7 @@ import { writeProblem } from "../write-problem.ts";
 
 /** Prevents two hunts from writing the same report. A lock left behind by a killed process is ignored. */
 export interface HuntLock {
-  /** Call this at least once a minute. */
+  /** Marks the lock as still in use. Call this at least once a minute. */
   refresh(): void;
   release(): void;
 }
@@ -22,7 +22,7 @@ export interface HuntLock {
 /** A lock that has not been refreshed for this long is considered abandoned. */
 const STALE_MS = 300_000;
 
-/** Throws a UsageError if another hunt holds the lock. */
+/** Locks a hunt's folder. Throws a UsageError if another hunt holds the lock. */
 export function lockHunt(file: string): HuntLock {
   throwIfLocked(file);
   const draft = `${file}.${process.pid}`;

@@ -117,8 +117,8 @@ async function initService(
 }
 
 /**
- * Merges the user's new answer with the earlier ones, because an account and a header may only work together. Answers that the
- * machine file has already absorbed are dropped.
+ * Merges the user's new answer with the earlier ones, because an account and a header may only work together. Drops the answers
+ * that have already been written into the machine file.
  */
 function withAnswer(earlier: Answers, given: Answers, hasFile: boolean): Answers {
   const used = hasFile ? { build: undefined, curl: undefined, from: undefined, setup: undefined } : {};
@@ -167,7 +167,7 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
   const isBlocked = verdict.status === "blocked";
   const needs = isBlocked ? [] : await needsOfNewCheckout(path, isAllowed ? text : (before ?? ""), proof);
   status.clear();
-  // An existing file without a `workingWrites` count gets one only if it is being changed anyway.
+  // Record how many writes work. Add that count to an existing file only if the file is being changed anyway.
   const notesWrites =
     isAllowed &&
     !isBlocked &&

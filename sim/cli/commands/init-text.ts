@@ -92,7 +92,7 @@ export function trialLines({
     return `${operations.length}, ${summary}: ${named.join(", ")}${rest > 0 ? ` and ${rest} more` : ""}`;
   });
   const heading = `${workedCount} of ${counted(count, "writing operation")} ${count === 1 || workedCount === 1 ? "works" : "work"}${groups.length > 0 ? ". The others:" : "."}`;
-  // Only the result belongs under "It works". The other lines are caveats, such as a setting that differs.
+  // Only the result of the test run belongs under the heading "It works". Other lines, such as a differing setting, become notes.
   const results = trial.filter((line) => status !== "works" || line.startsWith("without faults, "));
   const notes = results.length === 0 ? [] : trial.filter((line) => !results.includes(line));
   return [

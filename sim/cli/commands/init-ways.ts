@@ -49,11 +49,11 @@ export function answersOf({
 
 export interface Terminal {
   confirm(text: string): Promise<boolean>;
-  /** Returns undefined if the user cancels. */
+  /** Asks the user a question. Resolves with the answers, or with undefined if the user cancels. */
   ask(question: Question): Promise<Answers | undefined>;
 }
 
-/** Returns undefined unless the terminal is interactive. */
+/** Returns a way to ask the user questions, or undefined unless the terminal is interactive. */
 export function terminalOf({ stdin, stdout, env }: CliProcess): Terminal | undefined {
   if (!stdout.isTTY || !stdin.isTTY || (env["CI"] ?? "") !== "") return undefined;
 

@@ -34,7 +34,6 @@ import { registryFor, registryOfPlan } from "../user-subjects.ts";
 import { requireWritableFolder, writeProblem } from "../write-problem.ts";
 import type { RunFlags } from "../routes/run.ts";
 
-/** A saved plan that has been loaded and is ready to run. */
 export interface LoadedPlan<Kept extends Plan = RegressionPlan> {
   readonly file: string;
   /** A registry that includes the plan's policy or system, which may come from a user's file. */
@@ -225,7 +224,7 @@ export async function runCorpus(
   return failing;
 }
 
-/** A plan that cannot be loaded counts as a failure. */
+/** Loads a saved failing plan. A plan that cannot be loaded counts as a failure. */
 async function loadCorpusPlan(file: string): Promise<LoadedPlan<Plan> | CorpusFailure> {
   const loaded = readPlan(file, knownNames);
   if (!loaded.ok) return { file, summary: "cannot be read; replay it to see why", identities: [] };
@@ -236,7 +235,7 @@ async function loadCorpusPlan(file: string): Promise<LoadedPlan<Plan> | CorpusFa
   );
 }
 
-/** Returns null if the run has no unexpected violation. */
+/** Describes how a saved plan's run failed. Returns null if it has no unexpected violation. */
 function failureIn(
   { file, plan, registry }: LoadedPlan<Plan>,
   { broken }: KeptRun,

@@ -9,7 +9,6 @@ import type { ListFlags } from "../routes/list.ts";
 import { namedFiles } from "../scenario-files.ts";
 import { SET_FACTS, TIMED_FLAGS } from "../scenario-sets.ts";
 
-/** Lists the scenarios, and reports those that cannot be read. */
 async function list(context: CliContext, flags: ListFlags): Promise<ExitCode> {
   const isFull = flags.full || (flags.policy ?? []).length + (flags.invariant ?? []).length > 0;
   const problems = isFull

@@ -92,7 +92,6 @@ async function compare(
 
 interface ReadShards {
   readonly shards: Shards;
-  /** Warnings about the report files, one per line. */
   readonly remarks: readonly string[];
 }
 

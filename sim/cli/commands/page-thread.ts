@@ -4,7 +4,6 @@ import { startWorkers } from "../../campaign/search/worker-pool.ts";
 export interface PageTask {
   readonly kind: "page";
   readonly plan: Plan;
-  /** The command line that replays the run. */
   readonly command: string;
   /** Whether every violation counts as a failure, as with `--strict`. */
   readonly isStrict: boolean;

@@ -5,7 +5,6 @@ import { drawFromFile } from "../load-replayable.ts";
 import type { PlanFlags } from "../routes/plan.ts";
 import { withSystem } from "../user-subjects.ts";
 
-/** Prints the plan that a scenario generates for a seed. */
 async function printPlan({ process }: CliContext, flags: PlanFlags, word: string): Promise<ExitCode> {
   const { plan } = await drawFromFile(word, await withSystem(flags, process.cwd()), process);
   process.stdout.write(planText(plan));

@@ -28,13 +28,11 @@ import type { TimeBudget } from "./time-budget.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
 import { SCALE_OUT, TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
 
-/** The command-line flags that select which jobs run. */
 export interface JobFlags extends ScenarioOverrides {
   /** The user's system file. Its variants are selected with `variant`, or equivalently with `policy`. */
   readonly system?: string;
   readonly variant?: readonly string[];
   readonly policy?: readonly string[];
-  /** The user's invariant files. */
   readonly invariant?: readonly string[];
   readonly tag?: readonly string[];
   readonly release?: GivenReleases;
@@ -53,7 +51,7 @@ export interface UsualJobs {
   /** The worker pool that will run the campaign. One of its workers also prepares a system of services. */
   readonly workers?: WorkerPool;
   readonly budget?: TimeBudget;
-  /** Whether request pairs must be numbered as in other commands, which forbids cutting the survey short. */
+  /** Whether request pairs must have the same numbers as in other commands. If so, no request may be skipped to save time. */
   readonly needsAllPairs?: boolean;
 }
 
@@ -125,7 +123,7 @@ export async function prepareCampaign(
     const limits = { isBesideOthers: isBySystemAlone, mayCut: usual.needsAllPairs !== true };
     const { failed, unchanged } =
       (searches.length > 0 ? await preparer?.survey(subject, own, limits) : undefined) ?? {};
-    // The searches share one survey of the requests, so print each of its notes only once.
+    // All searches use the same analysis of the service's requests, so print each of its notes only once.
     const printed = new Set<string>();
     for (const name of own) {
       const { trialJobOf } = await import("../../services/trials/trial-job.ts");
@@ -200,8 +198,8 @@ class JobSelection {
   }
 
   /**
-   * Keeps the jobs that their loaded system or policy can run, and prints what is skipped. `trialsOnly` is the first job that was
-   * dropped because its system supports only trials.
+   * Keeps the jobs that their system or policy can run, and prints what is skipped. Also returns, as `trialsOnly`, the first job
+   * that was dropped because its system supports only trials.
    */
   runnableJobs(
     registry: Registry,

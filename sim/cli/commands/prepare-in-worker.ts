@@ -15,15 +15,17 @@ import type { Prepared, PrepareTask } from "./prepare-task.ts";
 import { startBudget, type TimeBudget } from "./time-budget.ts";
 
 export interface PreparationFlags {
-  /** The value of `--run-limit`, in milliseconds. */
   readonly runLimit?: number | undefined;
   readonly changed?: boolean;
 }
 
 export interface SurveyLimits {
-  /** Whether other scenarios run afterwards. If so, the survey gets only part of the time, and is abandoned if it needs more. */
+  /**
+   * Whether other scenarios run afterwards. If so, trying out the service's requests may use only part of the time, or is
+   * abandoned.
+   */
   readonly isBesideOthers: boolean;
-  /** Whether the survey may skip operations to finish in time, which changes the numbering of the request pairs. */
+  /** Whether some requests may be left untried to finish in time, which changes the numbering of the request pairs. */
   readonly mayCut: boolean;
 }
 
@@ -40,9 +42,9 @@ export interface Preparer {
   ): Promise<Pick<Prepared, "unchanged"> & { readonly failed?: FailedSurvey }>;
 }
 
-/** The fraction of the remaining time that the survey may use when other scenarios follow. */
+/** The fraction of the remaining time for trying out the service's requests, when other scenarios follow. */
 const SURVEY_SHARE = 0.75;
-/** Measuring the first start may take this many run limits: two first starts, one restart, and loading the code. */
+/** The time allowed for measuring a service's first start, in run limits: two fresh starts, one restart, and loading the code. */
 const STARTS_PER_LIMIT = 4;
 
 const STEPS: Readonly<Record<PrepareTask["step"], string>> = {
@@ -59,7 +61,10 @@ export function createPreparer(
 ): Preparer {
   const status = createStatusLine(stderr, "when slow");
 
-  /** Returns undefined if the task fails. The code that needs the result then repeats the work, and reports the error. */
+  /**
+   * Runs a task in the worker. Returns undefined if it fails: the code that needs the result then repeats it, and reports the
+   * error.
+   */
   async function perform(task: PrepareTask, signal?: AbortSignal): Promise<Prepared | undefined> {
     budget.begin(STEPS[task.step]);
     const pool = workers as unknown as WorkerPool<PrepareTask, Prepared>;

@@ -23,9 +23,9 @@ export type PrepareTask = { readonly kind: "prepare" } & (
       readonly step: "survey";
       readonly subject: string;
       readonly scenarios: readonly TrialScenario[];
-      /** The survey's time limit, in wall-clock time. */
+      /** The wall-clock time limit for trying out the service's requests. */
       readonly limitMs: number;
-      /** Whether the survey may skip operations to finish in time. */
+      /** Whether some requests may be left untried to finish in time. */
       readonly mayCut?: boolean;
       readonly tracksCode?: boolean;
     }
@@ -36,11 +36,9 @@ export interface Prepared {
   readonly entries: readonly string[];
   /** Whether the result is valid only for this command, so that later commands cannot reuse it. */
   readonly isTemporary?: boolean;
-  /** The reason why the machine file cannot be used. */
   readonly problem?: string;
   readonly firstStart?: (FirstStart & { readonly disturbedEvery: number }) | null;
   readonly firstStartError?: string | undefined;
-  /** Whether the time limit ended the task early. */
   readonly isCut?: boolean;
   /** The request pairs that `--changed` skips, for each trial scenario. */
   readonly unchanged?: ReadonlyMap<TrialScenario, Unchanged>;

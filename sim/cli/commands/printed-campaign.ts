@@ -21,9 +21,12 @@ export interface CampaignParts {
   readonly slice: SeedRange | null;
   readonly regressions: readonly LoadedPlan[];
   readonly budget: TimeBudget;
-  /** Whether the campaign tests services, whose runs may outlast the time budget, and whose diagnosis must fit within it. */
+  /**
+   * Whether the campaign tests services. Their runs may outlast the time budget, and part of the budget is kept for explaining
+   * failures.
+   */
   readonly hasServices: boolean;
-  /** The identities of the failures that the baseline report already contains. */
+  /** Where the baseline report already fails, as returned by `knownIn`. */
   readonly known: ReadonlySet<string>;
   readonly executor: WorkerPool;
   /** Returns the lines to print when a finished row has a failure. */
@@ -147,7 +150,7 @@ function withSeedsRun(report: CampaignReport): CampaignReport {
   return { ...report, seeds: { ...report.seeds, last: Math.max(1, ...reached) } };
 }
 
-/** Marks a row as incomplete if its survey skipped operations to save time. */
+/** Marks a row as incomplete if some of the service's requests were left untried to save time. */
 function withCutSurveys(report: CampaignReport, jobs: readonly FileJob[]): CampaignReport {
   const cut = jobs.filter(({ trials }) => trials?.isCut === true);
   if (cut.length === 0) return report;

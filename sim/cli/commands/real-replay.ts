@@ -16,7 +16,6 @@ import { filesOf } from "./replay-flags.ts";
 const REPORTS = "reports";
 const VIEWS = ["until", "around", "state", "print", "json", "step"] as const;
 
-/** Runs one plan with real processes. */
 export async function replayReal(
   context: CliContext,
   flags: ReplayFlags,

@@ -31,19 +31,16 @@ import { tryWrite } from "../write-problem.ts";
 import { watchForFullDisk } from "../../engine/files/full-disk.ts";
 
 export interface RealPlan extends Replayable {
-  /** The command line that repeats this run. */
   readonly command: string;
   /** The HTML page's path, if the user asked for one. Otherwise only failed runs get a page, in the `reports` folder. */
   readonly html?: string | undefined;
 }
 
 export interface RealFlags {
-  /** The number of times to run each plan. */
   readonly times: number;
   readonly strict: boolean;
   /** A file that exports programs to run instead of the system's own. */
   readonly programs?: string | undefined;
-  /** The folder for the HTML pages of failed runs. */
   readonly reports: string;
 }
 
@@ -60,7 +57,6 @@ export interface RealOutcomes {
   readonly shown: Replay | null;
 }
 
-/** Runs each plan `flags.times` times with real processes. */
 export async function runReal(
   context: CliContext,
   plans: readonly RealPlan[],
@@ -128,7 +124,7 @@ export async function runReal(
   return { exitCode: interrupt.exitCode ?? exitCode, runs };
 }
 
-/** Returns null if the user interrupted the run. */
+/** Runs a plan once with real processes. Returns null if the user interrupted the run. */
 async function runOnce(real: RealRun, isAborted: () => boolean): Promise<Replay | { error: string } | null> {
   try {
     return await real.run(isAborted);

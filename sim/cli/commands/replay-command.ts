@@ -34,7 +34,7 @@ function namesOwnCode(source: string, { system, policy, invariant }: ReplayFlags
   return plan.ok && hasOwnCode(plan.value);
 }
 
-/** Only regular files can be read twice. Reading a pipe would consume its contents. */
+/** Whether this is a regular file. Reading a pipe would consume its contents. */
 function canBeReadTwice(file: string): boolean {
   try {
     return statSync(file).isFile();

@@ -7,12 +7,9 @@ import { packageVersion } from "../../engine/files/package-files.ts";
 import type { ReplayFlags } from "../routes/replay.ts";
 import { tryWrite } from "../write-problem.ts";
 
-/** Options for the files that a replay writes. Each file is written atomically. */
 export interface ReplayOutputs {
   readonly flags: ReplayFlags;
-  /** The output file of `--export`. */
   readonly exportFile: string | null;
-  /** The replay command line to show on the HTML page. */
   readonly command: string;
   /** Returns the reason why a violation is expected, or null if it is a failure. */
   readonly whyExpected: Parameters<typeof htmlPage>[1]["whyExpected"];

@@ -121,7 +121,8 @@ export async function replayPlan(
     } else {
       // Restore the default Ctrl-C behaviour, because a handler cannot run while the debugger has paused the thread.
       interrupt.release();
-      // Measure the startup time before debugging begins, because that also runs user code and should not stop at `--break-at`.
+      // Measure the programs' startup time before debugging begins. Measuring runs user code, which must not stop at
+      // `--break-at`.
       const timed = (await options.system.fitPlan?.(plan, options))?.plan ?? plan;
       replayed = await replay(timed, { ...options, trace: debugging.begin() });
     }
@@ -265,7 +266,6 @@ class ReplayOutput {
   }
 }
 
-/** Prepares the plan from a trace file for replay. */
 async function recordedPlan(
   written: Plan,
   file: string,

@@ -33,7 +33,7 @@ export interface ReplaySetup {
 export type ReplayMessage =
   | { readonly kind: "started" | "ran" }
   | { readonly kind: "output"; readonly stream: StreamName; readonly chunk: string | Uint8Array }
-  /** `heading` describes the plan, and is printed if the run hangs. */
+  /** A run has started. `heading` describes its plan, and is printed if the run hangs. */
   | { readonly kind: "running"; readonly heading: readonly string[] };
 
 /** A replay may take this many times the run limit, because that limit is meant for campaign runs, which record no events. */
@@ -111,7 +111,7 @@ interface WatchedRun {
 
 interface ThreadState {
   hasStarted: boolean;
-  /** Null before the run starts, and after it finishes normally. */
+  /** The run in progress, or null before it starts and after it finishes normally. */
   run: WatchedRun | null;
   overdue: string | null;
   death: Error | null;

@@ -141,8 +141,8 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
   const elapsedMs = (): number => performance.now() - startedMs;
   const leftMs = (): number => (forMs ?? Infinity) - elapsedMs();
   const status = createStatusLine(process.stderr);
-  // Mark earlier bound violations as already reported. Their example is the worst run so far, which keeps changing, so they would
-  // look new.
+  // Do not report earlier bound violations again. Each is shown by its worst run so far, which keeps changing and so would look
+  // new.
   const earlier = files.earlier === null ? [] : groupFindings(documentFindings(files.earlier));
   const done = new Set(earlier.flatMap(({ id, finding }) => (finding.kind === "bound" ? [id] : [])));
   const reportOf = (document: CampaignDocument) => {

@@ -31,7 +31,6 @@ import type { CorpusFailure } from "./kept-plans.ts";
 import { pagesOf } from "./page-thread.ts";
 import type { RunFlags } from "../routes/run.ts";
 
-/** The findings of a campaign, and how to get their plans. */
 export interface FindingPlans {
   readonly registry: Registry;
   readonly findings: readonly Finding[];
@@ -142,7 +141,10 @@ export interface CauseOptions {
   readonly isStrict: boolean;
   readonly invariantFiles: readonly string[];
   readonly signal: AbortSignal;
-  /** The ids of causes already printed, and the names of files already attempted. `keepCauses` adds to this set to avoid repeats. */
+  /**
+   * The ids of the failures already printed, and the names of the files already attempted. `keepCauses` adds to it to avoid
+   * repeats.
+   */
   readonly done: Set<string>;
 }
 

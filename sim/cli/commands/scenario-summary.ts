@@ -41,7 +41,6 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   "told-to-end": "All nodes are shut down gracefully, one after the other, and restart with empty memory.",
 };
 
-/** The sentence that describes a scenario in a listing. */
 export function scenarioSummary({ name, story, isShipped }: Scenario): string {
   return (isShipped === true ? SUMMARIES[name] : undefined) ?? firstSentence(story);
 }

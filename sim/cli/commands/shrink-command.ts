@@ -29,7 +29,6 @@ import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-subjects.ts";
 import { tryWrite } from "../write-problem.ts";
 
-/** Shrinks a failing plan, and writes the result to a file. */
 async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string): Promise<ExitCode> {
   const flags = await withSystem(given, context.process.cwd());
   const { process, takeOver } = context;
@@ -101,7 +100,6 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
   return writePage(context, flags.html, shrinking, registry, file);
 }
 
-/** Writes the HTML page of the shrunk plan, including its explanation. */
 async function writePage(
   { process, takeOver }: CliContext,
   html: string,
@@ -159,7 +157,6 @@ async function shrinkEnding(
   }
 }
 
-/** The path to which the shrunk plan is written. */
 function targetFile({ save, out, force, story, expect }: ShrinkFlags, plan: Plan): string {
   if (save === undefined) {
     if (story !== undefined || expect !== undefined || force) {

@@ -13,7 +13,6 @@ const PARTS_MAX = 256;
 const BUFFER_LENGTH_MAX = 262_144;
 
 export interface SpillFiles extends Spill {
-  /** Closes and deletes all the temporary files. */
   remove(): void;
 }
 

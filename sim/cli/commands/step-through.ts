@@ -17,7 +17,6 @@ export function requireTerminal({ stdin, stdout }: CliProcess): void {
   );
 }
 
-/** Shows a run event by event, until the user quits. */
 export async function stepThrough(
   process: CliProcess,
   replayed: Replay,

@@ -18,7 +18,6 @@ export interface StudyReportsOptions {
   readonly folder: string;
   /** The study file's path, as it should appear in printed commands. */
   readonly studyFile: string;
-  /** The maximum number of HTML pages to write for runs with violations. */
   readonly pagesMax: number;
   readonly registry: Registry;
 }
@@ -80,7 +79,6 @@ export async function writeStudyReports(
   return { page: htmlFile, problems };
 }
 
-/** Removes the pages of an earlier run of the study. */
 async function removePages(folder: string): Promise<void> {
   const files = await readdir(folder).catch(() => []);
   for (const file of files.filter((name) => PAGE.test(name))) {
@@ -88,7 +86,10 @@ async function removePages(folder: string): Promise<void> {
   }
 }
 
-/** Returns null if the plan cannot be generated. The study's page still shows why the run failed, and how to replay it. */
+/**
+ * Regenerates the plan of a failed run, or returns null if that fails. The study's page still shows the failure and its replay
+ * command.
+ */
 function planOfRun(study: Study, { policy, under, seed }: BrokenRun, registry: Registry): Plan | null {
   const scenario = scenariosOf(study).get(under);
   try {

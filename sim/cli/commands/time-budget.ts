@@ -5,7 +5,6 @@ import { cacheFolder } from "../../engine/files/disk-cache.ts";
 export interface TimeBudget {
   /** The remaining time, or Infinity if there is no budget. */
   leftMs(): number;
-  /** A signal that aborts when the budget runs out. */
   signal(): AbortSignal | undefined;
   /** Starts a named step, and ends the previous one. */
   begin(step: string): void;

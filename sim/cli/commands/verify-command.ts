@@ -225,7 +225,7 @@ async function written(
   const shownBy =
     (isSaved ? null : await write(join(useReportFolder(reports), "verify", `${id}.plan.json`))) ?? file;
   const { regression: was } = saved;
-  // Only a trial's failure shape identifies its cause. In other plans, the shape changes with the timing of a fault.
+  // Compare fingerprints only for trials, where they identify the cause. In other plans they change with the timing of a fault.
   const isSameCause =
     saved.trials === undefined ||
     [verification.shape, formerShapeOf(verification.violation)].some(

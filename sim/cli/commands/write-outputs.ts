@@ -16,7 +16,6 @@ import { trialCountsOf } from "../../campaign/trials/trial-tally.ts";
 export interface OutputsOptions {
   readonly document: CampaignDocument;
   readonly comparison: BaselineComparison;
-  /** The folders to search for the HTML pages of individual runs. */
   readonly pageFolders: readonly string[];
 }
 
@@ -66,7 +65,6 @@ export async function detailsOf({ rows }: CampaignDocument): Promise<ReportDetai
 export interface Checkpoints<Known> {
   /** Writes the results so far, unless the previous write has not finished. */
   write(known: Known): void;
-  /** Resolves when the last write has finished. */
   end(): Promise<void>;
 }
 

@@ -79,7 +79,10 @@ export function mountOf(type: "bind" | "volume", source: string, target: string)
 export interface EngineCall {
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** A "step" is a setup command. It gets no input, and its output goes to stderr because stdout may be JSON. */
+  /**
+   * How the command's streams are connected. A "step" is a setup command: it gets no input, and prints to stderr, as stdout may
+   * be JSON.
+   */
   readonly mode: "step" | "streams" | "terminal";
 }
 

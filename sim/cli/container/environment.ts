@@ -32,8 +32,8 @@ export interface ContainerOptions {
   /** The machine files to support. If empty, all machine files in the project are used. */
   readonly systems: readonly string[];
   /**
-   * The database servers to install. `all` is for `init`, which does not yet know which are used. `real` adds PostgreSQL in place
-   * of PGlite, which real processes cannot use.
+   * The database servers to install. `used` installs those that the machine files name. `all` is for `init`, which does not know
+   * them yet. `real` also adds PostgreSQL in place of PGlite, which real processes cannot use.
    */
   readonly servers: "used" | "real" | "all";
   readonly nodeVersion: string;
@@ -48,7 +48,6 @@ export interface ContainerSetup {
   readonly dockerfile: string;
   /** The host's `node_modules` folders, which are hidden by volumes inside the container. */
   readonly covered: readonly string[];
-  /** A shell command that installs the packages. */
   readonly install: string;
   /** Returns a shell command that installs the packages unless they are up to date. @param outputs the paths that cache-sim writes */
   readonly update: (outputs: readonly string[]) => string;
@@ -93,7 +92,6 @@ export function environmentOf(wishes: ContainerOptions): ContainerSetup {
 }
 
 interface Project {
-  /** The folder in which the package manager runs. */
   readonly folder: string;
   /** The package folders that get a `node_modules`, including workspace members. */
   readonly packages: readonly string[];

@@ -7,7 +7,6 @@ import { HOST_ROOT_VARIABLE, mountPointOf } from "../../engine/files/container.t
 import { UsageError } from "../usage-error.ts";
 
 export interface HostPaths {
-  /** Maps an absolute host path to its path inside the container. */
   readonly inside: (path: string) => string;
   /** Maps the paths in command-line arguments. @throws UsageError for a path that is not visible in the container */
   readonly argumentsInside: (args: readonly string[], cwd: string) => string[];

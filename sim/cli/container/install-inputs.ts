@@ -27,7 +27,6 @@ const SETTINGS = /(?:^|\/)\.|\.config\.\w+$/;
 const COPIED = /^(?:file:|\.{1,2}\/)/;
 
 export interface Installation {
-  /** The repository's root folder. */
   readonly root: string;
   /** The folders that get a `node_modules`. */
   readonly packages: readonly string[];

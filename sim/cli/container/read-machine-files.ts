@@ -79,7 +79,10 @@ function callsIn(nodes: readonly Node[]): (readonly [name: string | undefined, a
   );
 }
 
-/** Whether a `postgres()` call selects the installed server. If its settings are computed, all the parsed files are searched. */
+/**
+ * Whether a `postgres()` call selects the installed server. If its arguments are not literals, looks for "installed" in all
+ * parsed files.
+ */
 function isInstalled(args: readonly Node[], all: readonly Node[]): boolean {
   const own = nodesIn(args);
   const isComputed =

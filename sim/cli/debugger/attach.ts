@@ -38,7 +38,7 @@ export function openInspector({ process, takeOver }: CliContext, flags: ReplayFl
       const progress = showProgress();
       if (isOurs && stop === null)
         pause("start", "The run has not begun. Set breakpoints in your files, then resume.");
-      // Order the callbacks so that at a pause, `$sim` holds the event being paused at, and nothing later.
+      // Order the callbacks so that, when the debugger pauses at an event, `$sim` shows that event and nothing later.
       return {
         step(step) {
           stop?.step?.(step);

@@ -29,9 +29,9 @@ export interface CheckBytesChoice extends Omit<CheckBytesOptions, "model" | "for
 }
 
 export interface CheckHistoryChoice extends Omit<CheckHistoryOptions, "model" | "dialect"> {
-  /** Default: the first model that supports all operations in the history. */
+  /** The model, or its name. Default: the first model that supports all operations in the history. */
   readonly model?: Model | string | undefined;
-  /** Default: the dialect of the histories that cache-sim writes. */
+  /** The history's dialect. Default: that of the histories that cache-sim writes. */
   readonly dialect?: Partial<Dialect> | undefined;
 }
 
@@ -67,7 +67,6 @@ export async function checkBytes(
   return checkBytesOf(piecesOf(bytes), file, chosen(optionsGiven("checkBytes", options, BYTES_OPTIONS)));
 }
 
-/** Resolves a model or format that was given by name. */
 function chosen({ model, format, ...others }: CheckBytesChoice): CheckBytesOptions {
   return {
     ...others,

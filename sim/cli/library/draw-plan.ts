@@ -19,7 +19,7 @@ import { registry } from "./registry.ts";
 import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 
 export interface DrawOptions {
-  /** A non-negative integer. Default: 1. */
+  /** The seed, a non-negative integer. Default: 1. */
   readonly seed?: number | undefined;
   /** The policy to test, as for `cache-sim run --policy`. Default: the scenario's policy, or else `abd`. */
   readonly policy?: string | undefined;
@@ -99,7 +99,7 @@ function usualSubject(system: GivenSystem | string): string {
   return system.policies[0]?.name ?? "abd";
 }
 
-/** Accepts a numeric string too, because the seed may come from a program's command line. */
+/** Validates a seed. Accepts a numeric string too, because the seed may come from a program's command line. */
 function seedGiven(given: unknown): number {
   const seed = typeof given === "string" && /^\d+$/.test(given) ? Number(given) : given;
   if (typeof seed === "number" && Number.isSafeInteger(seed) && seed >= 0) return seed;

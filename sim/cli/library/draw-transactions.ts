@@ -8,7 +8,7 @@ export interface TransactionChoice {
   readonly keys: readonly string[];
   /** The maximum number of reads and writes in one transaction. Default: 4. */
   readonly lengthMax?: number;
-  /** `append` adds to lists, which reveals the most anomalies. `w` replaces values. */
+  /** The kind of write. `append` adds to lists, which reveals the most anomalies. `w` replaces values. */
   readonly writes?: "append" | "w";
 }
 

@@ -75,7 +75,6 @@ function textProblem(text: unknown, file: string, what: string, reader: string):
   return failed([{ file, position: null, path: "", message }]);
 }
 
-/** Converts a file path or file URL to a path. */
 export function fileGiven(file: unknown): string {
   if (file instanceof URL) return fileURLToPath(file);
   if (typeof file === "string") return file;

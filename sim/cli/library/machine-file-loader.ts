@@ -10,7 +10,6 @@ const OWN_SYSTEM = /["']cache-sim\/system["']/;
 /** Matches type-only imports and exports, which have no effect at run time. */
 const TYPES = /\b(?:import|export)\s+type\b[^"';]*["'][^"']*["']/g;
 const BESIDE = /\b(?:import|export)\b[^"';]*["'](\.{1,2}\/[^"']+)["']/g;
-/** The suffixes to try when resolving an import path. */
 const ENDINGS = ["", ".ts", ".js", ".mts", ".mjs", "/index.ts", "/index.js"];
 
 export const machineFileLoader: SystemLoader = {
@@ -48,7 +47,7 @@ function fileOf(path: string): string | undefined {
   return [written, ...ENDINGS.map((ending) => path + ending)].find(isFile);
 }
 
-/** Returns undefined if the path is not a regular file. */
+/** Reads a file, or returns undefined if the path is not a regular file. */
 function textOf(path: string): string | undefined {
   return isFile(path) ? readFileSync(path, "utf8") : undefined;
 }

@@ -5,7 +5,6 @@ import { invariants, loaders, systems } from "./systems.ts";
 import { adaptSystem } from "../../engine/registry/given-system.ts";
 import type { HookedSystem } from "./system-hooks.ts";
 
-/** The library's default registry: the cache and its invariants. */
 export const registry: Registry = { systems, invariants, loaders };
 
 export const knownNames = namesOf(registry);

@@ -13,8 +13,8 @@ import { endingWith, runningVitestTest, throwingSoftFailures } from "./vitest-te
 import { warnOnce } from "../../campaign/testing/warn-once.ts";
 
 /**
- * Runs a fault test under the faults of a scenario. First, each call fails, loses its response and is late, in a run of its own. Then each
- * seed places several faults at random.
+ * Runs a fault test under the faults of a scenario. First, it makes three runs for each call, in which that call fails, loses its
+ * response, or is late. Then each seed places several faults at random.
  *
  * @returns how many of the single faults were covered, and why the others were not
  */
@@ -22,7 +22,10 @@ export function simulate(
   options: SimulateOptions & { readonly scenario: ScenarioGiven },
   script: Script,
 ): Promise<SimulationCoverage>;
-/** The same for the programs of a machine file, including the calls that they make to each other and to their databases. */
+/**
+ * Runs a fault test on the programs of a machine file, under the faults of a scenario. The faults also hit the calls that the
+ * programs make to each other and to their databases.
+ */
 export function simulate(
   options: SimulateSystemOptions & { readonly scenario: ScenarioGiven },
   script: (sim: SystemSim) => unknown,
@@ -75,7 +78,10 @@ async function setUpAndRun(
 
 let lastInQueue: Promise<unknown> = Promise.resolve();
 
-/** While programs run, `process.cwd()` and other parts of Node.js are theirs, so a concurrent test must not load its files then. */
+/**
+ * Runs tasks one at a time. A running simulation replaces `process.cwd()` and other parts of Node.js, so a concurrent test must
+ * not load its files meanwhile.
+ */
 function inQueue<Result>(task: () => Promise<Result>): Promise<Result> {
   const result = lastInQueue.then(task);
   lastInQueue = result.catch(() => {});
@@ -91,12 +97,12 @@ async function runSeeds(
   const coverage = await runScript(setup, script as (sim: unknown) => unknown, unchecked);
   const { onUnchecked = (calls) => warnOnce(`simulate() did not check ${calls}.`) } = setup.options;
   for (const calls of unchecked) onUnchecked(calls);
-  // fast-check takes an object for a failed property, so a script without a scenario resolves with nothing.
+  // Without a scenario, resolve with nothing, because fast-check treats a returned object as a failed property.
   if (setup.options.scenario !== undefined) return coverage;
 }
 
 async function setUpSystem(options: SimulateSystemOptions): Promise<ScriptSetup> {
-  // These modules keep references to Node's own globals, so they must not load during the run of a concurrent test.
+  // Wait until no simulation is running. These modules keep references to Node's globals, which a run replaces.
   const { setUpSystemScript } = await takeTurn(() => import("../../services/script/system-setup.ts"));
   return setUpSystemScript(registry, options);
 }

@@ -65,7 +65,7 @@ function fitHooks(given: System): FitPlan {
 
 function searchOf(system: HookedSystem): TrialSearch {
   const loadJobs = () => takeTurn(() => import("../../services/trials/trial-job.ts"));
-  // `findPairs` sets this. It is always called before `pairPlan`, which needs the catalog that it returns.
+  // The lazily imported module that builds trial plans. `findPairs` loads it, and is always called before `pairPlan` needs it.
   let plans: typeof TrialPlans;
   return {
     onlyBecause: system.onlyTrials ?? system.trials?.onlyBecause,

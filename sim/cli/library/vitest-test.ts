@@ -1,6 +1,5 @@
 /** Ties a call of `simulate()` to the Vitest test that made it. Vitest exposes the running test only through the state of its worker. */
 
-/** A failed assertion, as Vitest stores it. */
 interface StoredError {
   readonly name?: string;
   readonly message: string;
@@ -16,7 +15,10 @@ export interface VitestTest {
   onFinished?: (() => Promise<void>)[];
 }
 
-/** Returns undefined outside of Vitest, and for a concurrent test, because the worker then knows only which test started last. */
+/**
+ * Returns the running Vitest test. Returns undefined outside Vitest, and for concurrent tests, where Vitest knows only the latest
+ * one.
+ */
 export function runningVitestTest(): VitestTest | undefined {
   const worker = Reflect.get(globalThis, "__vitest_worker__") as { current?: VitestTest } | undefined;
   const task = worker?.current;
@@ -61,7 +63,7 @@ export function throwingSoftFailures<Sim>(
     const errorsBefore = result.errors?.length ?? 0;
     const ownResult = (async () => script(sim))();
     const [own] = await Promise.allSettled([ownResult]);
-    // A timeout is stored in the same list, and must stay there.
+    // Leave the errors alone after a timeout, because Vitest stores the timeout in the same list as the soft failures.
     if (context?.signal?.aborted === true || signal.aborted) return ownResult;
     const soft = result.errors?.splice(errorsBefore) ?? [];
     const [first] = soft;

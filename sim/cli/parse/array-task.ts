@@ -5,9 +5,7 @@
 import type { Shard } from "../../engine/registry/job.ts";
 
 interface Scheduler {
-  /** The scheduler's name in error messages. */
   readonly name: string;
-  /** The environment variable that holds the job's index. */
   readonly indexName: string;
   /** The environment variable that holds the total number of jobs, if the scheduler has a reliable one. */
   readonly countName: string | null;
@@ -77,8 +75,8 @@ function counted(name: string, indexName: string, first: 0 | 1, countName: strin
 }
 
 /**
- * In Slurm the user chooses the task ids, and may rerun just a few of them. So with an explicit count, the task id is the shard
- * index. Without one, the ids must form a complete array.
+ * Returns the shard of a Slurm task. The user chooses the task ids, and may rerun just a few. So if the shard count is given, the
+ * task id is the shard index. Otherwise the ids must form a complete array.
  */
 function shardOfSlurm(read: ReadNumber, given: number | null): Shard {
   const id = read("SLURM_ARRAY_TASK_ID") ?? 0;

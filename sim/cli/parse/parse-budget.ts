@@ -9,5 +9,4 @@ export function parseTimeBudget(input: string): number {
   return parsed.value;
 }
 
-/** Parses a number of runs, as for `--runs` and `--candidates`. */
 export const parseRuns = wholeNumber(1, 10_000_000);

@@ -7,7 +7,6 @@ const FORM =
   "text, such as a commit";
 /** Matches a command-line argument that requests random seeds, such as `random:200` or `--seeds=random:200`. */
 export const RANDOM_SEEDS = /(^|=)random:\d+$/;
-/** The default seeds of a campaign. */
 export const SEEDS_USUAL: SeedRange = { first: 1, last: 20 };
 /** Random and text-derived seed ranges start below this value, so that the numbers stay readable. */
 const FIRST_MAX = 1_000_000_000;

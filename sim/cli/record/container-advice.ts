@@ -30,7 +30,7 @@ export async function containerAdvice(path: string, next: readonly string[]): Pr
         `The recording is kept. This computer cannot simulate the real ${names}, so continue in a container:`,
         `  ${commandLine(["npx", "cache-sim", ...next, "--system", path, "--container"])}`,
       ],
-      // If a missing server has no fallback, the replay never ran, so it does not count as a failure.
+      // Exit successfully if a missing server has no substitute. The replay then never ran, so nothing has failed.
       code: missing.some(({ fallback }) => fallback === undefined) ? EXIT.ok : EXIT.violation,
     };
   } catch (error) {

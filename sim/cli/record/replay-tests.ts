@@ -16,7 +16,7 @@ import { writeFiles, type Written } from "../../services/record/write-files.ts";
 import { countSearchedWrites } from "../commands/count-searched-writes.ts";
 import { UsageError } from "../usage-error.ts";
 
-/** The maximum number of replays. Stubbing one external provider can let a request reach another, which needs a further round. */
+/** The maximum number of replays. Once one external API is mocked, a request may reach another, which needs a further replay. */
 const ROUNDS_MAX = 4;
 
 interface Attempt {

@@ -13,7 +13,6 @@ const STOP_MS = 10_000;
 export interface WatchedCommand {
   readonly session: Session;
   readonly command: UserCommand;
-  /** Aborted when the recording should stop, such as on Ctrl-C. */
   readonly stop: AbortController;
   /** Whether the requests come from `--send` rather than from the user. */
   readonly isSending: boolean;

@@ -8,7 +8,6 @@ import { parseOutput } from "../parse/parse-campaign-flags.ts";
 import { parsed, repeatable, text, toggle } from "../route.ts";
 import { systemFile, variant } from "./parameters.ts";
 
-/** The `--output FORMAT=FILE` flag for a campaign's report. */
 export const output = repeatable(
   parsed(parseOutput, "FORMAT=FILE", "Write a report: FORMAT=FILE; repeatable"),
 );
@@ -19,7 +18,6 @@ export const workers = parsed(wholeNumber(1, 256), "N", "Worker threads (one per
 
 export const runLimit = parsed(parseTimeBudget, "TIME", "CPU time limit of one run (60s or more)");
 
-/** The flags that select the system and policies that a campaign tests. */
 export const whichSubjects = {
   system: systemFile,
   variant: repeatable(variant, "Variant of that system; repeatable"),

@@ -5,13 +5,10 @@ import { parseSeed } from "../parse/parse-seeds.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
 import { parsed, repeatable, text, toggle } from "../route.ts";
 
-/** The `--system` flag, which tests a user's system instead of the cache. */
 export const systemFile = text("FILE", "Test this system file, not the cache");
 
-/** The `--variant` flag, which selects a variant of the user's system. */
 export const variant = text("NAME", "Variant of that system");
 
-/** The `--invariant` flag, which adds a user's invariant file. */
 export const invariantFile = text("FILE", "Additional invariant file");
 
 export const strategy = parsed(parseStrategy, "STRATEGY", "random, pct, pct:DEPTH, portfolio or guided");

@@ -66,7 +66,7 @@ export const storySchema = z
   })
   .describe("One run, as cache-sim replay --json prints it.");
 
-/** Only this many violations get an explanation, because a badly broken run may have thousands. */
+/** How many violations get an explanation. A badly broken run may have thousands. */
 const STORIES_MAX = 20;
 
 /** Renders the output of `replay --json`. */

@@ -1,4 +1,4 @@
-/** Reports which steps of the programs a campaign hit with targeted faults. */
+/** Reports which steps of the tested programs, such as database calls, were hit by faults that target a single step. */
 import type { CampaignRow } from "../../search/ledger.ts";
 import { HIT_FEATURE } from "../../../engine/contract/program-steps.ts";
 import type { Page } from "../text/page.ts";

@@ -20,8 +20,12 @@ export interface Case {
   readonly policy: string;
   readonly name: string;
   /**
-   * `partial`: nothing was found before the campaign stopped early. `untested`: no run exercised the guarantee. `outside`:
-   * repeated runs differed because of an installed server. `unchanged`: `--changed` skipped all the request pairs.
+   * The case's result. The less obvious values are:
+   *
+   * - `partial`: nothing was found, but the campaign stopped early.
+   * - `untested`: no run exercised the guarantee.
+   * - `outside`: repeated runs differed because of an installed database server.
+   * - `unchanged`: `--changed` skipped all the request pairs.
    */
   readonly status: "passed" | "failed" | "known" | "partial" | "untested" | "outside" | "unchanged";
   /** One entry for each distinct cause of failure, new ones first. Empty if the case has no violation. */
@@ -29,11 +33,10 @@ export interface Case {
   readonly file: string;
 }
 
-/** One cause of a test case's failure. */
 export interface CaseProblem {
   /** The findings with this cause in this test case only. */
   readonly here: FindingGroup;
-  /** The findings with this cause in the whole campaign, since one bug may fail many test cases. */
+  /** All findings with the same cause in the campaign, since one bug may fail many test cases. */
   readonly whole: FindingGroup;
 }
 
@@ -70,7 +73,7 @@ export function casesOf(document: CampaignDocument, { news, known }: BaselineCom
     });
     return [...news, ...known].map((here) => ({ here, whole: groupOf.get(here.finding) ?? here }));
   };
-  // A single shard cannot judge a bound that applies to all runs together.
+  // A single shard cannot judge a performance bound that applies to all of the campaign's runs together.
   const isPart = document.campaign.shard !== null;
   return document.rows.flatMap((row) => {
     const own = findingsIn(row, unexpected);
@@ -90,7 +93,7 @@ export function casesOf(document: CampaignDocument, { news, known }: BaselineCom
         ? { ...result, status: "untested" }
         : result;
     };
-    // Invariants that are normally only measured, but whose violations fail a `--strict` campaign.
+    // Add cases for invariants that the policy does not guarantee, because violating them still fails a `--strict` campaign.
     const others = new Set(broken("violation").map(({ name }) => name));
     for (const name of row.mustHold) others.delete(name);
     const same = caseOf(SAME, broken("nondeterminism"));
@@ -166,7 +169,6 @@ export function storyText(story: CaseStory | null): string[] {
   return [...shrunkText(story), ...steps, ...causeSentences(story), ...story.notes].map(visible);
 }
 
-/** The command line that replays a finding. */
 export function findingCommand(
   { policy, system, strategy, monitors, releases, seed, kind, name, violation }: Finding,
   file: string,

@@ -60,7 +60,7 @@ export interface CodeSummary {
   readonly missed: readonly { readonly file: string; readonly line: number }[];
 }
 
-/** Returns null if the campaign collected no code coverage. */
+/** Summarizes the code coverage of all rows. Returns null if the campaign collected none. */
 export function codeSummaryOf(rows: readonly CampaignRow[]): CodeSummary | null {
   const files = filesOf(rows);
   if (files.length === 0) return null;

@@ -54,7 +54,7 @@ export function testNote({ news, known }: BaselineComparison): string[] {
     : [];
 }
 
-/** The differences from the base that fail no build, but that a reviewer should see. */
+/** Lists the differences from the base commit or baseline report that do not fail the build, but that a reviewer should see. */
 export function changeSections({
   dropped,
   silenced,

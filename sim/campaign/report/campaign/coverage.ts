@@ -35,7 +35,7 @@ export interface KindCoverage {
 export interface SubjectCoverage {
   readonly policy: string;
   readonly kinds: readonly KindCoverage[];
-  /** The sum of each scenario's own novelty, because a transition that is new in one scenario may be old in another. */
+  /** How many new state transitions the last seeds found. This is summed per scenario, since a transition may be new in only one. */
   readonly novelty: Novelty;
 }
 
@@ -76,7 +76,7 @@ export function kindText({ met, missed }: KindCoverage): string {
   return all === 0 ? "-" : `${met.length} of ${all}`;
 }
 
-/** Formats novelty as "37 of 1,204": the transitions first reached by the last tenth of the seeds, out of all reached. */
+/** Formats "37 of 1,204": the state transitions that only the last tenth of the seeds reached, out of all that were reached. */
 export function noveltyText({ newInLastTenth, total, isSample }: Novelty): string {
   return `${count(newInLastTenth)} of ${count(total)}${isSample ? " (sample)" : ""}`;
 }

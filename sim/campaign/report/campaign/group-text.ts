@@ -67,7 +67,7 @@ export function groupOthers({ finding, findings }: FindingGroup): string | null 
   return `broken with it: ${others.join(", ")}`;
 }
 
-/** Formats the failing seeds of findings with the same scenario, policy and name, with one finding's seed as the example. */
+/** Formats "12 of 200 seeds, first 17" for findings with the same scenario, policy and name. The first argument is the example. */
 function seedShare({ seed, seedsRun, kind }: Finding, alike: readonly Finding[]): string {
   const seedCount = alike.reduce((sum, each) => sum + each.seedCount, 0);
   const isFirst = alike.every((each) => seed <= each.seed);

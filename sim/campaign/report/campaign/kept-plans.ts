@@ -12,7 +12,6 @@ export function keptPlanTitle({ from, file }: KeptPlan): string {
   return `${file}, of the ${from}`;
 }
 
-/** The command line that replays a saved plan. */
 export function keptPlanCommand({ file }: Pick<KeptPlan, "file">): string {
   return commandLine(["npx", "cache-sim", "replay", file]);
 }

@@ -10,7 +10,6 @@ import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import { groupNotes, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 
-/** Access to the files in the user's repository. */
 export interface Checkout {
   /** Converts a path to a `/`-separated one from the repository root. Returns null for a file outside the repository. */
   pathOf(file: string): string | null;
@@ -50,8 +49,12 @@ export function placedFindings(
   const earlierWarnings = new Set(comparison.baseline && listedWarnings(comparison.baseline).map(warningId));
 
   /**
-   * Picks a finding's location. In order of preference: the explanation's source line if it is certain, a line named in the
-   * summary (as for a failed assertion), the explanation's likely line, or line 1 of the first file in the repository.
+   * Picks a finding's source location. In order of preference:
+   *
+   * 1. The line from its explanation, if that is certain.
+   * 2. A line named in its summary, as for a failed assertion.
+   * 3. The likely line from its explanation.
+   * 4. Line 1 of the first of `files` that is in the repository.
    */
   function placeOf(summary: string, story: CaseStory | null, files: readonly string[]): FindingLocation {
     const { file: source, line = 1 } = story?.source ?? {};

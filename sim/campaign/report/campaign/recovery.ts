@@ -9,11 +9,10 @@ import { INDENT, indented, wrap } from "../text/wrap.ts";
 
 /** The number of fault kinds that get their own table row. The rest share one. */
 const KINDS_SHOWN_MAX = 10;
-/** Column widths: for the fault kind, and the minimum for one policy's times. */
+/** The width of the column that names the kind of fault. */
 const KIND_WIDTH = 18;
 const SUBJECT_WIDTH = 18;
 
-/** One table row: a kind of fault, and each policy's recovery times after it. */
 interface KindRow {
   readonly label: string;
   /** The p50 and p99 recovery times of each policy in microseconds, or null if the policy had no run with this fault. */

@@ -12,7 +12,7 @@ export function runLink(finding: Finding, { linkOf }: PageLinks): string | null 
   const own = finding.diagnosis?.page?.split(/[\\/]/).slice(-2).join("/");
   const address = (own === undefined ? null : linkOf(own)) ?? linkOf(pageFileName(finding));
   if (address === null || finding.violation === null) return address;
-  // A run may violate one invariant several times, so a later violation is also identified by its summary.
+  // A run may violate one invariant several times. The link to any but the first violation therefore also includes its summary.
   const { name: invariant, summary, violation } = finding;
   const fields = { invariant, ...(violation.isLater === true && { summary }) };
   return `${address}#${new URLSearchParams(fields).toString()}`;

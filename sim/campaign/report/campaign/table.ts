@@ -10,13 +10,11 @@ import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { cut, visible } from "../text/visible.ts";
 import { hanging, indented, wrap, wrapList } from "../text/wrap.ts";
 
-/** Renders a campaign's results table for the terminal. */
 export interface CampaignTable {
   header(): string[];
   row(row: CampaignRow, timing: RowTiming, findings: readonly Finding[]): string[];
 }
 
-/** The data that determines the table's column widths. */
 export interface TableShape {
   readonly scenarios: readonly string[];
   readonly subjects: readonly string[];
@@ -84,7 +82,6 @@ export function createCampaignTable(shape: TableShape, page: Page, isShort = fal
   };
 }
 
-/** The names and seed counts shown for a row's findings. */
 type ShownFindings = ReturnType<typeof seedsByName>;
 
 function inShort(findings: readonly Finding[]): ShownFindings {

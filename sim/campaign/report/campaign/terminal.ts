@@ -34,7 +34,6 @@ import type { ReportDetails } from "./report-details.ts";
 export interface TerminalOptions {
   readonly document: CampaignDocument;
   readonly comparison: BaselineComparison;
-  /** The invariant files named on the command line. */
   readonly invariantFiles?: readonly string[];
   /** Adds every row, a command for each expected violation, the legend, recovery times and coverage. */
   readonly isFull: boolean;
@@ -147,7 +146,8 @@ interface TimedRow {
 
 function bySubject(timed: readonly TimedRow[]): TimedRow[] {
   return [...groupBy(timed, ({ row }) => row.policy).values()].map((own) => {
-    // Leave out bounds and the count of idle runs, because scenarios have different bounds, and some are idle by design.
+    // Leave expected bounds and idle runs out of the total. Each scenario has its own bounds, and some scenarios are idle by
+    // design.
     const tally = own
       .map(({ row }) => ({ ...row.tally, gates: [] }))
       .reduce<CampaignRow["tally"]>(mergeTallies, emptyTally);

@@ -15,7 +15,6 @@ export interface CheckedFile {
   /** The verdict that `verdicts.tsv` expects for this file, if any. */
   readonly expected: RecordedVerdict | null;
   readonly checked: CheckedRecording | null;
-  /** The error messages if the file could not be read. */
   readonly problems: readonly string[];
   readonly ms: number;
 }
@@ -35,7 +34,6 @@ function isRight(verdict: RecordedVerdict): boolean {
   return verdict === "linearizable" || verdict === "valid";
 }
 
-/** Renders the full report for a single history. */
 export function renderCheck({ file, checked, ms }: CheckedFile, page: Page): string[] {
   if (checked === null) return [];
   if (checked.transactions !== undefined)

@@ -15,7 +15,6 @@ import { bulleted, INDENT, indented, paragraph } from "../text/wrap.ts";
 const FINDINGS_SHOWN_MAX = 10;
 const DID_LENGTH_MAX = 120;
 
-/** Renders the report for a history of transactions, including its anomalies. */
 export function renderTransactions(
   { file, ms }: { readonly file: string; readonly ms: number },
   checked: CheckedRecording,

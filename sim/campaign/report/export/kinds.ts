@@ -1,4 +1,3 @@
-/** Formats in which a run can be written for other tools. */
 export const EXPORT_KINDS = [
   "perfetto",
   "shiviz",

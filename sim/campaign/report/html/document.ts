@@ -4,7 +4,6 @@ import { packageFile } from "../../../engine/files/package-files.ts";
 import { pageStyle } from "./style.ts";
 
 export interface HtmlDocument {
-  /** The browser window's title. */
   readonly title: string;
   /** A label for the kind of page, shown above the heading. */
   readonly brand: string;
@@ -12,10 +11,8 @@ export interface HtmlDocument {
   /** HTML to show next to the heading. */
   readonly aside?: string;
   readonly main: string;
-  /** Additional CSS for this page. */
   readonly style?: string;
   readonly script: ScriptedPage;
-  /** Data to embed as JSON for the page's script. */
   readonly data?: unknown;
 }
 
@@ -55,7 +52,6 @@ ${body}<script>${script}</script>
 `;
 }
 
-/** Escapes text for HTML elements and quoted attributes. */
 export function escapeHtml(text: string): string {
   const entities: Readonly<Record<string, string>> = {
     "&": "&amp;",

@@ -34,7 +34,8 @@ export function keyHistories(
       ({ id }) => !exemptIds.has(id) || proof?.operations.some((each) => each.id === id) === true,
     );
     const { found, isOfProof } = search(judged, proof?.operations ?? [], allowanceUs);
-    // Showing a valid register order would mislead here, because the violation involves a condition, a load or a tag.
+    // The key has a violation although its reads and writes can be ordered, as with a conditional write. Showing that order would
+    // mislead.
     if (proof !== undefined && found.verdict === "order")
       return unordered(key, placesOf(record.history.filter((each) => each.key === key)));
     const blocked = new Set(placesOf(found.blocked));

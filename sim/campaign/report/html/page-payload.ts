@@ -52,7 +52,6 @@ const VIOLATIONS_MAX = 100;
 /** The data flow is traced for only this many violations, because each needs a pass over all recorded states. */
 const FOLLOWED_MAX = 5;
 
-/** Collects all the data that a run's HTML page shows. */
 export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   const { outcome, events, states, traceHash } = replay;
   const { plan, record, violations } = outcome;
@@ -127,7 +126,7 @@ function pageExplanation(
     violation: violation < 0 ? null : violation,
     faults: necessary.faults,
     operations: ids.map((id) => placeOf.get(id)).filter((place) => place !== undefined),
-    // A trial sends the operations of its plan under other ids, so the history does not contain them.
+    // List the operations that are not in the history as text. A trial sends its plan's operations under other ids.
     otherNecessary: [
       ...necessary.others,
       ...ids.filter((id) => !placeOf.has(id)).map((id) => `operation ${id}`),

@@ -22,7 +22,7 @@ export interface HtmlTable {
   /** The table's label for screen readers. */
   readonly label: string;
   readonly columns: readonly HtmlColumn[];
-  /** The first cell of each row is its header. */
+  /** The table's rows. The first cell of each row is its header. */
   readonly rows: readonly (readonly (HtmlCell | string)[])[];
   /** Adds sort buttons to the headers. The page's script must implement the sorting. */
   readonly isSortable?: boolean;

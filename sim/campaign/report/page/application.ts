@@ -201,7 +201,7 @@ class RunPage {
   }
 }
 
-/** The violation that the URL names with `#invariant=NAME`, plus `summary` if the run has several violations. */
+/** Finds the violation that the URL names with `#invariant=NAME`. A `summary` parameter chooses among several of that invariant. */
 function linkedViolation(violations: readonly PageViolation[]): PageViolation | undefined {
   const fields = new URLSearchParams(location.hash.slice(1));
   const named = violations.filter(({ invariant }) => invariant === fields.get("invariant"));

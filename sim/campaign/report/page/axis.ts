@@ -15,7 +15,10 @@ export function timeAxis(model: RunModel): Axis {
 }
 
 const STEP = 10_000;
-/** The width of all unrelated events within a counterexample, relative to the width of its own events. */
+/**
+ * How much width the unrelated events between a counterexample's events get, relative to the width of the counterexample's own
+ * events.
+ */
 const OTHERS_SHARE = 0.25;
 
 /** Gives each event its own position. The events in `focus` get most of the width, however many heartbeats lie between them. */
@@ -35,7 +38,10 @@ export function orderAxis(model: RunModel, focus: ReadonlySet<number>): Axis {
     startUs: positionOf(span.startUs),
     endUs: positionOf(span.endUs),
   });
-  /** The position of a crash event. Its time is ambiguous, because other events may share the same microsecond. */
+  /**
+   * Returns the axis position of a machine's crash. The time alone is not enough, since other events may share the same
+   * microsecond.
+   */
   const crashAt = (machine: number, us: number): number => {
     for (let event = countUpTo(timeUs, us) - 1; timeUs[event] === us; event--) {
       if (model.machine[event] === machine && model.kind(event) === "machine.crash") return at(event);

@@ -3,8 +3,8 @@ import type { CanvasContext, Scene } from "./scene.ts";
 import { momentText, rulerStepUs, xOf } from "./view.ts";
 
 /**
- * Draws the curve above the ruler: the probability of failure if all choices from that time on are redrawn. Between two measured
- * moments it shows the later one's value, because choices are only made at those moments.
+ * Draws the curve above the ruler. For each time, it shows the probability of failure if all later random choices are redrawn.
+ * Between two measured moments it shows the later one's value, because no choices are made in between.
  */
 export function drawOdds(context: CanvasContext, { model, layout, view, colours, top }: Scene): void {
   const { oddsHeight } = layout;

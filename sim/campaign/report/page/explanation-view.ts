@@ -3,7 +3,6 @@ import type { PageExplanation, PageOdds, ReplicaTable } from "./payload.ts";
 import { countUpTo, type RunModel } from "./run-model.ts";
 import { decisiveView } from "./decisive-view.ts";
 
-/** Shows the section that explains the failure, if the page has an explanation. */
 export function showExplanation(model: RunModel, select: (event: number) => void): void {
   const { explanation, command, plan } = model.payload;
   if (explanation === null) return;
@@ -44,7 +43,6 @@ function storyView(model: RunModel, explanation: PageExplanation, select: (event
   return [decisiveView(decisive, select), ...(story.length > decisive.length ? [folded] : [])];
 }
 
-/** Each step has a button that selects its event. */
 function storyList(
   model: RunModel,
   { story, decisive, storyLeftOut }: PageExplanation,
@@ -130,7 +128,6 @@ function decisionOf(
   return element("div", { id: "decision" }, element("p", {}, decision), row);
 }
 
-/** Shows the data of the failure probability curve as a table. */
 function oddsTable(odds: readonly PageOdds[]): Node {
   const rows = odds.map(({ fromUs, failures, runs }) =>
     element(

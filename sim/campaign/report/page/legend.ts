@@ -1,7 +1,6 @@
 import { byId, element, svgElement } from "./dom.ts";
 import type { RunModel } from "./run-model.ts";
 
-/** Shows the diagram's legend. */
 export function showLegend({ payload, marks }: RunModel): void {
   const { changes, absences } = payload;
   const isMarked = marks.length > 0;

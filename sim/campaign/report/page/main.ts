@@ -3,7 +3,6 @@ import { byId } from "./dom.ts";
 import { createRunModel } from "./run-model.ts";
 import { PageProblem, unpackPayload } from "./unpack.ts";
 
-/** Unpacks the embedded run and shows it, or shows an error message if that fails. */
 async function start(): Promise<void> {
   try {
     const payload = await unpackPayload(byId("payload", HTMLScriptElement).text);

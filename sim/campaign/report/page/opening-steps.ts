@@ -1,7 +1,10 @@
 /** An explanation opens with at most this many steps, and folds the others. */
 export const DECISIVE_STEPS_MAX = 10;
 
-/** Selects the steps that a service's explanation opens with: the suspect calls, then faults and output, then the latest other calls. */
+/**
+ * Selects the steps to show first in the explanation of a service's failure. Suspect calls have the highest priority, then faults
+ * and program output, then the latest other calls.
+ */
 export function openingSteps<Step extends { readonly call: number | null }>(
   steps: readonly Step[],
   isSuspect: (step: Step) => boolean,

@@ -14,7 +14,6 @@ export interface PagePayload {
   readonly policy: string;
   readonly seed: number;
   readonly traceHash: string;
-  /** The command line that replays the run. */
   readonly command: string;
   /** Extra name and value pairs to show about the run. */
   readonly facts: readonly (readonly [name: string, text: string])[];
@@ -54,7 +53,6 @@ export interface PageFault {
   readonly endUs: number;
 }
 
-/** A change of the cluster's membership. */
 export interface PageChange {
   readonly text: string;
   /** The indices of the machines that join or leave. */
@@ -80,7 +78,7 @@ export interface PageOperation {
   readonly answer: string;
   readonly result: "ok" | "fail" | "indeterminate";
   readonly callUs: number;
-  /** Null for an operation that was still open when the run ended. */
+  /** When the operation returned, or null if it was still open when the run ended. */
   readonly returnUs: number | null;
   /** The indices of the operation's call and return events, or null if there is no such event. */
   readonly callEvent: number | null;
@@ -108,7 +106,10 @@ export interface EventColumns {
   readonly kinds: readonly string[];
   readonly activities: readonly string[];
   readonly keyNames: readonly string[];
-  /** Descriptions of infrequent events, as pairs of the distance from the previous such event and an index into `words`. */
+  /**
+   * Descriptions of the infrequent events. Each entry has the number of events since the previous entry, and an index into
+   * `words`.
+   */
   readonly told: readonly (readonly [after: number, words: number])[];
   readonly words: readonly string[];
   readonly rests: readonly unknown[];
@@ -157,7 +158,10 @@ export interface KeyHistory {
 export type Patch = readonly (readonly [path: readonly string[], value?: unknown])[];
 
 export interface PageStates {
-  /** For each machine, its state changes: the number of events since the previous change, and a patch, or null if it went down. */
+  /**
+   * The state changes of each machine. Each has the number of events since the previous change, and a patch (null if the machine
+   * went down).
+   */
   readonly changes: readonly (readonly (readonly [after: number, patch: Patch | null])[])[];
   /** Only every Nth state change is stored. This is N, and 1 means that all are stored. */
   readonly every: number;

@@ -18,16 +18,13 @@ export interface RunModel {
   readonly marks: readonly number[];
   /** Events in which programs print, assert or end. */
   readonly logs: readonly number[];
-  /** The periods in which machines were down. */
   readonly outages: readonly PageAbsence[];
   readonly operationOf: ReadonlyMap<string, PageOperation>;
-  /** The numbered steps of the explanation. */
   readonly steps: readonly { readonly event: number }[];
   kind(event: number): string;
   activity(event: number): string;
   key(event: number): string | null;
   data(event: number): Readonly<Record<string, unknown>>;
-  /** A one-line description of an event. */
   text(event: number): string;
 }
 

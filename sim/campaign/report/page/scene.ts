@@ -5,7 +5,6 @@ import type { RunModel } from "./run-model.ts";
 import type { Filter, Selection } from "./selection.ts";
 import type { View } from "./view.ts";
 
-/** All the inputs for drawing the diagram. */
 export interface Scene {
   /** The run model with positions on the current axis, which is `axis.model`. */
   readonly model: RunModel;

@@ -3,7 +3,6 @@ import { frameText } from "./calls/call-detail.ts";
 import { nameOfTarget, type SelectionTarget } from "./calls/rows.ts";
 import type { RunModel } from "./run-model.ts";
 
-/** The user's current selection. */
 export interface Selection {
   /** The selected event's index, or -1 if nothing is selected. */
   readonly event: number;

@@ -1,4 +1,3 @@
-/** The data embedded in a study's HTML page. */
 export interface StudyData {
   readonly measures: readonly string[];
   readonly better: readonly ("less" | "more")[];

@@ -74,9 +74,7 @@ function isBeaten(
 
 interface Drawn {
   readonly rows: readonly StudyPoint[];
-  /** Each policy's label in the chart. */
   readonly names: readonly string[];
-  /** The policies on the Pareto front. */
   readonly front: readonly StudyPoint[];
   readonly width: number;
 }
@@ -116,7 +114,6 @@ function gridLines(x: Axis, y: Axis, right: number): SVGElement[] {
   ];
 }
 
-/** Draws the line that connects the policies on the Pareto front. */
 function frontLine(front: readonly StudyPoint[], { across, up }: Measures, x: Axis, y: Axis): SVGElement {
   const places = front
     .map((row) => [x.place(valueOf(row, across) ?? 0), y.place(valueOf(row, up) ?? 0)] as const)
@@ -183,7 +180,6 @@ function axisText({ measures, units, better }: StudyData, measure: number): stri
   return `${measures[measure] ?? ""} (${units[measure] ?? ""}, ${better[measure] ?? ""} is better)`;
 }
 
-/** One axis of the chart. */
 interface Axis {
   readonly place: (value: number) => number;
   readonly ticks: readonly { readonly at: number; readonly text: string }[];

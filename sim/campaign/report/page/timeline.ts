@@ -26,7 +26,7 @@ export class Timeline {
   private readonly run: RunModel;
   private readonly state: () => TimelineState;
   private readonly onSelect: Select;
-  /** Programs' calls happen between events, so they cannot be placed on the event-order axis. */
+  /** Whether the event-order axis is available. It is not for Node.js programs, whose calls happen between events. */
   private readonly hasOrder: boolean;
   private axis: Axis;
   /** The axis that the user has picked, or null while it is chosen automatically. */
@@ -34,7 +34,7 @@ export class Timeline {
   private focus: ReadonlySet<number> = new Set();
   private layout: Layout;
   private view: View;
-  /** Reading a CSS colour forces a style recalculation, so the colours are cached until the theme changes. */
+  /** The theme's colours. They are cached until the theme changes, because reading a CSS colour forces a style recalculation. */
   private colours: Colours = readColours();
   private bins: Float64Array;
   private isFrameRequested = false;
@@ -67,7 +67,6 @@ export class Timeline {
     requestAnimationFrame(() => this.draw());
   }
 
-  /** Rereads the page's colours after a theme change. */
   recolour(): void {
     this.colours = readColours();
     this.redraw();

@@ -6,9 +6,7 @@ const CHOICES_MAX = 60;
 const CERTIFICATE_MAX = 12;
 
 export interface ViolationsActions {
-  /** Called when the user selects a violation. */
   readonly look: (violation: PageViolation) => void;
-  /** Called when the user selects one of a counterexample's operations. */
   readonly select: (operation: PageOperation, violation: PageViolation) => void;
 }
 

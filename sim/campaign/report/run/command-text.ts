@@ -1,4 +1,4 @@
-/** Whether a script's command is a plain register read or write. The rest of this file formats the other commands. */
+/** Whether a script's command is a plain read, write or delete, which needs no special formatting. */
 import type { KeyCommand, Ttl } from "../../../engine/contract/key-command.ts";
 import { exactSpan } from "../text/units.ts";
 

@@ -77,7 +77,10 @@ export function eventsAround(events: readonly TraceEvent[], violation: Violation
   });
 }
 
-/** The last boot event of each machine that was down when an operation found none running. Later events show why it stopped. */
+/**
+ * Finds the last boot event of each machine that was down when an operation found no machine running. The events after that boot
+ * show why the machine stopped.
+ */
 function incarnationStarts(
   events: readonly TraceEvent[],
   { operations }: Violation,

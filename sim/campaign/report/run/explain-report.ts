@@ -57,7 +57,6 @@ export function renderExplanation(
   ];
 }
 
-/** The progress line of `explain`. */
 export function explainProgressText(runsDone: number): string {
   return `explaining: ${counted(runsDone, "run")} with choices redrawn or a part left out`;
 }

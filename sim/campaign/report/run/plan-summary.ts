@@ -240,7 +240,7 @@ export function faultText(fault: { readonly kind: string }, hasDisks = true): st
   if (kind === "partition") {
     return visible(partitionText(fault as Extract<Fault, { kind: "partition" }>) + condition);
   }
-  // A plan omits the default, which is the most destructive setting.
+  // Always show whether the disk is kept. A plan omits the field when the disk is lost, which is the default.
   const settings = canLoseDisk(kind) ? { ...rest, keepsDisk: rest["keepsDisk"] === true } : rest;
   const fields = Object.entries(settings).map(([name, value]) => {
     if (name === "keepsKernel") return value === true ? "(process killed)" : "(machine stopped)";

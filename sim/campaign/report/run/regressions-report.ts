@@ -6,7 +6,6 @@ import { paragraph, wrap } from "../text/wrap.ts";
 
 export interface RegressionRow {
   readonly name: string;
-  /** The command line that replays the regression plan. */
   readonly command: string;
   readonly result: RegressionResult;
 }

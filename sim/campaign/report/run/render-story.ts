@@ -17,18 +17,15 @@ const STEPS_MAX = 25;
 const DATA_STEPS_MAX = 70;
 const EXAMPLES_PER_KIND = 2;
 
-/** A step of the explanation, with its description. */
 export interface DescribedStep {
   readonly step: StoryStep;
   readonly text: string;
 }
 
 export interface DescribedStory {
-  /** All the steps to show, in time order. */
   readonly steps: readonly DescribedStep[];
   /** The few most important steps, which the explanation shows first, in time order. */
   readonly decisive: readonly DecisiveStep[];
-  /** The number of less important steps that are left out. */
   readonly leftOut: number;
 }
 
@@ -51,8 +48,8 @@ export function describeStory(
 }
 
 /**
- * Picks the steps to show first. Ranked steps take precedence, and unranked ones fill any remaining slots unless they are routine
- * or follow the last ranked step.
+ * Picks the steps to show first, starting with those that have a `priority`. Other steps fill the remaining places, except
+ * routine steps and steps after the last one with a priority.
  */
 function decisiveSteps(described: readonly DescribedStep[]): DecisiveStep[] {
   const end = described.findLast(({ step }) => step.priority !== undefined)?.step.event ?? Infinity;
@@ -164,7 +161,7 @@ function withoutRepeats(described: readonly DescribedStep[]): DescribedStep[] {
 
 function mostImportant(described: readonly DescribedStep[]): DescribedStep[] {
   const followsData = described.some(({ step }) => step.role !== undefined);
-  // A rare exchange, such as a recovery, must not be crowded out by later routine messages.
+  // Keep a few messages of each kind, so that a rare exchange, such as a recovery, is not crowded out by later routine messages.
   const byKind = groupBy(
     described
       .map(({ step }) => step)
@@ -184,7 +181,7 @@ function mostImportant(described: readonly DescribedStep[]): DescribedStep[] {
     .map(([, each]) => each);
 }
 
-/** Steps with this rank or higher are routine, and are only used to fill up a short explanation. */
+/** The rank from which steps count as routine. Routine steps are only used to fill up a short explanation. */
 const ROUTINE = 7;
 
 /** A step's importance. Steps with lower ranks are kept first. */

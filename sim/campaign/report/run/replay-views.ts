@@ -89,7 +89,6 @@ export function renderState(
   ];
 }
 
-/** The audit log of each machine. */
 export function renderJournals({ events, outcome }: Replay, page: Page): string[] {
   const { machines } = outcome.plan.cluster;
   return machines.flatMap((machine, place) => {

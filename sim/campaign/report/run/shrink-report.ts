@@ -77,7 +77,10 @@ function countsText(counts: AttemptCounts): string {
   return notRun.length === 0 ? ran : `${ran}; skipped without a run: ${notRun.join(", ")}`;
 }
 
-/** The progress line of `shrink`. An aimed fault is split into one fault per hit, so the fault count can exceed the original count. */
+/**
+ * The progress line of `shrink`. The fault count can grow, because a fault that hits several steps is split into one fault per
+ * step.
+ */
 export function shrinkProgressText(
   { plan, counts, elapsedMs }: ShrinkProgress,
   originalFaultCount: number,

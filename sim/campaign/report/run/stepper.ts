@@ -16,7 +16,6 @@ import { wrapList } from "../text/wrap.ts";
 export interface Stepper {
   /** Returns the state after a key press, or null if the key quits. */
   press(key: string): Stepper | null;
-  /** Renders the screen, in at most `height` lines. */
   screen(page: Page, height: number): string[];
   readonly event: number;
 }

@@ -5,7 +5,6 @@ import { visible } from "../text/visible.ts";
 /** A sequence diagram in text. All lines have the same width. */
 export interface TextDiagram {
   readonly head: string;
-  /** One line for each step. */
   readonly rows: readonly string[];
   /** The lanes without any arrow, for the continuation lines of a wrapped step. */
   readonly idle: string;

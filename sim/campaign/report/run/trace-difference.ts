@@ -15,7 +15,6 @@ import { INDENT, indented, innerPage, wrap } from "../text/wrap.ts";
 const BEFORE_MAX = 5;
 const CONSEQUENCES_MAX = 20;
 
-/** A recorded trace and its name. */
 export interface NamedTrace {
   readonly name: string;
   readonly trace: Pick<LoadedTrace, "plan" | "code" | "node" | "events" | "traceHash">;

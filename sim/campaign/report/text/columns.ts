@@ -24,7 +24,6 @@ export function tableLine(cells: readonly Cell[], columns: readonly Column[]): s
   return texts.join(GAP);
 }
 
-/** The width that a table of these columns takes, gaps included. */
 export function tableWidth(columns: readonly Column[]): number {
   return (
     columns.reduce((total, { width }) => total + width, 0) + GAP.length * Math.max(0, columns.length - 1)

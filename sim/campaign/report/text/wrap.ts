@@ -27,7 +27,6 @@ export function wrapPhrases(phrases: readonly string[], width: number): string[]
   return line === "" ? lines : [...lines, line];
 }
 
-/** Indents every non-empty line. */
 export function indented(lines: readonly string[], indent: string): string[] {
   return lines.map((line) => (line === "" ? "" : indent + line));
 }

@@ -33,9 +33,8 @@ export interface BaselineComparison {
   readonly silenced: readonly Silenced[];
   /** Per-run quantities that have changed significantly since the earlier report, most significant first. */
   readonly shifts: readonly Shift[];
-  /** Whether the earlier report matched some finding only by its routes, and so may be hiding a new cause on those routes. */
+  /** Whether a finding counts as known only because the earlier report has one on the same routes. That may hide a new cause. */
   readonly isKnownByRoute?: boolean;
-  /** The earlier report. */
   readonly baseline?: CampaignDocument;
   /** Whether there was a baseline or base commit to compare with. */
   readonly isCompared?: boolean;
@@ -76,8 +75,8 @@ export function compareWith(
   return {
     news: failures(false),
     known,
-    // A report that identifies findings by route cannot show that a trial's finding is gone, because each cause now has only one
-    // example route.
+    // An older report identifies trial findings by route. A finding now names only one example route, so the others would wrongly
+    // look fixed.
     vanished: vanishedIn(document, earlier).filter(({ name }) => !isKnownByRoute || !isTrialCheck(name)),
     dropped: droppedChecks(document, earlier),
     silenced: silencedIn(document, earlier),
@@ -141,7 +140,7 @@ function vanishedIn(document: CampaignDocument, earlier: CampaignDocument): Find
     const { kind, name } = finding;
     const row = rows.get(jobName(finding));
     if (row?.isComplete !== true) return false;
-    // An invariant keeps its name at a lower level, but may check less.
+    // With a lower `--monitors` level, the same invariant checks less, so a missing violation does not prove a fix.
     const checksLess = hasFewerMonitors(row, earlierRows.get(jobName(finding)) ?? row);
     if (kind === "violation" && (checksLess || !wasChecked(row, name))) return false;
     const isChecked = (kind !== "violation" && kind !== "bound") || guaranteesOf(row).includes(name);
@@ -159,8 +158,8 @@ export function knownIn(baseline: CampaignDocument | null): ReadonlySet<string> 
 }
 
 /**
- * The identities by which a finding is matched across campaigns. A service's counterexample changes with the seed, so its shape
- * is ignored, unless it is an error message or a cause named by a built-in check.
+ * Returns the keys by which a finding is matched across campaigns. For a service, they ignore the counterexample, which changes
+ * with the seed. They do include an error message, or a cause named by a built-in check.
  */
 function lastingIdentities(finding: Finding, { rows }: CampaignDocument): string[] {
   const { name, policy, violation } = finding;
@@ -170,7 +169,6 @@ function lastingIdentities(finding: Finding, { rows }: CampaignDocument): string
   return damageIdentities(isIncidental ? { ...finding, shape: null } : finding);
 }
 
-/** The result of a comparison, with one entry per distinct bug. */
 export interface ComparedGroups {
   /** Groups that have at least one new finding. They contain only the new findings. */
   readonly news: readonly FindingGroup[];

@@ -80,9 +80,7 @@ export interface ListedFinding extends Pick<Finding, "kind" | "name" | "policy" 
   readonly isKnown: boolean;
   /** The reason why the finding counts as new or known, for each scenario. */
   readonly comparisons?: readonly string[];
-  /** The command that replays the example. */
   readonly replay: string;
-  /** The policies or system variants under which the bug occurs. */
   readonly policies?: readonly string[];
   /** The distinct symptoms of the bug. */
   readonly fingerprints?: readonly ListedFingerprint[];
@@ -108,7 +106,7 @@ export interface ListedTested {
   /** The number of operations that were seen to write, and how many of those succeeded at least once. */
   readonly writeCount: number;
   readonly workedWriteCount: number;
-  /** The number of writes that were part of a trial with a verdict, and the labels of the other writes. Absent if no trials ran. */
+  /** The number of writing operations that a trial has judged. `notSearched` names the others. Both are absent if no trials ran. */
   readonly searchedWriteCount?: number | undefined;
   readonly notSearched?: readonly string[] | undefined;
   /** The kinds of bug that the runs did and did not check for. */
@@ -144,7 +142,6 @@ export interface KeptPlan {
   readonly summary: string;
 }
 
-/** A job and the path of its scenario. */
 export interface NamedJob extends Job {
   readonly file: string;
 }

@@ -6,7 +6,7 @@ import { hasFewerMonitors, monitorLevelOf } from "./row-checks.ts";
 
 export interface DroppedCheck {
   readonly policy: string;
-  /** A `guarantee` is an invariant or a performance bound. A `request` is one that used to succeed and no longer does. */
+  /** What was dropped. A `guarantee` is an invariant or a performance bound. A `request` used to succeed, and no longer does. */
   readonly kind: "guarantee" | "scenario" | "request";
   readonly name: string;
 }

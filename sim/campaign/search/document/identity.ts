@@ -39,7 +39,6 @@ function digestOf(value: unknown, length: number): string {
   return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, length);
 }
 
-/** The parts of a report that identify its campaign. */
 interface Campaign {
   readonly jobs?: readonly JobIdentity[];
   readonly seeds: SeedRange;

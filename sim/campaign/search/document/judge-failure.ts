@@ -13,7 +13,10 @@ import { fisherTest, mcNemarTest, oddsRatio, type Rate } from "./exact-tests.ts"
 import type { JobSamples, JobSample, SamplePair } from "./samples.ts";
 
 export interface FailureJudgement {
-  /** `absent`: the base has not failed in this place. `worse`: it has, but less often or less severely. */
+  /**
+   * `absent` means that the base does not have this failure in this scenario. `worse` means that it has it less often or less
+   * severely.
+   */
   readonly verdict: "known" | "absent" | "worse";
   /** The evidence for the verdict, as a phrase for the report. */
   readonly reason: string;
@@ -30,17 +33,23 @@ export interface JudgeContext {
 
 /** The significance level, which is divided among a policy's failing scenarios (Bonferroni correction). */
 const LEVEL = 0.01;
-/** If an experiment runs out of time, its significance level is multiplied by this factor, so that a likely rise does not pass. */
+/**
+ * If the comparison runs out of time, the significance level is multiplied by this, so that a likely rise in failures is still
+ * reported.
+ */
 const UNFINISHED_FACTOR = 5;
 /** The significance level for a fingerprint that the base has never shown. */
 const NEW_FINGERPRINT_LEVEL = 0.05;
-/** A smaller odds ratio counts as unchanged however significant it is, because any timing change shifts failure rates a little. */
+/** The smallest odds ratio that counts as a rise, however significant, because any timing change shifts failure rates a little. */
 const RATIO_MIN = 1.5;
-/** The minimum ratio for seeds that fail on only one side. A second bug adds failing seeds, and removes hardly any. */
+/**
+ * How many times more seeds must newly fail than newly pass to suggest a second bug. Such a bug adds failing seeds, and removes
+ * few.
+ */
 const MATCHED_RATIO_MIN = 4;
-/** With fewer runs than this, the test has no power, so a new fingerprint is never treated as known. */
+/** The fewest runs for a meaningful statistical test. With fewer, a new fingerprint is never treated as known. */
 const RUNS_MIN = 10;
-/** A change that affects the runs gets `RUNS_USUAL` of them, and one that suggests a rise gets up to `RUNS_MAX`. */
+/** How many runs to compare if the change affects the runs at all, and the limit if failures seem to have become more frequent. */
 const [RUNS_USUAL, RUNS_MAX] = [100, 2000];
 
 export function judgeFailure(failure: Finding, samples: JobSamples, context: JudgeContext): FailureJudgement {
@@ -112,7 +121,7 @@ function haveSameRuns({ now, before }: SamplePair): boolean {
 
 interface RateTests {
   readonly tests: readonly RateTest[];
-  /** Selected entries of `tests`: for all failures in this place, for the failure's own fingerprint, and for matched seeds. */
+  /** The test of all failures in this scenario. `own` tests only this failure's fingerprint, and `matched` compares seed by seed. */
   readonly overall: RateTest;
   readonly own: RateTest;
   readonly matched: readonly RateTest[];
@@ -127,7 +136,7 @@ function rateTests(failure: Finding, samples: JobSamples, scenarios: readonly Jo
   ): RateTest => {
     const rateOf = (side: keyof SamplePair): Rate => {
       const runs = sumOf(pairs, (pair) => runsOf(failure, pair[side]));
-      // Under --strict, one run can have both a waived and an ordinary violation.
+      // Cap the count, because under --strict one run can be counted twice: for a waived violation and for an ordinary one.
       return {
         runs,
         count: Math.min(
@@ -187,8 +196,8 @@ function testRates(what: string, now: Rate, before: Rate): RateTest {
 }
 
 /**
- * Compares seed by seed, which can reveal a rare second bug next to a frequent one if the change leaves most runs as they were.
- * Returns no test unless the seeds suggest such a bug.
+ * Compares the change and its base seed by seed. This can reveal a rare new bug next to a frequent known one, if the change
+ * leaves most runs as they were. Returns an empty list unless the seeds suggest a new bug.
  */
 function testMatchedSeeds(scope: string, failure: Finding, pairs: readonly SamplePair[]): RateTest[] {
   let [onlyNow, onlyBefore] = [0, 0];

@@ -18,7 +18,7 @@ export function nextRoundSize(earlier: readonly number[], affordable: number): n
   return size;
 }
 
-/** The failures that justify more seeds. A policy's known failures no longer matter once it clearly has a new one. */
+/** Returns the failures that need more seeds for a verdict. Known failures are left out once their policy clearly has a new one. */
 export function unsettledFailures(judged: readonly JudgedFailure[]): JudgedFailure[] {
   const failed = new Set(
     judged

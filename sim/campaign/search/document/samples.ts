@@ -39,7 +39,7 @@ export interface SamplePair {
 export interface JobSamples extends SamplePair {
   /** All failures of the base, including those outside its sample. */
   readonly baseFailures: readonly Finding[];
-  /** Pairs of equally sized, unbiased samples, which can be summed across scenarios. */
+  /** Samples of the change and its base that are unbiased and equal in size, and so can be summed across scenarios. */
   readonly balanced: readonly SamplePair[];
   /** Whether the base commit ran, so that a larger budget would give more runs. */
   readonly isExperiment: boolean;
@@ -69,7 +69,7 @@ export function samplesOf(
     wasStrict === isStrict &&
     baseline?.campaign.seeds.first === seeds.first &&
     baseline.campaign.seeds.last === seeds.last;
-  /** Pairs a row with the base's row that has the same seed count. Every round of an experiment has a different count. */
+  /** Pairs a row with the base commit's row from the same round. It is found by its seed count, which differs for every round. */
   const match = (now: DocumentRow, candidates: readonly DocumentRow[]): SamplePair[] => {
     const before = candidates.find(
       ({ isComplete, tally }) => isComplete && tally.seedCount === now.tally.seedCount,

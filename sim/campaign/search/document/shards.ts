@@ -4,7 +4,6 @@ import type { CampaignDocument } from "./document.ts";
 import { differenceOf } from "./identity.ts";
 import { DocumentError } from "./load-document.ts";
 
-/** The report of a shard, and the file that contains it. */
 export interface NamedDocument {
   readonly file: string;
   readonly document: CampaignDocument;

@@ -17,12 +17,11 @@ export interface Shift {
 }
 
 /**
- * The significance threshold is high because a report has thousands of quantities. Identical code gives identical runs, but most
- * code changes perturb many runs.
+ * The significance threshold, in standard deviations. It is high because a report has thousands of quantities, and most code
+ * changes perturb many runs.
  */
 const DEVIATIONS_MIN = 6;
 
-/** The parts of a report that are needed to compare quantities. */
 type Measured = Pick<CampaignDocument, "rows"> & {
   readonly campaign: Pick<CampaignDocument["campaign"], "seeds">;
 };

@@ -13,7 +13,7 @@ export interface Silenced {
 /** The kinds of feature that the system itself produces. Faults and detours are excluded, because they come from the plan. */
 const KINDS = /^(?:answered|message|probe|state)\//;
 
-/** A feature is reported only if the chance of missing it at its earlier frequency is below this. */
+/** A missing feature is reported only if the probability of missing it by chance, at its earlier frequency, is below this. */
 const PROBABILITY_MAX = 1e-6;
 
 /**

@@ -29,7 +29,7 @@ export interface ExpectationTally {
 
 export interface WorstRun {
   readonly seed: number;
-  /** In the unit of the measure. `never` if the measured state did not end, or the quantile is a failed operation. */
+  /** The value in the measure's unit. `never` if the measured state did not end, or if the quantile falls on a failed operation. */
   readonly value: number | "never";
 }
 

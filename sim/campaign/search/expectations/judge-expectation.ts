@@ -6,7 +6,7 @@ import { BARS_PER_OCTAVE, type ExpectationTally } from "./expectation-tally.ts";
 /** Whether runs meet an expectation, and the measured value. */
 export interface JudgedExpectation {
   readonly expectation: Expectation;
-  /** `unmeasured`: no run has a value for the measure. Without evidence, the bound is not met. */
+  /** The result. `unmeasured` means that no run has a value for the measure, which does not count as meeting the bound. */
   readonly verdict: "met" | "crossed" | "unmeasured";
   /**
    * The value over all runs, in the measure's unit, or null for a per-run measure. A quantile is accurate to 2%, and is

@@ -26,7 +26,7 @@ export interface PageCall {
   /** One-line summaries of the request (`text`) and its result (`outcome`). */
   readonly text: string;
   readonly outcome: string;
-  /** `unanswered` means that the caller waited for a response but never read one. */
+  /** How the call ended. `unanswered` means that the caller waited for a response but never read one. */
   readonly result: "ok" | "error" | "unanswered";
   readonly isHousekeeping: boolean;
   /** Whether this is an idle poll: a worker asked for work and received none. */
@@ -67,7 +67,6 @@ export interface PageRow {
   readonly change: "inserted" | "updated" | "deleted";
   /** The row's primary key, such as `id 7`. */
   readonly key: string;
-  /** The fields whose values changed. */
   readonly fields: readonly {
     readonly name: string;
     readonly before: string | null;
@@ -91,12 +90,11 @@ export interface PageStory {
 
 export interface PageRace {
   readonly actors: readonly [string, string];
-  /** The calls of both sides, in the order in which they completed. */
+  /** The calls of both racing requests, in the order in which they completed. */
   readonly rows: readonly { readonly call: number; readonly side: 0 | 1 }[];
-  /** The call at which the two sides conflict. `note` describes the conflict. */
+  /** The call at which the two racing requests conflict. */
   readonly crossing: number;
   readonly note: string;
 }
 
-/** The number of source lines to show before and after a call site. */
 export const LINES_AROUND = 6;

@@ -90,8 +90,10 @@ export function createWaterfall(
 }
 
 /**
- * Assigns each log line to the operations whose calls its machine handled at that instant. The event's own activity is used only
- * if there are none or it is among them, because after waiting for a lock or pool it is the activity that released the resource.
+ * Assigns each log line to the operations whose calls its machine was handling at that instant.
+ *
+ * The operation that the trace records for the line is used only if it is one of those, or if there are none. It can be wrong:
+ * after a wait for a lock or pool, it is the operation that released the resource.
  */
 function groupedLogs(
   model: RunModel,
