@@ -22,7 +22,6 @@ export interface Spill {
   read(part: number): AsyncIterable<Uint8Array>;
 }
 
-/** Facts about the whole history, collected while it is split into parts. */
 interface SplitSummary extends Pick<Reading, "clientCount" | "keys"> {
   readonly clockSkewMs: number | undefined;
   readonly hasTimes: boolean;

@@ -15,7 +15,6 @@ import {
 import type { Automaton } from "./model-search/automaton.ts";
 import type { SearchProblem } from "./model-search/search.ts";
 
-/** The fully resolved options for checking one object. */
 export interface Judging {
   readonly model: Model;
   readonly dialect: Dialect;

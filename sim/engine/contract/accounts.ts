@@ -47,7 +47,6 @@ export interface IncarnationAccount {
   readonly peaks: readonly GaugePeak[];
 }
 
-/** The optional methods through which a node reports its counters and gauges. */
 export interface Accountable {
   tallies?(): readonly Tally[];
   gauges?(): readonly Gauge[];

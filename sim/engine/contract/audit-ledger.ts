@@ -5,7 +5,6 @@
 import type { Mutable } from "../kernel/collections.ts";
 import { byIncarnation } from "./by-incarnation.ts";
 
-/** An entry of a machine's audit journal that opens or closes an operation. */
 export interface AuditEvent {
   readonly atUs: number;
   readonly machine: string;

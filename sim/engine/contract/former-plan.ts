@@ -47,7 +47,7 @@ type AnyOperation = Omit<PlanOperation, "f"> & FormerFields & { f?: string | und
  */
 function presentOperation(given: AnyOperation): PlanOperation {
   if (given.f !== undefined && !Object.keys(given).some(isFormerName)) return { ...given, f: given.f };
-  // The spread skips the non-enumerable aliases that `withFormerNames` has added, which only repeat other fields.
+  // The spread skips the non-enumerable version 1 aliases added by `withFormerNames`, which only repeat other fields.
   const { kind, value, ttlMs, loadMs, waitForOthersMs, input, f = "", ...others } = { ...given };
   const fields = Object.entries({ value, ttlMs, loadMs, waitForOthersMs }).filter(
     (entry): entry is [string, string | number] => entry[1] !== undefined,

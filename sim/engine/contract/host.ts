@@ -22,7 +22,6 @@ export interface Extras {
 }
 
 export interface SentOperation {
-  /** The response and its time, or null while the operation is in progress. */
   ended: { readonly answer: OperationAnswer; readonly atUs: number } | null;
 }
 

@@ -39,7 +39,10 @@ export function membersAtFirst({ cluster }: Pick<Members, "cluster">): readonly 
   return spares.length === 0 ? machines : machines.filter((machine) => !spares.includes(machine));
 }
 
-/** Whether membership changes are made by starting and stopping machines, which discover each other, instead of by a command. */
+/**
+ * Whether membership changes are made by starting and stopping machines, which then discover each other, instead of by an
+ * operator's command.
+ */
 export function movesMachines({ cluster, changes = [] }: Pick<Plan, "cluster" | "changes">): boolean {
   return cluster.discovery === true && changes.length > 0;
 }
@@ -49,7 +52,6 @@ export function hasOutsiders({ cluster: { spares = [] }, changes = [] }: Members
   return spares.length + changes.length > 0;
 }
 
-/** The members after all changes. */
 export function membersAtLast(plan: Members): readonly string[] {
   const members = new Set(membersAtFirst(plan));
   for (const change of plan.changes ?? []) {
@@ -105,12 +107,12 @@ export function withoutStandbys(plan: Plan, latest: KnownMembers | null): Plan {
 }
 
 /**
- * Rewrites the plan's changes to match the actual membership. If an operator gave up, only the machines know whether its change
- * happened.
+ * Rewrites the plan's membership changes to match the membership that the machines report. If the operator gave up on a change,
+ * only the machines know whether it happened.
  */
 export function withMembers(plan: Plan, latest: KnownMembers | null): Plan {
   const isCertain = !(plan.changes ?? []).some(({ givesUpMs }) => givesUpMs !== undefined);
-  // Starting or stopping a machine needs no response, so such changes are never abandoned.
+  // If machines are simply started and stopped, the operator needs no response, so no change is ever abandoned.
   if (movesMachines(plan)) return withoutStandbys(plan, latest);
   if (isCertain || latest === null) return plan;
   const first = membersAtFirst(plan);

@@ -189,8 +189,8 @@ export const planSchema = z.strictObject({
      */
     uptimesMs: z.record(name, millis).optional(),
     /**
-     * From this time, all clocks stand still for a millisecond, and timers wait. What machines do then depends only on the order
-     * of events.
+     * From this time, all clocks stand still for a millisecond, and no timer fires. The behaviour of the machines then depends
+     * only on the order of events.
      */
     clocksStopMs: millis.optional(),
     /** The name of the release that all machines run at first. Default: the current code. */
@@ -325,25 +325,25 @@ export const planSchema = z.strictObject({
       shape: z.array(z.string()).min(1),
       /** The kinds of operations that succeeded in the failing run. A fix that merely rejects them does not count as verified. */
       worked: z.array(z.string()).optional(),
-      /** The ids of the counterexample's operations that succeeded. A later run tests nothing unless they complete. */
+      /** The ids of the counterexample's operations that succeeded. A later run counts as a test only if these operations complete. */
       operations: z.array(z.string()).optional(),
       /**
        * For trials: the requests in which the bug occurred. A fix that makes the service reject one of them does not count as
        * verified.
        */
       routes: z.array(z.string()).optional(),
-      /** How many variations of the plan are tried if it does not violate the invariant itself. Default: 0. */
+      /** If the plan itself does not violate the invariant, how many variations of it to try. Default: 0. */
       variations: z.int().min(0).max(10_000).optional(),
     })
     .optional(),
 });
 
-/** The cluster settings that decide which data a fault destroys. */
+/** Returns the cluster settings that decide which data a fault destroys. */
 export function clusterOf({ cluster }: Pick<Plan, "cluster">): FaultyCluster {
   return { machines: cluster.machines, durability: cluster.durability ?? "memory" };
 }
 
-/** The faults that are certain to happen. The others wait for a moment at which the system can survive them. */
+/** The faults that are certain to happen. The other faults wait for a trigger, and happen only if the system can survive them then. */
 export function certainFaults({
   faults,
   forgettingMax,

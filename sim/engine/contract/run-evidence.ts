@@ -33,12 +33,15 @@ export interface RunEvidence {
   readonly faults?: FaultEvidence | undefined;
 }
 
-/** This many misses without a hit, in a single run, cannot be explained by chance or by a fault. */
+/** A single run with this many misses and no hit cannot be explained by chance or by a fault. */
 export const MANY_MISSES = 10;
 
 export interface Requested {
   readonly invariants?: readonly string[] | undefined;
-  /** True for a scenario shipped with the package. It serves all policies, so its fault triggers need not apply to each one. */
+  /**
+   * True for one of the package's own scenarios. Such a scenario is written for all policies, so a fault trigger need not fire
+   * under each of them.
+   */
   readonly isShipped?: boolean | undefined;
 }
 
@@ -143,7 +146,10 @@ export interface MissingEvidence {
   readonly invariant?: string;
 }
 
-/** Lists the reasons why runs without a violation still do not pass. A guarantee that applied to no operation is not such a reason. */
+/**
+ * Lists the reasons why runs still do not pass although nothing was violated. It is not a reason by itself that a guarantee
+ * applied to no operation.
+ */
 export function missingEvidence(evidence: RunEvidence | undefined): MissingEvidence[] {
   if (evidence === undefined) return [];
   return [...missingChecks(evidence), ...missingReports(evidence), ...missingFaults(evidence)];

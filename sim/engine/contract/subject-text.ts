@@ -72,9 +72,9 @@ export function subjectProblem(
 }
 
 /**
- * The invariants that a subject guarantees with these parameters and this replication factor. Without explicit parameters, it
- * must keep its declared guarantees at any replication factor. Otherwise a default quorum that is too small would waive its own
- * check.
+ * The invariants that a subject guarantees with these parameters and this replication factor. A subject with default parameters
+ * must keep all its declared guarantees at any replication factor. Otherwise a default quorum that is too small would excuse its
+ * own violations.
  */
 export function promisesOf(
   guarantees: SubjectGuarantees,

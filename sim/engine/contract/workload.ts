@@ -167,18 +167,15 @@ export interface ClientSide {
   loads(): readonly Load[];
 }
 
-/** Sends an operation that is due now. */
 export type MeasuredCall = (
   planned: PlanOperation,
   done: (answer: OperationAnswer, recorded: Operation) => void,
 ) => void;
 
-/** Turns the operations of a plan into calls to the system and queries to the origin. */
 export interface Application {
   start(): void;
   /** Begins a request that is due now, and calls `done` when it has its response. */
   readonly request: (planned: PlanOperation, done: () => void) => void;
-  /** Whether no request and no call to the system is in progress. */
   isIdle(): boolean;
   machineCrashed(machine: string): void;
   record(): OriginRecord;

@@ -37,7 +37,6 @@ export function* outputPieces(pieces: Iterable<string>): Generator<string> {
 
 type Write = (chunk: unknown, ...rest: unknown[]) => boolean;
 
-/** The original `write` method of each guarded stream. */
 const unguarded = new WeakMap<object, Write>();
 
 const shownText = (text: string): string => withHostPaths(outputText(text));

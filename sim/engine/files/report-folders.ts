@@ -8,7 +8,6 @@ import { dirname, join, relative, resolve, sep } from "node:path";
 
 const HEADER = "# Reports that cache-sim generated. To commit them, empty this file.\n/.gitignore\n";
 
-/** Maps each folder that receives reports to the folder with its `.gitignore`. */
 const folders = new Map<string, string>();
 
 /** Registers a report folder, so that git ignores the files that this thread writes to it from now on. @returns the folder */

@@ -29,7 +29,6 @@ export function findCaller(): Caller | null {
   return isDirect ? { where: "an unknown place", isDirect } : null;
 }
 
-/** The source location that called `callee`, as `file:line:column`. */
 export function placeOfCaller(callee: (...args: never[]) => unknown): string {
   const captured: { stack?: string } = {};
   Error.captureStackTrace(captured, callee);

@@ -1,6 +1,5 @@
 import type { Timers } from "./timers.ts";
 
-/** Returns an `AbortSignal` class whose `timeout` uses the given timers. */
 export function createAbortSignal(timers: Pick<Timers, "setTimeout">): typeof AbortSignal {
   const timeout = (delayMs: number): AbortSignal => {
     // Let Node throw its own error for an invalid delay.

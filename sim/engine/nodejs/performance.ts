@@ -31,7 +31,6 @@ export function createPerformance(wallMs: number, now: () => number): typeof per
   ) as typeof performance;
 }
 
-/** Creates `process.hrtime` and `process.hrtime.bigint` on a virtual clock. */
 export function createHrtime(monoMs: () => number): NodeJS.HRTime {
   const nowNs = (): bigint => BigInt(Math.round(monoMs() * 1000)) * 1000n;
   const hrtime = (since?: readonly [number, number]): [number, number] => {

@@ -15,7 +15,6 @@ export function createTimeline(nowMs: () => number) {
   let entries: PerformanceEntry[] = [];
   const marks = new Map<string, number>();
 
-  /** Resolves a mark's name to its time. A number or undefined is returned unchanged. */
   function momentOf(mark: unknown): unknown {
     if (mark === undefined || typeof mark === "number") return mark;
     const name = "".concat(mark as string);
@@ -84,7 +83,6 @@ export function createTimeline(nowMs: () => number) {
   };
 }
 
-/** Creates a deterministic `performance.nodeTiming`. */
 export function createNodeTiming(nowMs: () => number): object {
   return {
     name: "node",

@@ -1,7 +1,6 @@
 import { AsyncResource } from "node:async_hooks";
 import { Hold, type HoldCounter } from "./hold.ts";
 
-/** The event loop that runs a timeout: that of a simulated program, or that of a script. */
 export interface TimeoutHost extends HoldCounter {
   /** Calls `ring` in the given context after the timeout's delay. @returns a function that cancels the call */
   startTimeout(timeout: Timeout, ring: () => void, context: AsyncResource): () => void;

@@ -11,9 +11,7 @@ export interface TimerHost extends TimeoutHost {
   nextId(): number;
   /** Runs `work` in the next turn of the event loop, in the caller's async context. @returns a function that cancels it */
   nextTurn(work: () => void): () => void;
-  /** Whether nothing keeps the program running. */
   isIdle(): boolean;
-  /** Emits a warning, as `process.emitWarning` does. */
   warn(text: string, kind: string): void;
 }
 

@@ -14,7 +14,6 @@ export function arrivalsOf({ workload, phases }: Scenario, rate: Rate): ArrivalP
   return { rate, fromMs: beginsMs - warmUpMs, untilMs, clients, operations };
 }
 
-/** A period in which the rate is constant or changes linearly. */
 interface Period {
   readonly fromMs: number;
   readonly perSecond: number;

@@ -99,7 +99,6 @@ export function adaptedInvariants(
   );
 }
 
-/** The parts of a scenario that are omitted for a system, named as in the scenario file. */
 export interface OmittedScenarioParts {
   readonly invariants: readonly string[];
   readonly operations: readonly string[];

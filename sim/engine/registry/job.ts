@@ -31,7 +31,7 @@ export interface Job extends ScenarioOverrides {
   readonly firstTurn?: number | undefined;
   /** Whether the job's results include coverage of the user's code. */
   readonly reportsCode?: boolean | undefined;
-  /** For a scenario of trials: the catalog of request pairs. Each seed is the number of one pair. */
+  /** For a scenario that tests pairs of requests for races: the list of pairs. Each seed is the number of one pair. */
   readonly trials?: Opaque<"catalog", object> | undefined;
   /** The seeds of this job. Default: the seeds of the campaign or its shard. */
   readonly seeds?: SeedRange | undefined;

@@ -1,4 +1,3 @@
-/** Other releases of the systems under test. Each is loaded once. */
 import type { Plan } from "../contract/plan.ts";
 import { type Release, ReleaseError, type Releases } from "../contract/release.ts";
 import type { LoadedRelease, System } from "../contract/system.ts";

@@ -23,7 +23,6 @@ export interface RunSubject {
 
 export interface Ready extends Pick<RunOptions, "system" | "invariants" | "exposePlan"> {
   readonly plan: Plan;
-  /** The registry, extended by all files that the plan names. */
   readonly registry: Registry;
 }
 

@@ -41,7 +41,6 @@ export interface ConfigurableSystem extends MeteredSystem, WarmingSystem {
   readonly configure?: Configurator;
 }
 
-/** Reads one kind of file that describes a system, such as a machine file. */
 export interface SystemLoader {
   accepts(file: string): boolean;
   /** Loading may run plans, so it must not be called inside `takeTurn`, which would deadlock. */
@@ -91,7 +90,7 @@ function promisesAlways(systems: readonly System[], subject: string, replication
   return promisesOf(guarantees, parseSubject(subject, guarantees.parameters)?.parameters ?? {}, replication);
 }
 
-/** Draws the plan for one seed of a job. `suspect` applies only to the trial of a request pair. */
+/** Draws the plan for one seed of a job. `suspect` is used only when a pair of requests is tested for a race. */
 export function planOf(
   registry: Registry,
   { scenario, policy, trials, invariantFiles = [], onDropped }: Job,
@@ -134,7 +133,6 @@ export function systemOf({ systems }: Registry, { system: wanted }: Pick<Plan, "
   );
 }
 
-/** Finds what a plan needs to run: its system and the invariants to check. */
 export function optionsFor(registry: Registry, plan: Plan): RunOptions {
   const system = systemOf(registry, plan);
   const invariants = invariantsOf(registry, system);
@@ -159,8 +157,8 @@ export function optionsFor(registry: Registry, plan: Plan): RunOptions {
 }
 
 /**
- * Adds the user's always-checked invariants, except for trials, whose history they cannot judge: trials restore state between
- * requests.
+ * Adds the user's invariant objects, which every run checks. Trials (targeted tests of requests) are exempt: they restore state
+ * between requests, so such invariants cannot judge their history.
  */
 export function withAlwaysChecked(
   { alwaysChecked }: Registry,
@@ -200,7 +198,6 @@ export function namesFor(registry: Registry, subject: string): KnownNames {
   return withMessages(names, own && [...own, ...(system?.messages ?? [])]);
 }
 
-/** The names that scenario and plan files may use. */
 export function namesOf({ systems, invariants, loaders }: Registry): KnownNames {
   const guarantees = systems.flatMap((system) => system.policies);
   const subjects = presentSubjects(guarantees).map(({ name }) => name);

@@ -1,4 +1,3 @@
-/** Adds the user's own files to a registry: policies, systems, invariants and releases. */
 import { readFileSync, statSync } from "node:fs";
 import { promisedUntil } from "../contract/conditional-promises.ts";
 import type { Plan } from "../contract/plan.ts";
@@ -97,7 +96,6 @@ function hasNoSystem(file: string): boolean {
   return !/\bsystem\b|\bexport\s*\*/.test(readFileSync(file, "utf8"));
 }
 
-/** Loads a system with the first loader that accepts the file. Returns null if none does. */
 async function fromLoader({ loaders = [] }: Registry, file: string): Promise<System | null> {
   const loader = loaders.find((each) => each.accepts(file));
   if (loader === undefined) return null;

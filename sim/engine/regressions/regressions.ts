@@ -93,7 +93,7 @@ export function judgeRegression(
       isSameFingerprint(fingerprint, wanted) || formerShapeOf(violation)?.join() === shape.join(),
   );
   const violation = (same ?? broken[0])?.violation ?? null;
-  // A trial that tested nothing reports that as its only violation, which is not a real failure.
+  // A trial (a targeted test of requests) that tested nothing reports this as its only violation, which is not a real failure.
   if (gaps.isUntested && (violation === null || plan.trials !== undefined))
     return {
       isAsExpected: false,

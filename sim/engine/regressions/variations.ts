@@ -113,8 +113,8 @@ function atOtherPace(plan: Plan, spread: number, draw: Draw): Plan {
   }
   function moveOperation(operation: PlanOperation): PlanOperation {
     const moved = { ...without(operation, "after"), atMs: move(operation.atMs) };
-    // Sometimes drop the think time: a leader term skips an operation if its stage ends while the client is still waiting to send
-    // it.
+    // Sometimes drop the think time. A `term` fault skips an operation if the term moves on while the client is still waiting to
+    // send it.
     return moved.during !== undefined && draw.uniform(moved.id) < 0.3 ? without(moved, "afterMs") : moved;
   }
   function moveFault(fault: Fault, index: number): Fault {

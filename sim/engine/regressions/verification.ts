@@ -18,16 +18,14 @@ export interface VerifyOptions {
   readonly isFailure: (violation: Violation, plan: Plan) => boolean;
   /** The system's other findings, by id. A violation that only repeats one of them does not count against this finding. */
   readonly others: ReadonlyMap<string, Plan>;
-  /** The maximum number of runs. Applies only to plans without trials. */
+  /** The maximum number of runs. It does not apply to plans with `trials`. */
   readonly runsMax: number;
   /** The scenario in which the failure was found, or the reason why it cannot be searched. Null if the plan has none. */
   readonly original: Job | string | null;
 }
 
 export type Verification = {
-  /** Describes each kind of run that was tried. */
   readonly tried: readonly string[];
-  /** Warnings, and notes about runs that were skipped. */
   readonly notes: readonly string[];
 } & Conclusion;
 

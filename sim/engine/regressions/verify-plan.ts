@@ -167,7 +167,6 @@ class NearbySearch {
     tried.push(`${counted(count, "seed")} of the scenario ${job.scenario.name}, from seed ${saved.seed}`);
   }
 
-  /** The ids of the decisive operations that have failed in every run so far. */
   private neverSucceeded(): string[] {
     return decisiveOperations(this.runs.saved).flatMap(({ id, during }) =>
       during || this.succeededIds.has(id) ? [] : id,

@@ -18,14 +18,12 @@ export interface Servers {
   node(machine: string): SystemNode | null;
   /** Runs a function on a machine that is up, as soon as it is free. */
   enter(machine: string, work: () => void, request: OperationRequest): void;
-  /** Called when the system on a machine has produced a response. */
   answered?(machine: string, answer: OperationAnswer): void;
   /**
    * True if the servers are outside the simulation, so it is unknown when they start on a request. If a response arrives after
    * the client has given up, its arrival time is used as the latest possible start.
    */
   readonly areOutside: boolean;
-  /** Called after a client has received a successful result. */
   succeeded?(machine: string): void;
   /** Reports an error that the system threw where it must not throw. */
   failed(machine: string, error: unknown): void;

@@ -18,7 +18,6 @@ import type { Simulation } from "./simulation.ts";
 export interface Phases {
   /** The state of the machines at the end. Default: their current state, without leftover resources. */
   readonly machines?: readonly MachineEnd[];
-  /** The state of the machines just before the final reads. */
   readonly settled?: readonly MachineEnd[];
   /** How many messages of each kind had been sent before the final reads. */
   readonly sentBefore?: ReadonlyMap<string | null, number>;

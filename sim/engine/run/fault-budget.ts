@@ -77,7 +77,10 @@ export class FaultBudget {
     return [...new Set([...this.chargedUntilMs.keys(), ...this.startingOver()])];
   }
 
-  /** Makes the crashes that really happen, instead of the plan's estimate, decide when the budget is exceeded. */
+  /**
+   * From now on, decides when the budget is exceeded by counting the crashes that really happen, instead of using the plan's
+   * estimate.
+   */
   countCrashes(faults: () => readonly Fault[]): void {
     this.faults = faults;
   }
@@ -117,8 +120,9 @@ export class FaultBudget {
 }
 
 /**
- * Whether the plan's `overBudget` may count machines that are not members when they crash. Only the run shows when a membership change
- * is complete. With discovery, an operator also destroys machines, which no fault of the plan describes, so the estimate stands.
+ * Whether the plan's `overBudget` may be too early, because it counts machines that are no longer members when they crash. Only
+ * the run shows when a membership change is complete. With discovery the plan's estimate is kept, because the operator also
+ * destroys machines, which no fault records.
  */
 export function mayOverestimateLoss(plan: Plan): boolean {
   const isUsualBudget = plan.forgettingMax === undefined;

@@ -16,7 +16,6 @@ export interface FaultGate {
 
 const ALWAYS: FaultGate = { take: () => true, lose: () => true };
 
-/** The latest fault that took a machine down. */
 interface LastFault {
   /** The incarnation that the fault ended, or 0 if it is unknown whether it ended one. */
   readonly incarnation: number;
@@ -77,7 +76,8 @@ function withLostMachines(
       if (budget.members() === null) return false;
       const starting = membersAtFirst(plan).filter((id) => nodeOf(id)?.hasRecovered?.() === false);
       const together = new Set([...lacking(), ...starting, ...machines]);
-      // One change may remove more machines than the limit, because that was validated when the plan was loaded.
+      // A single change may remove more machines than the limit allows. Such a change was already validated when the plan was
+      // loaded.
       if (together.size > Math.max(most, machines.length)) return false;
       lost = [...lost, ...machines];
       budget.charge(machines);
@@ -129,8 +129,8 @@ function createCrashGate(
   };
 
   /**
-   * Whether a machine lacks its data. That includes one on its first start, which its peers cannot distinguish from one that lost
-   * its data.
+   * Whether a machine lacks its data. A machine in its first start counts too, because its peers cannot tell it from one that
+   * lost its data.
    */
   function lacks(machine: string): boolean {
     const last = lastFaults.get(machine);

@@ -20,7 +20,6 @@ export function createMover(
   nodeOf: (machine: string) => SystemNode | undefined,
   gate: Pick<FaultGate, "lose">,
 ): Mover {
-  /** The incarnations that were asked to leave. */
   const askedToLeave = new Map<string, number>();
 
   /** Asks a machine's node to leave the cluster. @returns whether it has begun to leave */

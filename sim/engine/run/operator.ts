@@ -87,7 +87,6 @@ const PATIENCE_MS = 3000;
 const RETRY_MS = 250;
 
 export interface OperatedMachines {
-  /** The node of a machine, or null while the machine is down. */
   node(machine: string): Pick<SystemNode, "administer" | "members"> | null;
   enter(machine: string, work: () => void): void;
 }

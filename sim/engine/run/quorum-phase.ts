@@ -45,7 +45,7 @@ export async function runQuorumPhase(
       return !hasOutages || serve(membersNow(), []);
     }
     const hasRecovered = (machine: string): boolean => nodes.get(machine)?.hasRecovered?.() === true;
-    // With discovery, machines are stopped without notice, so also wait until the cluster has removed them.
+    // With discovery, machines are stopped without telling the cluster, so also wait until it has noticed and removed them.
     const hasFoundOut = (): boolean =>
       !movesMachines(plan) ||
       (latestMembers(views())?.members ?? []).every((id) => membersNow().includes(id));

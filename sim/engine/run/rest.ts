@@ -49,7 +49,6 @@ export function lookAtMachines({ plan, kernel, world, nodes }: Simulation, left:
 
 export interface Rest {
   readonly machines: readonly MachineEnd[];
-  /** The invariants that still did not hold when the time limit was reached. */
   readonly unmet: readonly Invariant[];
 }
 

@@ -9,8 +9,9 @@ const FIRST_STEP_US = 3000;
 const STEP_US_MAX = 2_000_000;
 
 /**
- * Runs the simulation until a condition holds, or to `limitUs`. Polling does not affect the run. @returns whether the condition
- * holds
+ * Runs the simulation until a condition holds, or until `limitUs`. Polling does not affect the run.
+ *
+ * @returns whether the condition holds
  */
 export async function runUntil(kernel: Kernel, holds: () => boolean, limitUs: number): Promise<boolean> {
   for (let stepUs = FIRST_STEP_US; !holds(); stepUs = Math.min(STEP_US_MAX, Math.round(stepUs * GROWTH))) {

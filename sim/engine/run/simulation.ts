@@ -58,7 +58,6 @@ export interface Observations {
   readonly triggered: Set<Fault>;
   /** The operator faults that did not happen, because they would have exceeded the fault budget. */
   readonly heldBack: Set<Fault>;
-  /** The names of the background processes that a fault has killed. */
   readonly killedProcesses: Set<string>;
   /**
    * Maps each planned fault that depends on the leader to the fault as it really happened: with the leader's name, or with the

@@ -33,7 +33,8 @@ export async function anchorToEvents(
   if (!hasTime || operations.length + faults.length > PARTS_MAX || measurement !== undefined) return;
   for (const target of new Set(faults.filter(isLoss).map((fault) => fault.target)))
     await attempts.attempt(withLastingLoss(attempts.plan, target));
-  // Try without think time: a leader term skips an operation if its stage ends while the client is still waiting to send it.
+  // Try each operation without its think time. A `term` fault skips an operation if the term moves on while the client is still
+  // waiting to send it.
   for (const { id } of attempts.violation.operations) {
     const prompt = attempts.plan.operations.map((each) =>
       each.id === id && each.during ? without(each, "afterMs") : each,

@@ -21,7 +21,6 @@ export async function earlierTimes(attempts: Attempts): Promise<void> {
   }
 }
 
-/** The sorted times at which an operation, a fault or a membership change begins or ends. */
 export function momentsOf({ operations, faults, phases, changes = [] }: Plan): number[] {
   const moments = [
     phases.healMs,
@@ -49,7 +48,6 @@ async function cutIdleTime(attempts: Attempts): Promise<void> {
   }
 }
 
-/** Moves everything at or after `fromMs` earlier by `lengthMs`. */
 export function cut(plan: Plan, fromMs: number, lengthMs: number): Plan {
   return withTimes(plan, (ms) => (ms >= fromMs ? wholeMicros(ms - lengthMs) : ms));
 }

@@ -28,10 +28,11 @@ export async function minimize<T>(
 }
 
 /**
- * Removes items in one pass, with few tests if those that are needed come early. It doubles a prefix until that passes, and
- * then removes halves of it from the end. An item that stays was needed when it was tried, which it may no longer be.
+ * Removes items in a single pass, which needs few tests if the needed items come first. It doubles the length of a prefix until
+ * that prefix passes, and then tries to remove ever smaller parts from its end. The result may not be minimal, because an item
+ * that was needed when it was tried may no longer be.
  *
- * @param ranked a list that passes, with the likeliest items first
+ * @param ranked a list that passes, with the items most likely to be needed first
  */
 export async function keepLikely<T>(
   ranked: readonly T[],
@@ -43,7 +44,7 @@ export async function keepLikely<T>(
   }
   let kept = ranked.slice(0, enough);
 
-  /** @returns whether the whole range was removed */
+  /** Removes as many items of a range as possible. @returns whether the whole range was removed */
   async function remove(from: number, to: number, isNeeded: boolean): Promise<boolean> {
     const without = kept.toSpliced(from, to - from);
     if (from === to || (!isNeeded && (await test(new Set(without))))) {
@@ -51,7 +52,7 @@ export async function keepLikely<T>(
       return true;
     }
     const middle = (from + to) >> 1;
-    // If the upper half can be removed, the lower half must contain a needed item.
+    // Try the upper half first. If it can be removed, the lower half must contain a needed item.
     if (middle > from) await remove(from, middle, await remove(middle, to, false));
     return false;
   }

@@ -7,8 +7,8 @@ import type { Attempts } from "./attempts.ts";
 import { withOperations } from "./remove-operations.ts";
 
 /**
- * Names the step that each aimed fault has hit. Otherwise it would choose another whenever an operation is removed. A fault that
- * hits several times becomes one for each hit.
+ * Writes into each `aimed` fault the step at which it was injected. Otherwise the fault would choose another step whenever an
+ * operation is removed. A fault that was injected several times becomes one fault per injection.
  */
 export async function pinTargets(attempts: Attempts, { record: { hits } }: Outcome): Promise<void> {
   if (hits === undefined) return;

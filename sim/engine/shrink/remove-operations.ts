@@ -29,7 +29,6 @@ export function keepingOperations(plan: Plan, isKept: (operation: PlanOperation)
   return withOperations(plan, plan.operations.filter(isKept));
 }
 
-/** Shrinks the inputs of operations, for workloads that can. */
 export async function simplifyInputs(attempts: Attempts, registry: Registry): Promise<void> {
   const { workload } = systemOf(registry, attempts.plan);
   for (const operation of attempts.plan.operations) {

@@ -86,8 +86,8 @@ export type Shrinking =
 
 const CANDIDATES_MAX = 5000;
 /**
- * A plan with at most this many operations and faults keeps its aimed faults, which tolerate code changes better than fixed times
- * do.
+ * A plan with at most this many operations and faults keeps its step-triggered (`aimed`) faults, which tolerate code changes
+ * better than faults at fixed times.
  */
 const READABLE_PARTS = 10;
 const UNLIMITED = { candidatesMax: Infinity, isOver: () => null, onKept() {} };

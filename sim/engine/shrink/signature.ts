@@ -34,7 +34,10 @@ export function fingerprintOf(subject: string, violation: Violation, history: Hi
   };
 }
 
-/** The shape of a trial's violation in older baselines and plans, which identify it by its routes. Null for other violations. */
+/**
+ * The `shape` that older baselines and plans recorded for a violation found by a trial, which was based on its routes. Null for
+ * other violations.
+ */
 export function formerShapeOf(violation: Violation): readonly string[] | null {
   if (violation.rule === undefined) return null;
   return fingerprintOf("", { ...violation, cause: violation.formerCause }, []).shape;

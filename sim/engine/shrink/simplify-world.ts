@@ -40,7 +40,6 @@ const withoutShortDeadlines: PlanEdit = (plan) => {
   return { ...plan, operations };
 };
 
-/** Removes the client protocol, so that clients call the system directly. */
 const withoutServer: PlanEdit = (plan) => without(plan, "protocol");
 
 const noZones: PlanEdit = (plan) => withoutInNetwork(withoutInCluster(plan, "zones"), "crossZone");

@@ -21,7 +21,6 @@ function replace(attempts: Attempts, old: readonly Fault[], next: Fault): Promis
   return attempts.attempt({ ...attempts.plan, faults });
 }
 
-/** Joins faults that differ only in their periods, if those overlap. */
 async function joinOverlapping(attempts: Attempts): Promise<void> {
   for (const fault of attempts.plan.faults.toSorted((a, b) => a.startMs - b.startMs)) {
     const { startMs, endMs } = fault;
@@ -36,7 +35,7 @@ async function joinOverlapping(attempts: Attempts): Promise<void> {
   }
 }
 
-/** Gives an aimed fault a fixed time, or else joins it with the previous one that has the same effect and target. */
+/** Gives an `aimed` fault a fixed time, or else merges it into the previous fault with the same effect and target. */
 async function rewriteAimed(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan } = attempts;
   if (!plan.faults.some(({ kind }) => kind === "aimed")) return;
@@ -67,8 +66,8 @@ const endOf = ({ endMs, lastsMs }: AimedFault, hit: Hit): number =>
   Math.min(endMs, wholeMicros(justAfterMs(hit) + lastsMs));
 
 /**
- * Converts an aimed fault to one at a fixed time, so that operations that only triggered it can be removed. Null if none is
- * equivalent.
+ * Converts a fault that is triggered by a step to one at a fixed time, so that the operations that only served to trigger it can
+ * be removed. Returns null if no such fault is equivalent.
  */
 function atFixedTime(fault: AimedFault, hit: Hit, { cluster }: Plan): Fault | null {
   const { effect, on, persists } = fault;

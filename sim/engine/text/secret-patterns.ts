@@ -114,7 +114,8 @@ function quotedAt(text: string, at: number): Span | null {
     if (text[end] === "…") cutAt = end;
     // SQL escapes a quote by doubling it.
     if (text[end] === "'" && quote === "'" && text[end + 1] === "'") end++;
-    // Each further level of JSON doubles the backslashes, and adds one before a quote.
+    // Find the closing quote at this escaping depth. Each level of nested JSON doubles the backslashes, and adds one before a
+    // quote.
     else if (text[end] === quote && backslashes % (2 * depth + 2) <= depth)
       return { start, end: end - Math.min(depth, backslashes) };
     backslashes = text[end] === "\\" ? backslashes + 1 : 0;

@@ -118,7 +118,8 @@ export class Secrets {
     for (const span of named) {
       const value = text.slice(span.start, span.end);
       this.add(value);
-      // Also note the token without its scheme, and each cookie by itself, because programs pass them on that way.
+      // Also register the token without its scheme (such as `Bearer`), and each cookie separately, because programs pass them on
+      // in that form.
       if (/authorization$/i.test(span.name)) this.add(value.slice(value.indexOf(" ") + 1));
       if (!/cookie$/i.test(span.name)) continue;
       const pairs = /^set/i.test(span.name) ? /^[^=]*=([^;\n]*)/gm : /=([^;]*)/g;

@@ -11,14 +11,12 @@ export interface Control {
   isStopRequested(): boolean;
   /** Reports that a batch begins to run `seed` and has finished `doneCount` seeds. */
   show(slot: number, progress: SlotProgress): void;
-  /** Reports that nothing runs in the slot. */
   clear(slot: number): void;
   progress(slot: number): SlotProgress | null;
   /** Reports which fraction of its current run the slot has completed, from 0 to 1. */
   showShare(slot: number, share: number): void;
   /** The fraction of its current run that the slot has completed. It is 0 for a run that has just begun. */
   share(slot: number): number;
-  /** The progress of all slots in which something runs. */
   allProgress(): readonly SlotProgress[];
 }
 

@@ -68,7 +68,6 @@ export const overrunAdvice = ({ hasWaited }: Overrun): string =>
 
 export interface RunLimit {
   readonly signal: AbortSignal;
-  /** Returns the exceeded limit, or null until the signal is aborted. */
   overrun(): Overrun | null;
   readonly clear: () => void;
 }

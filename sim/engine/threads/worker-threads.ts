@@ -47,7 +47,6 @@ export function startThreads<Task, Result>(
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
   });
   const watched = new WeakSet<TinypoolWorker>();
-  /** The reject function of each unfinished task. */
   const open = new Set<(error: Error) => void>();
   let startError: WorkerStartError | null = null;
   let closing: Promise<void> | undefined;

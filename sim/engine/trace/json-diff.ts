@@ -1,7 +1,6 @@
 export interface JsonChange {
   /** The property names and indices that lead to the difference. Empty if the values differ as a whole. */
   readonly path: readonly string[];
-  /** The old value, or undefined if there was none. */
   readonly before: unknown;
   readonly after: unknown;
 }

@@ -12,7 +12,6 @@ export const BLOCK_EVENTS = 1024;
  */
 export interface WindowRecording extends TraceSink {
   readonly from: number;
-  /** The largest number of events in the window. */
   readonly size: number;
   readonly events: readonly TraceEvent[];
   /** The fingerprint of each {@link BLOCK_EVENTS} events, without those in the window. */

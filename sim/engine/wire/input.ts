@@ -3,8 +3,10 @@ export type Reading<T = void> = Generator<void, T, void>;
 
 /** Buffers the bytes that one side of a connection has written, until a decoder consumes them. */
 export class Input {
+  /** The number of bytes consumed so far. */
   position = 0;
   isEnded = false;
+  /** The number of bytes that are buffered. */
   length = 0;
   private chunks: Buffer[] = [];
 
@@ -99,7 +101,6 @@ export class Fields {
     return this.take(1).readUInt8();
   }
 
-  /** Reads a null-terminated string. */
   text(): string {
     const text = this.take(this.rest.indexOf(0)).toString();
     this.take(1);

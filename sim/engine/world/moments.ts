@@ -26,7 +26,6 @@ export type BackendError = "cancel" | "deadlock";
 
 /** A message that a program is about to write to a connection. */
 export interface Outgoing {
-  /** The machine at the other end of the connection. */
   readonly receiver?: (() => string | null) | undefined;
   /** Breaks the connection instead of sending the message. */
   lose(): void;

@@ -68,7 +68,6 @@ export interface WorldOptions {
   readonly kindOf?: KindOf | undefined;
   /** A second, more specific kind that some messages have. */
   readonly ownKindOf?: KindOf | undefined;
-  /** The latency of a sync of the disks. */
   readonly syncLatency?: LatencyModel | undefined;
   /** The capacity of each disk. Default: no limit. */
   readonly diskCapacityBytes?: number | undefined;
@@ -89,7 +88,6 @@ export interface WorldOptions {
   readonly release?: string | undefined;
   /** Messages that are under way for at least this long are recorded. In milliseconds. Default: none. */
   readonly longJourneyMs?: number | undefined;
-  /** Machines that are out of use at first. */
   readonly unused?: readonly string[] | undefined;
   /** Creates the processor that pause and slow-CPU faults act on. Default: a simulated processor. */
   readonly createProcessor?: CreateProcessor | undefined;

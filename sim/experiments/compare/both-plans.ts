@@ -9,7 +9,6 @@ import { type BuildDifference, differenceBetween } from "./difference.ts";
 export type Builds = readonly [before: Release, now: Release];
 
 export interface BothPlans {
-  /** The registry, extended by all files that the two plans need. */
   readonly registry: Registry;
   readonly plans: readonly [before: Plan, now: Plan];
 }

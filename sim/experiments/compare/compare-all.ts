@@ -77,7 +77,6 @@ export interface Compared<J extends Job> {
   readonly difference: BuildDifference | null;
 }
 
-/** The comparison results of one scenario and policy, over all seeds. */
 export interface ComparedRow<J extends Job> {
   readonly job: J;
   readonly seedCount: number;

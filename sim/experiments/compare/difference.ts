@@ -14,7 +14,6 @@ export type DifferenceKind = keyof typeof DIFFERENCES;
 
 export const DIFFERENCE_KINDS = Object.keys(DIFFERENCES) as readonly DifferenceKind[];
 
-/** A difference between the runs of a plan with two builds. Plain data. */
 export type BuildDifference =
   | {
       readonly kind: "checks" | "inside";

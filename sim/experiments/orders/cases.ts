@@ -38,7 +38,6 @@ export function ordersScenario(registry: Registry, config?: string): Scenario {
 
 /** One case to enumerate: a few operations on one key, each from its own client, and at most one crash. */
 export interface OrderCase {
-  /** The name of the case, such as `get, set; n2 crashes`. */
   readonly name: string;
   readonly plan: Plan;
 }

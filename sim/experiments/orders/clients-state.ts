@@ -16,7 +16,6 @@ export interface ClientsState extends StateFingerprint {
   readonly answers: readonly (string | null)[];
   /** A bit for each pair of operations of which the first had ended when the second was called. */
   readonly precedence: number;
-  /** The calls that may be made in this state. */
   readonly calls: readonly ScopedCall[];
   readonly next: Map<MachineInput | Transition, ClientsState>;
 }

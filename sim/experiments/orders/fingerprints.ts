@@ -9,7 +9,6 @@ export interface StateFingerprint {
   readonly low: number;
 }
 
-/** Returns a function that generates a new pseudo-random fingerprint on each call. */
 export function createFingerprints(): () => StateFingerprint {
   let count = 0;
   return () => ({ high: finalize(mixInt(1, ++count)) | 0, low: finalize(mixInt(2, ~count)) | 0 });

@@ -13,7 +13,6 @@ import type { Transitions } from "./transitions.ts";
 
 export interface RowOptions {
   readonly registry: Registry;
-  /** The known machine transitions, which all rows share. */
   readonly transitions: Transitions;
   /** How many operations may be in progress at a time. */
   readonly atOnce: number;

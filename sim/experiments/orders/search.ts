@@ -7,7 +7,6 @@ import type { MachineInput, MachineState, Transition, Transitions } from "./tran
 export interface OrderSearch {
   /** The number of interleavings with distinct end states. Each of them has been run. */
   readonly orders: number;
-  /** The number of distinct cluster states that were visited. */
   readonly states: number;
   /** The number of runs, including those that only served to learn a machine's transition. */
   readonly runs: number;
@@ -16,7 +15,6 @@ export interface OrderSearch {
    * the same state, or there were too many steps.
    */
   readonly unmade: number;
-  /** True if all interleavings have been searched. */
   readonly isComplete: boolean;
 }
 
@@ -27,7 +25,6 @@ export type RunWith = (beginning: readonly StepName[]) => Promise<readonly Order
 interface Place {
   readonly state: ClusterState;
   readonly inputs: readonly MachineInput[];
-  /** The index of the input that is currently being explored. */
   chosen: number;
 }
 

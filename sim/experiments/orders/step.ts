@@ -33,7 +33,6 @@ export interface OrderStep {
   readonly memory: Memory | null;
 }
 
-/** The operations and the crash whose interleavings are searched. */
 export interface SearchScope {
   readonly machines: readonly string[];
   readonly calls: readonly ScopedCall[];

@@ -11,11 +11,9 @@ import type { StepOutput, OrderStep } from "./step.ts";
 export interface MachineInput extends StateFingerprint {
   readonly kind: StepOutput["kind"] | "call" | "crash";
   readonly to: number;
-  /** The id of the operation, if the input is a client's call. */
   readonly call: string | null;
   /** The request that this input belongs to. The input has no effect once the requesting machine stops awaiting responses to it. */
   readonly purpose: { readonly asker: number; readonly request: number } | null;
-  /** True if the input is a request from another machine. */
   readonly isRequest: boolean;
 }
 

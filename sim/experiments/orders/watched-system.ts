@@ -6,12 +6,10 @@ import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import type { StepOutput } from "./step.ts";
 
 export interface MachinesWatch {
-  /** The instrumented system, which the run must use in place of the original. */
   readonly system: System;
   recall(machine: string): Memory | null;
   /** Returns the receiving machine of each message or call since the last call of this method. */
   takeReceivers(): readonly string[];
-  /** The message that a machine is sending at this moment. */
   sending(): Pick<StepOutput, "content" | "exchange">;
 }
 

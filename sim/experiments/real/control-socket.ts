@@ -13,7 +13,6 @@ export class ControlSocket implements ProgramLink {
   private readonly inside: SimulatedSide;
   private readonly onMessage: (message: FromInside) => void;
   private readonly server = createServer({ noDelay: true }, (socket) => this.accept(socket));
-  /** The connection of the running program, or null if none is connected. */
   private current: Socket | null = null;
   private isCalm = false;
   private lastId = 0;
@@ -27,7 +26,6 @@ export class ControlSocket implements ProgramLink {
     this.onMessage = onMessage;
   }
 
-  /** Opens a local port, and sets `address` to it. */
   async listen(): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       this.server.once("error", reject).listen(0, "127.0.0.1", resolve);

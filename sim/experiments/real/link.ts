@@ -45,11 +45,8 @@ export type ToProgram =
       readonly request: OperationRequest;
       readonly machine: string;
     }
-  /** Tells the program to inject no more random faults. */
   | { readonly kind: "calm" }
-  /** Tells the program to make one of its background processes fail. */
   | { readonly kind: "fail"; readonly process: string }
-  /** Tells the program to remove these members from its cluster. */
   | { readonly kind: "remove"; readonly id: number; readonly members: readonly string[] };
 
 /** Connects a program to the simulator. The program exits when that connection closes, so that it does not outlive the run. */

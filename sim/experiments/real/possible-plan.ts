@@ -56,7 +56,6 @@ const REASONS: Readonly<Record<string, string>> = {
 const CLOCK_MS = 2;
 
 export interface PossiblePlan {
-  /** The part of the plan that real processes can run. */
   readonly plan: Plan;
   /** A short description of each part that was omitted. */
   readonly leftOut: readonly string[];

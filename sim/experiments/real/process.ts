@@ -16,7 +16,6 @@ export interface ProcessWatcher {
   ended(code: number | null, signal: NodeJS.Signals | null): void;
 }
 
-/** A running program, together with all processes that it has started. */
 export interface RunningProcess {
   signal(name: "SIGSTOP" | "SIGCONT" | "SIGTERM"): void;
   /** Unblocks a program that is waiting for a byte on the file descriptor {@link GO_ON}. */

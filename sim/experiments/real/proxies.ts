@@ -15,7 +15,6 @@ const CONNECTION = { allowHalfOpen: true, noDelay: true } as const;
 export interface SimulatedSide {
   /** The simulated sockets of the current incarnation. Null while the machine is down. */
   readonly sockets: SocketsPort | null;
-  /** Runs code as an event of the simulated machine. */
   readonly act: RunAsEvent;
   /** Creates a tap for a new connection with another machine. */
   readonly listen?: (() => MessageTap) | undefined;
@@ -55,7 +54,6 @@ function reach(
 
 export interface Proxies {
   readonly proxy: string;
-  /** Opens a local port that forwards to one port of another machine. */
   open(to: SocketAddress): Promise<SocketAddress>;
   /**
    * Connects to another machine, and opens a port at which the process can take over the connection.

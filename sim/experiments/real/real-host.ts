@@ -163,11 +163,9 @@ async function changeMembers(
 
 interface DiskFaults {
   fill(isFull: boolean): void;
-  /** Flips a stored bit while the machine is down. */
   rot(): void;
 }
 
-/** The disk of a machine whose program is a process, which writes to real files. */
 class ProcessDisk extends SimulatedDisk {
   private readonly faults: DiskFaults;
   private readonly filledBy = new Set<object>();

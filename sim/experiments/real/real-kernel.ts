@@ -24,7 +24,6 @@ export class RealKernel extends EventQueue implements Kernel {
   private untilUs = Infinity;
   private isActing = false;
   private isOver = false;
-  /** The error that an event threw before `run` was called. */
   private failure: unknown;
   private timer: NodeJS.Timeout | null = null;
   private turn: NodeJS.Immediate | null = null;

@@ -102,7 +102,6 @@ export class RealMachine {
     return this.isUp ? this.perform : null;
   }
 
-  /** Whether the program has joined the cluster, and serves clients. */
   get isIn(): boolean {
     return this.membership === "in" && this.clients !== null;
   }
@@ -146,7 +145,6 @@ export class RealMachine {
     if (this.env !== null) this.begin(this.env);
   }
 
-  /** Tells the program to hand over its data and exit. */
   leave(): void {
     if (this.membership !== "in" || this.clients === null) return;
     this.membership = "leaving";

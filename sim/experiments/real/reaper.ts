@@ -6,7 +6,6 @@ import { builtModule } from "../../engine/files/package-files.ts";
 
 /** Ensures that no process or folder of a run outlives the simulator, even if the simulator is killed. */
 export interface Reaper {
-  /** Registers a folder to remove when the run ends. */
   keep(folder: string): void;
   started(id: number): void;
   ended(id: number): void;

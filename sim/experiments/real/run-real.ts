@@ -18,7 +18,6 @@ export interface RealRun extends PossiblePlan {
    * @param isAborted called from time to time; if it returns true, the run rejects with an AbortedError
    */
   run(isAborted: () => boolean): Promise<Replay>;
-  /** Runs the same plan in the simulator, for comparison. */
   simulate(): Promise<Outcome>;
 }
 

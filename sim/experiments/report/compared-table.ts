@@ -16,7 +16,6 @@ import { INDENT, paragraph } from "../../campaign/report/text/wrap.ts";
 const EXAMPLES_MAX = 8;
 
 export interface ComparedOptions<J extends Job> {
-  /** The command that shows the difference of one seed. */
   readonly commandOf: (job: J, seed: number) => string;
   readonly isPartial: boolean;
 }

@@ -11,7 +11,6 @@ import { visible } from "../../campaign/report/text/visible.ts";
 import { hanging, wrapList } from "../../campaign/report/text/wrap.ts";
 import { renderViolation } from "../../campaign/report/run/certificate.ts";
 
-/** A run that has ended, or the error that prevented it. */
 export type RealResult = { readonly outcome: Outcome } | { readonly error: string };
 
 type WhyExpected = (violation: Violation) => string | null;

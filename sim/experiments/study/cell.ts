@@ -60,7 +60,6 @@ export interface SeedResult {
   readonly windowSeconds?: number;
   /** How the system behaved near the end of the run. Missing if the run could not be finished. */
   readonly ending?: RunTail;
-  /** The operations that the policy rejected as not supported. */
   readonly unsupported?: readonly string[];
   readonly evidence?: RunEvidence | undefined;
   readonly isOverBudget?: boolean;

@@ -76,7 +76,6 @@ export interface Elimination {
   readonly value: number | null;
   /** The number of runs in which the measured interval, such as a recovery, never ended. Omitted if zero. */
   readonly endlessCount?: number;
-  /** The operations of the workload that the policy does not support. */
   readonly unsupported?: readonly string[];
   /** A violated guarantee or missing evidence, as a phrase that follows the name of the candidate. */
   readonly failure?: string;
@@ -84,7 +83,6 @@ export interface Elimination {
   readonly isCertain: boolean;
 }
 
-/** The paired difference between the mean costs of two candidates. */
 export type CostDifference = (policy: string, other: string) => Estimate;
 
 const WORST_FIRST: readonly BoundOutcome[] = ["missed", "no-evidence", "undecided", "met"];
@@ -140,7 +138,6 @@ export function searchCheapest(
   };
 }
 
-/** Judges a candidate by its own rows alone. */
 export function judgeCandidate(study: Study, rows: readonly StudyRow[]): BoundsJudgement {
   const exclusion = exclusionOf(rows);
   const bounds = exclusion === null ? study.bounds.map((bound) => judgeBound(study, bound, rows)) : [];

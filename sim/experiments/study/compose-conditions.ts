@@ -124,7 +124,6 @@ const BESIDE_CLUSTER: ReadonlySet<unknown> = new Set([
   "application",
 ]);
 
-/** Applies settings to a scenario. Fields that they do not mention stay the same. */
 function set(scenario: Fields, part: unknown): Fields {
   if (part === undefined) return scenario;
   if (!isMapping(part)) return { ...scenario, cluster: part };
@@ -156,7 +155,6 @@ function merged(base: unknown, part: unknown): unknown {
   return isMapping(base) && isMapping(part) ? { ...base, ...part } : part;
 }
 
-/** The entry of each axis from which a scenario was composed. */
 type Origins = Readonly<Record<"setting" | "cluster" | "network" | "faults" | "workload", Entry>>;
 
 /**

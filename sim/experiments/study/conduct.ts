@@ -30,7 +30,6 @@ export interface Broken {
   readonly first: { readonly condition: string; readonly seed: number };
 }
 
-/** Summarizes the guarantees and violations of every candidate, in the order of the study. */
 export function conductsOf(report: StudyReport): Conduct[] {
   return report.policies.map((policy) => {
     const rows = report.rows.filter((row) => row.policy === policy);

@@ -24,7 +24,6 @@ export interface StudyReport {
   readonly seeds: number;
   /** Whether the study was stopped before it had run all seeds. */
   readonly isInterrupted: boolean;
-  /** The names of the candidates: policies, with their settings. */
   readonly policies: readonly string[];
   readonly conditions: readonly string[];
   readonly measures: readonly string[];

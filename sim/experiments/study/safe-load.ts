@@ -151,7 +151,7 @@ export async function bisectRate(
     const middle = Number(Math.sqrt(low * high).toPrecision(precision < 0.02 ? 5 : 3));
     const isNarrow = high <= low * (1 + precision);
     if (isNarrow && passed !== null && failed !== null) break;
-    // The ends are tried last, and only if needed: the highest rate is the most expensive run.
+    // Try the lowest and highest rates last, and only if needed, because a run at the highest rate is the most expensive.
     const rate: number = isNarrow ? (passed === null ? from : to) : middle;
     const verdict = await tryRate(rate);
     if (verdict === true) passed = rate;

@@ -121,7 +121,10 @@ function isQueueGrowing(origin: NonNullable<Scenario["origin"]>, endings: readon
   );
 }
 
-/** Whether the window is too short to see warmed values expire. A warm-up loads all of them at about the same time. */
+/**
+ * Whether the measurement window ends before the values loaded during the warm-up expire. They would all expire at about the same
+ * time.
+ */
 function hidesExpiry({ application, workload }: Scenario, endings: readonly RunTail[]): boolean {
   const { ttl = 0, warm = false, reads } = application ?? {};
   if (warm !== false || reads === "direct" || (workload.warmUpMs ?? 0) === 0) return false;

@@ -140,7 +140,6 @@ export type StudyInput = z.infer<typeof studySchema>;
 /** What a study compares: a policy with settings. */
 export interface StudyCandidate {
   readonly name: string;
-  /** The policy with its parameters. */
   readonly policy: string;
   /** The name of the settings, or `ONLY` if the study has none. */
   readonly setting: string;
@@ -152,7 +151,6 @@ export interface StudyCondition {
   readonly network: string;
   readonly faults: string;
   readonly workload: string;
-  /** The name of the sweep, in a study with sweeps. */
   readonly sweep?: string;
   readonly point?: string;
   /** The scenario for each setting, by the setting's name. */
@@ -173,7 +171,6 @@ export interface Study {
   readonly sweeps?: readonly Sweep[];
   readonly safeLoad?: SafeLoadOptions | undefined;
   readonly measures: readonly string[];
-  /** The name of the candidate with which the others are compared. */
   readonly baseline: string;
   readonly seeds: number;
   /** The number of fresh seeds for confirming the winner. Default: as many as the study ran. */
@@ -187,7 +184,6 @@ export interface Study {
 
 export type ConditionParts = Omit<StudyCondition, "scenarios">;
 
-/** Whether a bound applies to a condition. */
 export function isAbout(
   { within }: Bound,
   { cluster, network, faults, workload, sweep }: ConditionParts,
@@ -219,7 +215,6 @@ export function scenarioName(
   ]);
 }
 
-/** Every scenario of a study, by its name. */
 export function scenariosOf({ conditions }: Pick<Study, "conditions">): Map<string, Scenario> {
   return new Map(
     conditions.flatMap((condition) =>

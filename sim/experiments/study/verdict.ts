@@ -1,4 +1,3 @@
-/** Decides whether an estimate meets a bound, and estimates how many seeds an open question needs. */
 import { bestOf, type Bound, meets, worstOf } from "../../engine/check/measures/bounds.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { withCalibrationError } from "./model-error.ts";

@@ -9,7 +9,6 @@ import { type Estimate, NO_ESTIMATE } from "./statistics.ts";
 export const YEARLY_MEASURES: readonly string[] = ["availability", "read-availability", "write-availability"];
 export const YEAR_SECONDS = 365 * 24 * 3600;
 
-/** One measure of one candidate under one condition. */
 export interface YearPart {
   readonly availability: Estimate;
   /** The mean number of requests in a run. `seconds` is the mean length of its measurement window. */

@@ -47,7 +47,6 @@ export interface EtcdOperation extends Omit<RecordedOperation, "f" | "input" | "
   readonly returnUs: number;
 }
 
-/** A change that a watcher observed. */
 export interface EtcdChange extends Pick<EtcdStep, "key" | "value"> {
   readonly f: "put" | "delete";
   readonly revision: number;

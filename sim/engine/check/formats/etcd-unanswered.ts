@@ -74,7 +74,6 @@ function hasLeases({ then }: EtcdRequest): boolean {
 
 interface Seen {
   readonly revision: number;
-  /** When the first operation that saw the value returned. */
   readonly returnUs: number;
 }
 

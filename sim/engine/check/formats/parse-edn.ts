@@ -41,7 +41,6 @@ export function parseEdn(text: string, firstLine: number): Data {
   return value;
 }
 
-/** The first form of a text, and what follows it. */
 export interface FirstForm {
   /** @throws HistoryProblem if the form is not a valid EDN value */
   value(): Data;

@@ -1,4 +1,3 @@
-/** The beginning of a text, and a stream that still yields the whole text. */
 export interface PeekedText {
   readonly beginning: string;
   readonly text: AsyncGenerator<string>;

@@ -1,4 +1,3 @@
-/** Observations that parsers collect about a history while they read it. */
 export interface Remarks {
   /** The number of nemesis events. */
   nemesisEventCount: number;

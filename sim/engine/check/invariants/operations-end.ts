@@ -61,7 +61,10 @@ export const operationsEnd: Invariant = defineInvariant({
   },
 });
 
-/** For a system with one fixed deadline, extends shorter client deadlines to it, because the machine never learns of them. */
+/**
+ * If the system has one fixed deadline, extends shorter client deadlines to that length, because machines never learn of the
+ * shorter ones.
+ */
 function withKnownDeadlines({ history, plan, recovery }: RunRecord): Operation[] {
   if (recovery?.hasOneDeadline !== true) return [...history];
   return history.map((operation) => {
@@ -116,8 +119,8 @@ function shortfallOf(operation: Operation, run: RunRecord): string | null {
 }
 
 /**
- * Whether the operation must succeed. In a plan with fixed phases each final operation has one attempt, which must succeed unless
- * the network delayed a message for long during it.
+ * Whether an operation is required to succeed. In a plan without `progress`, each operation after the settle phase gets one
+ * attempt. That attempt must succeed, unless the network delayed a message for a long time while it ran.
  */
 function isDemanded(
   { id, callUs, returnUs }: Operation,
@@ -145,6 +148,7 @@ function isExcused(
   return nextCrashUs !== undefined && nextCrashUs <= Math.min(returnUs, dueUs);
 }
 
+/** When each machine crashed, in ascending order. */
 function crashTimes(run: RunRecord): Map<string, number[]> {
   const times = new Map<string, number[]>();
   for (const [incarnationId, us] of run.crashedAtUs) {

@@ -77,7 +77,6 @@ function countComparedKeys(run: RunRecord, isWaived: IsWaived): Evidence {
 }
 
 interface Moment {
-  /** The machines that were up at this time. */
   readonly holders: readonly Holder[];
   readonly atUs: number;
   readonly when: string;
@@ -133,7 +132,6 @@ interface State {
   readonly entry: ReplicaEntry | undefined;
 }
 
-/** Returns the record of a key on each machine that must agree on it. */
 function statesOf(
   copies: ReadonlyMap<string, ReplicaEntry>,
   up: readonly Holder[],

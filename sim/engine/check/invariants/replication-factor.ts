@@ -35,7 +35,6 @@ export const replicationFactor = defineInvariant({
   },
 });
 
-/** Returns the last write of each key that must still have a value when the run ends. */
 export function survivingWrites(run: RunRecord): Operation[] {
   const allowanceUs = expiryAllowanceUs(run);
   return [...byKey(run.history).values()].flatMap(

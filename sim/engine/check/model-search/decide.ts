@@ -9,7 +9,10 @@ export type Decision = (
       readonly kind: "unknown";
       /** Which search budget ran out. */
       readonly lacks: "steps" | "memory";
-      /** The operation whose return the search had reached, and the number of configurations that it held. */
+      /**
+       * The operation whose return the search had reached when it gave up. `frontierSize` is how many candidate linearizations it
+       * held then.
+       */
       readonly operation: number;
       readonly frontierSize: number;
     }

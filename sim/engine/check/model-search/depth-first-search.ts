@@ -15,7 +15,6 @@ interface Entry {
   readonly at: number;
   readonly operation: number;
   readonly isReturn: boolean;
-  /** For a call, the entry of its return, if it has one. */
   end: Entry | null;
   previous: Entry | null;
   next: Entry | null;
@@ -36,7 +35,6 @@ export function createDepthFirstSearch({ automaton, operations }: SearchProblem)
   const { kinds, calls: optionalCalls } = optionalKinds(operations);
   const memory = createMemory(operations, optionalCalls.length);
   const path: { readonly entry: Entry; readonly state: number }[] = [];
-  /** The number of completed operations that are not linearized yet. */
   let missing = operations.filter((operation) => !isOptional(operation)).length;
   let state = automaton.initial;
   let entry = head.next;

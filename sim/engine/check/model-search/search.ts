@@ -1,6 +1,5 @@
 import type { Automaton } from "./automaton.ts";
 
-/** The history of one object, prepared for a search. */
 export interface SearchProblem {
   readonly automaton: Automaton;
   /** The operations in call order. */
@@ -8,7 +7,6 @@ export interface SearchProblem {
 }
 
 export interface SearchedOperation {
-  /** The call's number in the automaton. */
   readonly call: number;
   readonly callAt: number;
   /**
@@ -31,9 +29,8 @@ export type SearchOutcome =
 
 /** A deterministic search that can be paused and resumed. */
 export interface Search {
-  /** The number of transitions tried so far. */
   readonly steps: number;
-  /** The operation whose return the search has reached, and the number of configurations that it holds. */
+  /** How far the search has come: the operation whose return it has reached, and how many candidate linearizations it holds. */
   readonly progress: { readonly operation: number; readonly size: number };
   /** The estimated memory of the search, without that of the automaton; see held-bytes.ts. */
   heldBytes(): number;

@@ -120,7 +120,6 @@ const READS: ReadonlySet<string> = new Set(["read", "get"]);
 
 function createUnwrittenShapes(): UnwrittenShapes {
   const written = new Set<Shape>();
-  /** The line of the first read that returned each shape. */
   const read = new Map<Shape, number>();
   return {
     note({ f, input, output, line }) {

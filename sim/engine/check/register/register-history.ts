@@ -83,8 +83,8 @@ export function toRegisterHistory(
 }
 
 /**
- * Finds the first operation of a conflict that saw nil when a value may have expired. Such a conflict proves nothing if nil is
- * treated as an ordinary value, because the algorithm then allows nil only as the initial value.
+ * Returns the first conflicting operation that saw nil at a time when a value may have expired. Such a conflict is no proof of a
+ * violation: when nil is treated as an ordinary value, the algorithm allows it only as the initial value.
  */
 export function findPerhapsExpired(
   { operations, recordedOf }: RegisterHistory,
@@ -171,8 +171,8 @@ function baseOf(
 ): Omit<Operation, "kind"> {
   const { process, key, line, result, ttlMs } = recorded;
   const own = times?.get(recorded);
-  // If the call was delayed, shorten the TTL by as much. Without timestamps any amount of time may pass between two lines, so the
-  // value may expire at once.
+  // If `timesInOrder` delayed the call, shorten the TTL by as much. Without timestamps, any amount of time may pass between two
+  // lines, so the value may expire at once.
   const lateMs =
     own === undefined ? Number.POSITIVE_INFINITY : Math.ceil(own.callUs - (recorded.callUs ?? 0)) / 1000;
   return {

@@ -1,6 +1,5 @@
 import { createTimerQueue, type QueueEntry } from "@phyxius/clock/timer-queue";
 
-/** A closed interval of time. */
 export interface Span {
   readonly fromUs: number;
   readonly untilUs: number;

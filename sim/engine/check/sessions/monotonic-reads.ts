@@ -28,7 +28,6 @@ interface Seen {
 
 function findReversal({ key, sessions, writeOf }: KeySessions): Counterexample | null {
   for (const session of sessions) {
-    /** The most recently written value that this client has read so far. */
     let newest: Seen | null = null;
     /** Earlier reads that do not yet strictly precede the current read. A call at the instant of a return counts as concurrent. */
     let pending: readonly Seen[] = [];

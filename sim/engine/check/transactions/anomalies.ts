@@ -11,7 +11,6 @@ export type DirectAnomaly =
   | "future-read"
   | "lost-update";
 
-/** An anomaly that can be detected without the dependency graph. */
 export interface DirectFinding {
   readonly anomaly: DirectAnomaly;
   readonly key: number;
@@ -26,7 +25,6 @@ export interface DirectFindings {
   add(anomaly: DirectAnomaly, key: number, transactions: readonly number[], summary: DirectSummary): void;
   /** The number of findings of each anomaly. */
   readonly counts: ReadonlyMap<DirectAnomaly, number>;
-  /** The first few findings of each anomaly. */
   readonly kept: readonly DirectFinding[];
 }
 

@@ -17,5 +17,6 @@ export const ORDERS: readonly Order[] = ["none", "process", "realtime"];
 export interface Cycle {
   readonly anomaly: CycleAnomaly;
   readonly order: Order;
+  /** The graph edges of the cycle, in path order. */
   readonly edges: readonly number[];
 }

@@ -14,7 +14,10 @@ export interface SameKey {
 export interface ListOrder {
   /** For each element, the part that appended it, or `NOBODY`, `SEVERAL`, or `REPEATED` for a duplicate of an earlier element. */
   readonly writers: Int32Array;
-  /** The index of the first element that is aborted, that nobody wrote, and that is a duplicate. `Infinity` if there is none. */
+  /**
+   * The index of the list's first element that an aborted transaction appended. `unwrittenAt` and `repeatedAt` are the same for
+   * an element that nobody wrote and for a duplicate. Each is `Infinity` if there is no such element.
+   */
   readonly abortedAt: number;
   readonly unwrittenAt: number;
   readonly repeatedAt: number;

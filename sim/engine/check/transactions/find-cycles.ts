@@ -32,9 +32,7 @@ export function findCycles(component: Component): Cycle[] {
 }
 
 interface Found {
-  /** The index of the anomaly in `CYCLE_ANOMALIES`. */
   readonly rank: number;
-  /** The edges of the cycle, as indexes into the component. */
   readonly path: readonly number[];
 }
 

@@ -2,7 +2,6 @@ import type { Data } from "../formats/recorded-history.ts";
 import { at } from "./columns.ts";
 import { FOUND_LIST, FOUND_NOTHING, FOUND_OTHER_LIST, type TransactionLog } from "./transaction-log.ts";
 
-/** The list that a read returned: the first `length` elements of `data`. */
 export interface FoundList {
   readonly data: Int32Array;
   readonly length: number;

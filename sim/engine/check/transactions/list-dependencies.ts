@@ -138,7 +138,7 @@ class ListLinker {
       length === 0 ? NONE : this.ownerOf(this.evidence.listOrders[key]?.writers[length - 1] ?? NONE);
     if (writer !== NONE && writer !== reader) addEdge(graph, writer, reader, WR, key);
     const next = nextOwners[key]?.[length] ?? NONE;
-    // A read that ends with the reader's own append adds nothing to the ww edges.
+    // If the list ends with the reader's own append, the write-write edges already order the reader.
     if (writer === reader) return;
     if (next === NONE) push((lastReaders[key] ??= createColumn(4)), reader);
     else if (next !== reader) {

@@ -2,7 +2,6 @@ import type { PlaceGraph } from "./place-graph.ts";
 import type { Reachability } from "./reachability.ts";
 import type { WritePair } from "./write-pairs.ts";
 
-/** A decision on which write of a pair comes first. */
 export interface Choice {
   readonly pair: WritePair;
   readonly isOneFirst: boolean;

@@ -12,7 +12,6 @@ export class RegisterStore {
   private readonly versions: Versions;
   private readonly instants: Instants;
   private readonly phase: Uint8Array;
-  /** The current version of each key. */
   private readonly current: Int32Array;
   /** For each version, the number of transactions that still have to read it. */
   private readonly missing: Int32Array;
@@ -60,12 +59,10 @@ export class RegisterStore {
     return this.undo.length;
   }
 
-  /** The unfinished transaction that began first, or -1. */
   first(): number {
     return this.after(this.head);
   }
 
-  /** The unfinished transaction that began next after the given one, or -1. */
   after(each: number): number {
     const next = this.next[each] as number;
     return next === this.head ? -1 : next;
@@ -113,7 +110,10 @@ export class RegisterStore {
     return false;
   }
 
-  /** Whether a transaction writes a key that it has not read. Only then could another writer go first. */
+  /**
+   * Whether a transaction makes a blind write: it writes a key without having read it. Only then could another writer of the key
+   * go first.
+   */
   writesBlindly(each: number): boolean {
     return this.findKey(each, (key) => !this.hasRead(each, this.current[key] as number)) !== -1;
   }

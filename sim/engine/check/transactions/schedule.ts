@@ -32,7 +32,6 @@ const CHANCE_COST = 20;
 /** How many more transactions are examined after a candidate has been found. */
 const LOOKED_MAX = 64;
 
-/** Why a transaction cannot proceed. */
 interface Wait {
   readonly for: number;
   /** An ordering that would resolve the wait, or null if the wait is unavoidable. */

@@ -20,7 +20,6 @@ export function shownData(value: Data, elementsMax = ELEMENTS_SHOWN_MAX): string
   return `[${value.length > shown.length ? "... " : ""}${shown.join(" ")}]`;
 }
 
-/** Formats the value of a read or write, without its key. */
 export function shownNumber(log: TransactionLog, part: number): string {
   return shownData(valueOf(log, part));
 }

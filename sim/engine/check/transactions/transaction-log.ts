@@ -39,7 +39,6 @@ export interface TransactionLog {
   readonly kinds: Column;
   readonly keys: Column;
   readonly values: Column;
-  /** The transaction of each part. */
   readonly owners: Column;
   readonly keyNames: readonly Data[];
   /** The longest list read from each key, not counting reads that contradict earlier ones. */
@@ -47,7 +46,6 @@ export interface TransactionLog {
   readonly otherLists: readonly Int32Array[];
   readonly otherListKeys: readonly number[];
   readonly numbers: ValueNumbers;
-  /** The initial value of each register. */
   readonly initial: Data;
 }
 

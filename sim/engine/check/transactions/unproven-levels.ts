@@ -50,7 +50,10 @@ function without(
   return { ...report, levels };
 }
 
-/** The dependency graph omits reads whose writer is ambiguous, so only a serial order can prove those reads correct. */
+/**
+ * Tries to prove the levels by finding a serial order. This is needed if some reads have several possible writers, because the
+ * dependency graph omits such reads.
+ */
 function withSerialOrder(
   report: TransactionReport,
   log: TransactionLog,

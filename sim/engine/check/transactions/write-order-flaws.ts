@@ -9,7 +9,6 @@ import type { Component } from "./split-components.ts";
 import type { WritePair } from "./write-pairs.ts";
 import type { Evidence } from "./evidence.ts";
 
-/** The indexed reads and writes of some transactions, and their dependency graph. */
 export interface LinkedTransactions {
   readonly evidence: Evidence;
   readonly graph: DependencyGraph;
@@ -122,7 +121,7 @@ function explainFlaw(
 ): WriteOrderFlaw {
   const { instants } = places;
   if (conflict === null) return { anomaly: MILDEST[instants], order, cases: [], inferences: [] };
-  /** The number of edges before each forced choice. `choices` maps each added edge to the choice that added it. */
+  /** For each forced choice, the number of edges that the graph had before it. */
   const lengths: number[] = [];
   const choices = new Map<number, number>();
   for (const [place, choice] of forced.entries()) {
@@ -174,7 +173,6 @@ function addChoiceEdge(graph: DependencyGraph, { pair, isOneFirst }: Choice, { r
   return graph.from.length - 1;
 }
 
-/** A view of a graph with only its first `length` edges. */
 function cut({ nodeCount, from, to, kind }: PlaceGraph, length: number) {
   return { nodeCount, from: { ...from, length }, to: { ...to, length }, kind: { ...kind, length } };
 }

@@ -15,7 +15,6 @@ import { createFindings, FINDINGS_MAX, showOperations } from "./workload.ts";
 export interface BankOptions extends SearchBudget {
   /** The initial balances, or their total. Defaults to the total of the first read. */
   readonly initial?: Data | undefined;
-  /** Whether transfers may overdraw an account. */
   readonly allowsOverdraft?: boolean | undefined;
 }
 

@@ -243,7 +243,6 @@ interface Log {
 
 interface Place {
   readonly offset: number;
-  /** The first operation that showed the value at this offset. */
   readonly operation: RecordedOperation;
   /** The operation whose send of the value to this offset was acknowledged. */
   sender?: RecordedOperation;

@@ -61,7 +61,6 @@ interface State {
   /** A bit for each indeterminate transfer that is applied. */
   readonly used: bigint;
   readonly usedCount: number;
-  /** The number of transfers picked for the current read. */
   readonly pickCount: number;
   readonly balances: readonly number[] | null;
   /** The account whose indeterminate transfers are to be tried next, or -1. */
@@ -90,7 +89,6 @@ class TransferSearch {
   private readonly optional: readonly Transfer[];
   private readonly openReads: OpenFinder;
   private readonly openTransfers: OpenFinder;
-  /** The states that wait to be expanded, by their cost. */
   private readonly byCost = new Map<number, State[]>();
   private readonly seen = new Set<string>();
   private cheapest = 0;

@@ -23,13 +23,10 @@ export interface BankTransfer {
 /** The operations of one bank, in call order. */
 export interface Bank {
   readonly accounts: readonly string[];
-  /** The initial balances, if the user gave them. */
   readonly initial: Balances | null;
-  /** Amounts whose sum is the total that every read must have. */
+  /** The amounts that add up to the bank's total, which the balances of every read must match. */
   readonly total: readonly Data[];
-  /** The reads that returned balances. */
   readonly reads: readonly BankRead[];
-  /** All transfers, including failed ones. */
   readonly transfers: readonly BankTransfer[];
   /** The names of other operations that may have taken effect. */
   readonly otherNames: readonly string[];

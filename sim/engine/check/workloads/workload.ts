@@ -7,7 +7,6 @@ import type {
   TransactionReport,
 } from "../transactions/transaction-report.ts";
 
-/** The wording for a guarantee that is not an isolation level. */
 export interface Guarantee {
   /** The verdict for a correct history, such as "eventually consistent". */
   readonly verdict: string;
@@ -21,7 +20,6 @@ export interface Guarantee {
 export interface Workload extends Guarantee {
   /** A noun phrase for the workload, which the report prints after "judged as". */
   readonly name: string;
-  /** Whether `check` uses an initial value. */
   readonly hasInitial: boolean;
   /**
    * @param operations the operations on one key, in call order

@@ -12,7 +12,6 @@ import { type FaultSpec, windowOf } from "../scenario/scenario-faults.ts";
 import { minorityOf, promisedDriftPpm, type Scenario } from "../scenario/scenario.ts";
 import { hasOutsiders } from "../../contract/members.ts";
 
-/** A fault that was drawn from the scenario, but omitted from the plan. */
 export interface DroppedFault {
   readonly fault: Fault;
   readonly reason: "budget.forgetting" | "budget.clockSkew" | "already-down";
@@ -92,7 +91,7 @@ export function withOverBudget(plan: Plan, scenario: Scenario): Plan {
 }
 
 interface SpecDraws extends Pick<FaultDraws, "seed" | "draw" | "crashpoints" | "steps"> {
-  /** The swarm intensity: the fraction of the ranges of counts, lengths and strengths to use. */
+  /** This seed's intensity for the fault kind, from 0 to 1: the fraction of the ranges of counts, lengths and strengths to use. */
   readonly share: number;
   readonly bursts: readonly Round[];
 }

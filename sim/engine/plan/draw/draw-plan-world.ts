@@ -236,7 +236,6 @@ function withKeyNames(keys: readonly string[], others: readonly string[]): strin
   return keys.map(renameOf(keys, NUMBERED.keys, others));
 }
 
-/** Renames the machines everywhere in a scenario. */
 function withMachineNames(scenario: Scenario, others: readonly string[]): Scenario {
   const { cluster, network, changes, faults } = scenario;
   const rename = renameOf(cluster.machines, NUMBERED.machines, others);

@@ -14,11 +14,9 @@ export interface SampledWorkload {
   readonly scenario: Scenario;
   readonly sampling: Sampling;
   readonly requests: TraceExcerpt;
-  /** Each key's share of the requests. */
   readonly shares: readonly number[];
 }
 
-/** The thresholds that limit how much a machine stores. */
 const CAPACITIES: ReadonlySet<string> = new Set(["recordsMax", "bytesMax", "stubsMax", "hintsMax"]);
 
 /** @param machineOf returns the first machine that stores a key */

@@ -15,12 +15,10 @@ export interface TermCall {
   readonly afterMs?: number;
 }
 
-/** The calls of one client, in order. */
 export type TermSession = readonly [During["stage"], ...TermCall[]];
 
 export interface KeyRotation {
   next(): string;
-  /** The last keys that were handed out, newest first. */
   latest(count: number): string[];
 }
 

@@ -48,7 +48,6 @@ export function checkScenarioChanges(
   ];
 }
 
-/** Checks that enough members remain throughout the changes of a scenario. */
 export function checkMembersStay(cluster: Plan["cluster"], changes: Scenario["changes"]): ContentProblem[] {
   const moves = checkMoves(cluster, changes);
   return moves.length > 0 ? moves : checkLostMachines(cluster, changes);

@@ -1,4 +1,3 @@
-/** Checks of `cluster` that scenarios and plans have in common. */
 import type { Plan } from "../../contract/plan.ts";
 import { checkName, problem } from "./load-names.ts";
 import type { ContentProblem } from "./load-problem.ts";

@@ -9,7 +9,6 @@ interface Frame {
   readonly isList: boolean;
   /** The keys seen so far in this object, or null for an array. */
   readonly names: Set<string> | null;
-  /** The key or index of the member that is being read. */
   part: string | number;
   partOffset: number;
 }

@@ -128,7 +128,6 @@ export function checkDistinct(path: Path, names: readonly string[]): ContentProb
   );
 }
 
-/** Checks a list of names. Each must be known and occur once. */
 export function checkNames(
   path: Path,
   names: readonly string[],
@@ -145,12 +144,10 @@ export function problem(path: Path, message: string): ContentProblem {
   return { path, at: "value", message };
 }
 
-/** Like `checkName`, for the key of a mapping. */
 export function checkKey(path: Path, what: string, key: string, known: readonly string[]): ContentProblem[] {
   return checkName(path, what, key, known).map((finding) => ({ ...finding, at: "key" }));
 }
 
-/** Checks a list of machines, each of which may be named once. */
 export function checkMachines(
   path: Path,
   names: readonly string[],

@@ -90,7 +90,6 @@ function checkSystem({ system, policy }: Plan, { systems }: KnownNames): Content
   ];
 }
 
-/** The invariant of a regression must be among those that the plan checks. */
 function checkRegression({ regression, invariants }: Plan): ContentProblem[] {
   if (regression === undefined) return [];
   return checkName(["regression", "invariant"], "invariants of the plan", regression.invariant, invariants);
@@ -112,7 +111,7 @@ function checkFaults(plan: Plan, given: KnownNames): ContentProblem[] {
   return found.length > 0 ? found : checkForgetting(plan);
 }
 
-/** Two terms with one id would send the same operations twice. */
+/** Rejects `term` faults that share an id, because they would send the same operations twice. */
 function checkTermIds({ faults }: Plan): ContentProblem[] {
   const ids = new Map<string, number>();
   return faults.flatMap((fault, index) => {

@@ -59,7 +59,6 @@ function withAdvice(finding: ContentProblem): ContentProblem {
   return { ...finding, message };
 }
 
-/** Returns a problem if the file is not a plan, or has an unsupported version. */
 function checkFormat(value: unknown): ContentProblem | null {
   const format = valueAt(value, ["format"]);
   if (format === undefined && valueAt(value, ["story"]) !== undefined) {

@@ -25,7 +25,6 @@ export interface ContentProblem {
   readonly isVoid?: true;
 }
 
-/** The parsed content of a file, with a way to find the position of each part. */
 export interface ParsedSource {
   readonly value: unknown;
   /** The position of a part of the content. If it does not exist, that of the nearest part around it. */

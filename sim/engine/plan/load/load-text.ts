@@ -3,7 +3,6 @@ import { jsonFlaw, jsonSource, positionAt } from "./load-json.ts";
 import { pathText, type Problem, type ParsedSource } from "./load-problem.ts";
 import { readYaml } from "./load-yaml.ts";
 
-/** Describes the kind of file that is being read, for messages. */
 export interface FileKind {
   /** The kind of file with its article, such as "a scenario". */
   readonly what: string;

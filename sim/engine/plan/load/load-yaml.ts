@@ -12,7 +12,6 @@ import {
 import { DEPTH_MAX, FLAWS } from "./load-json.ts";
 import { pathText, type Path, type Position, type ParsedSource } from "./load-problem.ts";
 
-/** A syntax error. Its position is known, but its path may not be. */
 export interface SyntaxProblem {
   readonly position: Position;
   readonly path: string;

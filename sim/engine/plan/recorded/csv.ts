@@ -7,9 +7,7 @@ export interface CsvRecord {
 }
 
 export interface CsvReader {
-  /** Returns the records that end within this piece. */
   push(piece: string): CsvRecord[];
-  /** Returns the record that was still open at the end of the file. */
   end(): CsvRecord[];
 }
 

@@ -2,7 +2,6 @@
 export interface RecordedTrace {
   readonly count: number;
   readonly keys: readonly string[];
-  /** For each row, the index of its key. */
   readonly keyOf: Uint32Array;
   /** For each row, the index of its kind in WORKLOAD_KINDS. Null if the trace has no such column. */
   readonly kindOf: Uint8Array | null;

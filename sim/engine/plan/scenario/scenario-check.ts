@@ -273,7 +273,6 @@ function checkPhases({ phases, workload, cluster }: Scenario): ContentProblem[] 
   return found;
 }
 
-/** The largest number of keys that a run may have. */
 function keysMax({ keys, trace, clients, operations }: Scenario["workload"]): number {
   return trace === undefined ? keys.length : clients * operations;
 }

@@ -46,13 +46,11 @@ export interface FaultSpec {
   readonly between?: Range | undefined;
   /** When the fault begins, in milliseconds since the start of the run. */
   readonly at?: Range | undefined;
-  /** The protocol step that the fault waits for. */
   readonly when?: WhenSpec | undefined;
   /** The machines and zones that the fault may hit, for the kinds that have this field. */
   readonly among?: readonly string[] | undefined;
   readonly from?: string | undefined;
   readonly to?: string | undefined;
-  /** The two sides of a partition. */
   readonly sides?: readonly (readonly string[])[] | undefined;
   /** The release with which machines restart, for the kinds that support that. */
   readonly release?: string | undefined;

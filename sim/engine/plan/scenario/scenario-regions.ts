@@ -31,7 +31,6 @@ export type Regions = z.infer<typeof scenarioRegions>;
 
 export type RegionalNetwork = Omit<NetworkOptions, "zones"> & { readonly regions?: Regions };
 
-/** The names of the regions, in the order in which the matrix first mentions them. */
 export function regionNames({ roundTrips }: Regions): string[] {
   return [...new Set(Object.entries(roundTrips).flatMap(([from, row]) => [from, ...Object.keys(row)]))];
 }
@@ -42,7 +41,6 @@ export function roundTripMs({ roundTrips }: Regions, from: string, to: string): 
   return entry(from, to) ?? entry(to, from);
 }
 
-/** The cluster with a zone for each region, if it has no zones of its own. */
 export function inRegions<Cluster extends { machines: string[]; zones?: Record<string, string[]> }>(
   cluster: Cluster,
   regions: Regions | undefined,

@@ -6,7 +6,6 @@ const column = z.union([z.string().min(1).max(200), z.int().min(1).max(1000)]);
 
 export const ROWS_MAX = 100_000;
 
-/** A recorded trace of requests for clients to repeat. */
 export const scenarioTrace = z
   .strictObject({
     file: z
@@ -66,7 +65,6 @@ export const scenarioTrace = z
     "A recorded trace: which operations, on which keys, and when. Times keep their proportions and fill the run.",
   );
 
-/** The recorded trace of a scenario, with its rows once they have been read. */
 export type ScenarioTrace = z.infer<typeof scenarioTrace> & {
   readonly recording?: RecordedTrace | undefined;
 };

@@ -49,7 +49,6 @@ const scenarioPopularity = z
 
 export type Popularity = z.infer<typeof scenarioPopularity>;
 
-/** The operations and the popularity of keys in a workload that was observed in production. */
 export interface WorkloadProfile {
   readonly mix: TwitterCluster["mix"];
   readonly popularity: Popularity;

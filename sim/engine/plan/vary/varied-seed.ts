@@ -3,7 +3,6 @@
  * number for each successive variation. So the seed alone is enough to draw any plan again.
  */
 export interface SeedParts {
-  /** The seed of the original plan. */
   readonly first: number;
   /** The number of each variation, from 1 to 127, in the order in which they are applied. */
   readonly variations: readonly number[];

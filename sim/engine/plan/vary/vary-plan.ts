@@ -49,7 +49,6 @@ interface Source {
 
 type Varied = Partial<Pick<Plan, "clients" | "operations" | "faults">>;
 
-/** How many operations `sameKey` moves to another operation's key. */
 const MOVED = 3;
 
 /** Picks an operation, and moves the operations nearest in time to its key, so that they conflict. */
@@ -76,7 +75,7 @@ function oneMoreOperation(plan: Plan, { draw, crowded }: Source): Varied {
   return { clients: [...clients, client], operations: operations.toSpliced(place, 0, { ...added, key }) };
 }
 
-/** Adds a fault from the other plan. A leader term replaces the term with the same id. */
+/** Adds a fault from the other plan. A `term` fault replaces the term with the same id. */
 function oneMoreFault({ faults }: Plan, { draw, other }: Source): Varied {
   const others = other().faults;
   if (others.length === 0) return {};
@@ -111,7 +110,7 @@ function otherFaults(_plan: Plan, { other }: Source): Varied {
 
 function otherOperations(plan: Plan, { other }: Source): Varied {
   const { clients, operations } = other();
-  // Leader terms have their own clients, so take the other plan's clients too.
+  // `term` faults have their own clients, so take the other plan's clients too.
   return plan.faults.some(isTerm) ? { clients, operations } : { operations };
 }
 

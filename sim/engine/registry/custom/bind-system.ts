@@ -155,7 +155,6 @@ function typeOf(described: unknown): string | null {
   return typeof type === "string" ? type : null;
 }
 
-/** What a machine runs: the file of a system and the name of a variant, which is empty if there are none. */
 export interface OwnBuild {
   readonly file: string;
   readonly own: OwnSystem;

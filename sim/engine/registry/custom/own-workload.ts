@@ -5,7 +5,6 @@ import { describeError } from "../../text/describe-error.ts";
 import { isData } from "./own-answer.ts";
 import { type OwnOperation, type OwnSystem, SystemFileError } from "./own-system.ts";
 
-/** Creates the clients of a user's system. They choose its operations by weight. */
 export function createOwnWorkload(
   file: string,
   own: Pick<OwnSystem, "operations" | "isKeyed" | "audit" | "progress">,

@@ -30,8 +30,8 @@ import {
 
 const RARE_COUNT_MAX = 3;
 /**
- * Some steps, such as those at startup, never recur. After this fraction of its time window, a fault chooses a new target if the
- * current one has not occurred in the second half of the run so far.
+ * After this fraction of its time window, a fault chooses a new target step if the current one has not occurred in the second
+ * half of the run so far. Some steps, such as those at startup, never recur.
  */
 const PATIENCE = 0.3;
 
@@ -72,8 +72,8 @@ function createBusiestMatcher({ effect, startMs }: AimedFault): Matcher {
 }
 
 /**
- * Lowers the chance of hitting a disk or log step. One event-loop turn often has several, and hitting any of them has the same
- * effect.
+ * The factor that lowers the chance of injecting a fault at a disk or log step. One event-loop turn often has several such steps,
+ * and a fault at any of them has the same effect.
  */
 const WITHOUT_MESSAGE = 0.25;
 

@@ -15,7 +15,6 @@ interface MachineState {
   isUp: boolean;
   /** 1 for its first incarnation, 2 for all later ones. */
   incarnation: number;
-  /** The health status that this machine sees for each peer. */
   readonly health: Map<string, string>;
   /** The current state of each state machine that the system reports, by its name. */
   readonly aspects: Map<string, string>;
@@ -88,7 +87,6 @@ export class BehaviourRecorder {
     this.moveTo(hasChanged ? this.rehash(state) : this.clusterHash, type);
   }
 
-  /** Records that a message of this kind was sent in the current state. */
   sent(kind: string): void {
     this.moveTo(this.clusterHash, kind);
   }

@@ -23,7 +23,6 @@ export interface ActiveFault {
 }
 
 export interface ScriptFaults {
-  /** The faults that have started, and those that wait for a step of the protocol. */
   readonly all: Fault[];
   /** The faults that the script itself has started, each with the stack of the code that did. */
   readonly own: ReadonlyMap<Fault, Error>;
@@ -32,7 +31,6 @@ export interface ScriptFaults {
   start(...faults: readonly Fault[]): ActiveFault;
   /** Starts a fault of the scenario, which only `stopAll` can end early. */
   startInBackground(fault: Fault): void;
-  /** Ends the script's own faults that match. */
   stopWhere(matches: (fault: Fault) => boolean): void;
   stopAll(): void;
 }
@@ -41,7 +39,6 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
   const { kernel, world } = simulation;
   const all: Fault[] = [];
   const own = new Map<Fault, Error>();
-  /** The events that each active fault has scheduled. */
   const active = new Map<Fault, Scheduled[]>();
 
   function start(fault: Fault): void {

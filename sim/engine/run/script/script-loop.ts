@@ -73,7 +73,6 @@ const describe = (step: ScriptStep): string => `  ${step.what} ${placeOf(step)}`
 
 export class ScriptLoop {
   readonly kernel: Kernel;
-  /** The first error of the script or of one of its timers. */
   failure: ScriptFailure | null = null;
   isOver = false;
   /** When the script ended. The kernel runs in slices, so `run` may return later. */
@@ -86,7 +85,6 @@ export class ScriptLoop {
   openAssertions = 0;
   /** Describes what the script evidently forgot to await, if its open work did not settle. */
   unawaited: string | null = null;
-  /** Describes the calls and timers that were still open at the end. */
   unsettled: string[] = [];
   readonly warnings = new Set<string>();
   /** Setup functions that run before the script starts. Each returns its teardown function. */

@@ -74,7 +74,6 @@ export async function virtualGlobals(
   };
 }
 
-/** Returns an object's methods, keyed by the names of their guards. */
 function methodsOf(prefix: string, owner: object): Functions {
   const entries = Object.getOwnPropertyNames(owner).map((name): [string, unknown] => [
     `${prefix}.${name}`,

@@ -22,7 +22,6 @@ export class Leaders {
   private readonly simulation: Simulation;
   private latest: string | undefined;
   private deposed: string | undefined;
-  /** The latest term that each machine has led. */
   private readonly terms = new Map<string, number>();
 
   constructor(simulation: Simulation) {

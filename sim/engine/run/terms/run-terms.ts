@@ -21,7 +21,6 @@ interface SharedTermState {
   readonly remaining: TermFault[];
   readonly leaders: Leaders;
   readonly patience: ElectionTimeout;
-  /** Notifies the current term that an operation has succeeded. */
   onSuccess?: () => void;
   /** Describes when the last term ended, such as "3 messages after n2 became leader". */
   moment: string;

@@ -7,8 +7,8 @@ import type { Simulation } from "../simulation.ts";
 import type { Roles } from "./leaders.ts";
 
 /**
- * The pause before a client's next call. Most checkers treat a call at the exact time of a response as concurrent, excusing a
- * stale read.
+ * The pause between a response and the client's next call. Without it, most checkers would treat the two operations as
+ * concurrent, and excuse a stale read.
  */
 const TURNAROUND_MS = 0.001;
 

@@ -13,7 +13,6 @@ export interface HardwareClock {
   readonly isTrue: boolean;
   /** Called after each change of the clock's rate or offset. There is only one listener. */
   onChange: () => void;
-  /** The reading of the monotonic track at a given virtual time. */
   monoUsAt(us: number): number;
   /** The current reading of the wall track, in microseconds since the start of the run. */
   wallUs(): number;

@@ -24,7 +24,6 @@ export interface ClockOwner {
   /** The hardware clock's monotonic reading when this incarnation started. */
   readonly monoStartUs: number;
   readonly processor: Processor;
-  /** Reports an error that the system's code threw outside of any promise. */
   reportError(error: unknown): void;
   /** Counts an action attempted by an incarnation that has already ended. */
   countGhost(): void;

@@ -133,9 +133,7 @@ export class SimulatedDisk {
   readonly files: FileTree;
   /** When the last blocking sync ends. */
   blockedUntilUs = 0;
-  /** The size limit for all files together. */
   capacityBytes = Infinity;
-  /** Incremented when the machine gets another disk. */
   private number = 1;
   /**
    * Saved disk images: backups, keyed by the fault that made them, and disks of earlier clusters, keyed by how often that cluster
@@ -159,7 +157,6 @@ export class SimulatedDisk {
   private isFull = false;
   private failure = 0;
   private powerLossCount = 0;
-  /** The work in progress, followed by the queued work. */
   private works: Work[] = [];
   /** Calls that arrived during a replacement, and run when it is done. Null if no replacement is in progress. */
   private later: (() => void)[] | null = null;

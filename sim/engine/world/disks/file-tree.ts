@@ -4,7 +4,7 @@ import type { Attributes, StoredFile } from "./stored-file.ts";
 /** The file system's journal commit interval, as on a typical Linux system. Older directory changes are durable. */
 const COMMITTED_US = 5_000_000;
 
-/** Marks a preinstalled file or folder that has been removed. */
+/** A marker for a file or folder that was on the disk from the start and has been removed. */
 export const GONE = Symbol("gone");
 
 export type Entry = StoredFile | Folder;
@@ -31,11 +31,9 @@ export interface Renaming {
 
 /** Receives notifications of changes as they happen, like inotify. */
 export interface FileObserver {
-  /** Called after an entry's content or attributes have changed. */
   modified(entry: Entry): void;
   /** Called just before directory entries change. */
   renaming(renamings: readonly Renaming[]): void;
-  /** Called after bytes were written to a file. */
   written?(file: StoredFile): void;
   synced?(file: StoredFile): void;
   /**
@@ -49,7 +47,6 @@ export interface FileObserver {
 interface Change {
   readonly atUs: number;
   readonly renamings: readonly Renaming[];
-  /** Whether the change moves or removes a folder. */
   readonly displacesFolder: boolean;
   readonly undo: () => void;
 }
@@ -134,7 +131,6 @@ export class FileTree {
     };
   }
 
-  /** Makes all current directory entries durable. */
   makeSafe(): void {
     this.unsafe = [];
   }
@@ -156,14 +152,12 @@ export class FileTree {
       this.numberCount = Math.max(this.numberCount, attributes.number);
   }
 
-  /** The total length of all files that have a name. */
   usedBytes(): number {
     let bytes = 0;
     for (const { length } of filesIn(this.root)) bytes += length;
     return bytes;
   }
 
-  /** The first file with this name, in any folder. */
   fileNamed(name: string): StoredFile | undefined {
     const [file] = filesIn(this.root, name);
     return file;

@@ -35,7 +35,6 @@ export class StoredFile extends DiskFile {
   private before: Uint8Array | null = null;
   /** The shortest length since the file was last durable. At least this many bytes survive any crash. */
   private shortest = 0;
-  /** The byte ranges written since the file was last durable. */
   private dirty: Span[] = [];
   private readonly holes: Hole[] = [];
 

@@ -23,7 +23,6 @@ function clockEffect<Fault extends MachineFault>(clockFault: (fault: Fault) => C
   };
 }
 
-/** Rejects a clock fault in a scenario that has no clock skew budget. */
 function checkSkewBudget(kind: string, { clockSkewMs }: Setting): readonly FieldProblem[] {
   if (clockSkewMs > 0) return [];
   const message =

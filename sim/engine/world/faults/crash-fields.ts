@@ -37,7 +37,6 @@ export function wantsDisk(fields: DiskSpec | Crash): boolean {
   return "disk" in fields ? fields.disk === "kept" : fields.keepsDisk === true;
 }
 
-/** The `FaultKind` members shared by faults that keep one machine down. */
 export const crashEffect = {
   forgets: (fault: MachineFault & Crash, cluster: FaultyCluster) =>
     isForgetting(fault, cluster) ? [fault.machine] : [],

@@ -82,7 +82,6 @@ export const crashPoint = machineFault({
     ...amongShape,
   },
   fields: {
-    /** The name of a crash point in the system's code. */
     point: z.string().min(1).max(128),
     /** The machine crashes the n-th time that it reaches the point, where n is this number. */
     hits: z.number().int().min(1).max(HITS_MAX),

@@ -47,7 +47,6 @@ export const slowDisk = machineFault({
     factor: factorRange.prefault("10..1000").describe("How many times as long a sync takes."),
   },
   fields: {
-    /** The factor by which all of the disk's operations are slowed down. */
     factor: delayFactor,
   },
   impairsNetwork: true,

@@ -52,7 +52,6 @@ export interface FaultContext extends FaultWindow, Setting {
   /** The machines to choose from, for kinds that affect a single machine. Never empty. */
   readonly targets: readonly string[];
   readonly crashpoints: readonly string[];
-  /** The names of the releases other than the present one. Default: none. */
   readonly releases?: readonly string[] | undefined;
   readonly draw: Draw;
   /** How many faults have been drawn from this scenario entry before, counted across all seeds. Default: 0. */
@@ -79,7 +78,6 @@ export interface FaultStep {
   readonly run: (world: World) => void;
 }
 
-/** The effect of a fault on a machine's clock. */
 export interface ClockFault extends ClockError {
   readonly machine: string;
   /** True if the wall clock keeps its error after the fault. */
@@ -108,9 +106,7 @@ export interface FaultKind<Spec, Fault extends FaultWindow> {
    * How long the fault lasts by default, as a share of the time in which it may happen. Default: 0.05 to 0.3.
    */
   readonly usualShare?: Range;
-  /** Validates the scenario fields beyond what the schema can express. */
   checkSpec?(spec: Spec & CommonSpec, setting: Setting): readonly FieldProblem[];
-  /** Validates the plan fields beyond what the schema can express. */
   checkFault?(fault: Fault): readonly FieldProblem[];
   readonly machinesMin: number;
   draw(spec: Spec, context: FaultContext): Fault;
@@ -135,7 +131,6 @@ export interface FaultKind<Spec, Fault extends FaultWindow> {
   readonly needsPrograms?: boolean;
   /** Whether the fault affects only the database behind the system under test. */
   readonly needsOrigin?: boolean;
-  /** Returns the fault's effect on a clock, for kinds that have one. */
   clockFault?(fault: Fault): ClockFault;
   /** True if the fault's effect depends on its exact times, so that it cannot wait for a protocol step. */
   readonly isTimed?: boolean;

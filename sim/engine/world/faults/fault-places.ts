@@ -8,7 +8,6 @@ export const PLACE_FIELDS = ["among", "from", "to"] as const;
 
 const placeName = z.string().min(1).max(64);
 
-/** The scenario field `among`, for fault kinds that affect a single machine. */
 export const amongShape = {
   among: z
     .union([placeName, z.array(placeName).min(1).max(1000)])
@@ -21,7 +20,6 @@ export interface AmongSpec {
   readonly among?: readonly string[] | undefined;
 }
 
-/** The scenario fields `from` and `to`, for fault kinds that affect links. */
 export const linksShape = {
   from: placeName
     .optional()

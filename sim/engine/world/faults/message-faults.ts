@@ -156,7 +156,6 @@ export const slowLink = defineFault({
   stop: (world, fault) => world.network.lift(fault),
 });
 
-/** Returns the first pair of machines, in the given order, whose link matches. */
 function firstLink(machines: readonly string[], matches: (from: string, to: string) => boolean) {
   for (const from of machines) {
     const to = machines.find((machine) => machine !== from && matches(from, machine));

@@ -54,7 +54,6 @@ const faultSchema = z.strictObject({
    */
   left: z.array(machineName).min(1),
   right: z.array(machineName),
-  /** The machine that both sides of a `bridge` reach. */
   bridge: machineName.optional(),
   /** Makes the partition flap: it is active in the first half of each period, and healed in the second. */
   periodMs: periodMillis.optional(),
@@ -94,7 +93,6 @@ function beyondReach(ring: readonly string[]): Matches {
   };
 }
 
-/** The number of machines on the left side of a partition of this shape. */
 function leftCountOf(shape: Shape, machineCount: number, random: number): number {
   switch (shape) {
     case "halves":
@@ -112,7 +110,6 @@ function leftCountOf(shape: Shape, machineCount: number, random: number): number
   }
 }
 
-/** The periods in which the partition is active. */
 export function cutsOf({ startMs, endMs, periodMs }: Partition): FaultWindow[] {
   if (periodMs === undefined) return [{ startMs, endMs }];
   const cuts: FaultWindow[] = [];

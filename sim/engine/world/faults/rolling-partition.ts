@@ -13,7 +13,6 @@ const faultSchema = z.strictObject({
   machines: z.array(machineName).min(1).max(1000),
   /** A machine that reaches all others throughout. */
   bridge: machineName.optional(),
-  /** How long each machine is cut off. */
   periodMs: periodMillis,
 });
 

@@ -15,7 +15,6 @@ const role = z.enum(["leader", "deposed", "peer", "rival"]);
 const faultSchema = z.strictObject({
   kind: z.literal("term"),
   ...faultWindow,
-  /** The name by which operations refer to this term. */
   id: termId,
   /** The term follows the leader of this key. */
   key: z.string().min(1).max(1024),

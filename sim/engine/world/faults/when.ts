@@ -38,7 +38,6 @@ export const changeWhenSchema = whenSchema
   .omit({ machine: true, lastsMs: true })
   .extend({ withinMs: whenSchema.shape.lastsMs });
 
-/** The step that a fault or a membership change waits for. */
 export type Awaited = Pick<When, StepVerb | "number"> & { readonly machine?: string };
 
 /** Converts the `when` fields to a step pattern. Returns null unless they set exactly one verb. */

@@ -59,7 +59,6 @@ export class ClaimLedger implements ComparedClaims {
 
 export type ClaimsByKind = ReadonlyMap<ClaimKind, ComparedClaims>;
 
-/** Copies the results from before `untilUs`. */
 export function claimsUntil(claims: ClaimsByKind, untilUs: number): ClaimsByKind {
   return new Map(
     Array.from(claims, ([kind, compared]) => [

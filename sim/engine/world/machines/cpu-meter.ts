@@ -15,19 +15,16 @@ export interface CpuMeter {
   /** The CPU time that a client's call costs before it is handled. */
   callUs(f: string, input: unknown): number;
   answer(output: unknown): void;
-  /** Calls `transmit` when the frame leaves the machine. */
   send(to: string, frame: Uint8Array, transmit: Transmit): void;
   append(bytes: number): void;
   sync(): void;
   /** Wraps the disk port so that syncs wait for the machine's event loop. */
   paced(disk: DiskPort): DiskPort;
-  /** Drops the frames that have not been sent yet. */
   crash(): void;
 }
 
 export type CreateCpuMeter = (processor: Processor, lane: number) => CpuMeter;
 
-/** Returns a factory for the CPU meters of one run, which may share cores. */
 export function createCpuMeters(
   kernel: Kernel,
   costs: CpuCosts,

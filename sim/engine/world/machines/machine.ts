@@ -21,12 +21,10 @@ import type { WorldSockets } from "../sockets/sockets.ts";
 import { type JournalNote, type MachineEnv, withDisk, withSockets } from "./machine-env.ts";
 
 export interface MachineObserver {
-  /** Starts the system in a new incarnation. */
   boot(env: MachineEnv): void;
   crashed(machine: string, incarnation: number): void;
   /** Sends SIGTERM to the program of a machine. Returns false if the machine runs none. */
   terminate?(machine: string): boolean;
-  /** The background processes that the system runs on a machine now. */
   processes(machine: string): readonly string[];
   /** All background processes of the system, on any machine and under any subject. */
   readonly allProcesses: readonly string[];
@@ -51,13 +49,11 @@ export interface Machine extends Endpoint {
   /** The number of actions that were dropped because their incarnation had ended. */
   readonly ghostCount: number;
   readonly processor: Processor;
-  /** The machine's CPU meter, or null if the plan has no CPU costs. */
   readonly cpu: CpuMeter | null;
   readonly hardware: HardwareClock;
   readonly disk: SimulatedDisk;
   /** @param release the release to run from now on; by default the previous one */
   start(release?: string): void;
-  /** Gives later incarnations a name that the machine has not had before. */
   rename(): void;
   /** Ends the incarnation of the machine. It always loses its memory. */
   crash(options?: CrashOptions): void;

@@ -96,7 +96,7 @@ export class Processor {
     this.isFree = false;
   }
 
-  /** Charges for work that the running event has done. Returns when that work ends. */
+  /** Charges CPU time for work that the running event has done. Returns the time at which that work ends. */
   spend(us: number): number {
     const { kernel } = this;
     this.usedUs += us;

@@ -6,7 +6,7 @@ export class SharedCores {
     this.freeAtUs = Array.from({ length: count }, () => 0);
   }
 
-  /** Books a core for work that is ready at that time. Returns when the work ends. */
+  /** Books a core for `us` of work that can start at `readyUs`. Returns the time at which the work ends. */
   run(readyUs: number, us: number): number {
     if (us === 0) return readyUs;
     const { freeAtUs } = this;

@@ -6,7 +6,6 @@ import { type Endpoint, type Link, linkLabel } from "./link.ts";
 /** The most bits flipped in one frame. Any good checksum detects this many, but a weak one sometimes misses them. */
 export const FLIPS_MAX = 3;
 
-/** The identities of a link's choices: whether a frame is damaged, in how many bits, and in which. */
 export interface CorruptionSites {
   readonly happens: Site;
   readonly count: Site;

@@ -26,7 +26,6 @@ const STEPS_MAX = 200;
 const SLACK = 1e-8;
 
 export interface WeightedLatency {
-  /** The part's weight, relative to those of the other parts. */
   readonly weight: number;
   readonly model: SimpleLatency;
 }

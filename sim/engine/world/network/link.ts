@@ -38,7 +38,7 @@ export interface Link {
   corrupt: number;
   delayFactor: number;
   addedUs: number;
-  /** The probability that a message takes longer, and by how much at most. */
+  /** The probability that a message gets an extra delay. `jitterUs` is the longest such delay. */
   jitter: number;
   jitterUs: number;
   /** The link's bandwidth, or Infinity if it is unlimited. */
@@ -51,17 +51,16 @@ export interface Link {
   lastDueUs: number;
   /** The quantile that determined the latency of the last message. */
   lastQuantile: number;
-  /** The latest arrival of an ordered message that no condition can change any more. */
+  /** The latest arrival time among the ordered messages whose arrival is final, because no fault can change it any more. */
   lastSettledDueUs: number;
   /** Messages in flight whose arrival may still change with the conditions. Add to it with {@link addFlight}. */
   flights: Flight[];
-  /** When there are this many flights, those that can no longer change are removed. */
+  /** When `flights` reaches this length, the messages whose arrival time is final are removed from it. */
   flightsMax: number;
-  /** Messages that a clog holds back, in the order of their arrival. Add to it with {@link addHeld}. */
+  /** The messages that a `clog` fault holds back, in the order of their arrival. Add to the list with {@link addHeld}. */
   held: Scheduled[];
 }
 
-/** The identities of the less frequent choices on a link. */
 export interface OtherSites {
   readonly loss: Site;
   readonly duplicate: Site;
@@ -86,7 +85,7 @@ export interface Flight {
 }
 
 const FLIGHTS_MAX_FIRST = 64;
-/** All links without flights share this list. Nothing may write to it. */
+/** An empty list that links share until they have a message in flight. It must never be modified. */
 const NO_FLIGHTS: Flight[] = [];
 const NO_HELD: Scheduled[] = [];
 
@@ -147,7 +146,6 @@ export function addHeld(link: Link, event: Scheduled): void {
   else link.held.push(event);
 }
 
-/** Draws the extra delay that jitter adds to a message. */
 export function jitterUsOf(link: Link, chooser: Chooser, cause: Cause, ordinal: number): number {
   if (link.jitter <= 0) return 0;
   const quantile = chooser.quantile(otherSitesOf(link).jitter, cause, ordinal);

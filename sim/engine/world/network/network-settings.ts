@@ -61,7 +61,6 @@ export const networkSchema = z.strictObject({
 
 export type NetworkOptions = z.infer<typeof networkSchema> & { readonly zones?: Zones | undefined };
 
-/** The settings of one link, after all overrides. */
 export interface LinkSettings {
   readonly sample: LatencySampler;
   readonly loss: number;
@@ -78,7 +77,6 @@ type Overrides = NonNullable<NetworkOptions["crossZone"]>;
 /** Overrides with the latency function, which is created once and shared by all links. */
 type Rule = Omit<Overrides, "latency"> & { readonly sample?: LatencySampler | undefined };
 
-/** Returns a function that finds the settings of a link by the names of its machines. */
 export function linkSettings(
   machines: readonly string[],
   { zones, crossZone, links = [], ...base }: NetworkOptions,

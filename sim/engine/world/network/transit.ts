@@ -18,6 +18,7 @@ export function machineLane(lane: number): number {
 
 export interface Departure {
   readonly quantile: number;
+  /** Returns milliseconds for the quantile. */
   readonly sample: LatencySampler;
   readonly extraUs: number;
   /** If true, the message keeps its order with the other ordered messages on its link. */
@@ -66,7 +67,6 @@ export class Transit {
     return link.idleFromUs;
   }
 
-  /** Sends a message or a reset on its way, and schedules its arrival. */
   depart(
     link: Link,
     { quantile, sample, extraUs, isOrdered, tie, leavesUs, first, cause, arrive }: Departure,
@@ -90,7 +90,6 @@ export class Transit {
     return event;
   }
 
-  /** Records a transit that takes at least `longUs`. */
   noteJourney(fromUs: number, arrival: Scheduled): void {
     if (arrival.due - fromUs >= this.longUs) this.late.set(arrival, fromUs);
   }
@@ -111,7 +110,6 @@ export class Transit {
     return merged;
   }
 
-  /** Holds an arrival on a clogged link until the clog ends. */
   hold(link: Link, arrive: () => void): void {
     const { kernel } = this;
     // Held messages come before everything else that is due at the same moment, link by link.

@@ -72,7 +72,6 @@ export class BackgroundQueue {
     this.slowdown = slowdown;
   }
 
-  /** An origin that is down drops all queries. */
   setDown(isDown: boolean): void {
     this.isDown = isDown;
     if (!isDown) return;

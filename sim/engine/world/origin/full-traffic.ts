@@ -17,7 +17,6 @@ export interface OriginSampling {
 export interface FullTraffic {
   /** Counts a sampled query that represents `weight` real ones. */
   note(nowUs: number, weight: number, patienceUs: number | undefined): void;
-  /** Advances the queue to the given time, and returns it. */
   queueAt(nowUs: number): BackgroundQueue;
 }
 

@@ -3,9 +3,7 @@ import { latencySampler, latencySchema } from "../network/latency.ts";
 
 export const ORIGIN_CONCURRENCY_MAX = 100_000;
 
-/** The database behind the system under test, as a plan describes it. */
 export const originSchema = z.strictObject({
-  /** The number of queries that the origin serves at once. */
   concurrency: z.int().min(1).max(ORIGIN_CONCURRENCY_MAX),
   serviceTime: latencySchema,
   /** How many queries may wait. Default: any number. */

@@ -15,7 +15,6 @@ export interface Query {
   readonly weight?: number | undefined;
   /** In a sampled run: after how long the caller will give up, if ever. */
   readonly patienceUs?: number;
-  /** Called when a worker takes the query. */
   readonly onStart?: () => void;
   /** Called in an event of its own, unless the query was abandoned and the origin dropped it. */
   readonly onEnd: (failure: OriginFailure | null) => void;

@@ -34,12 +34,10 @@ export class SocketImpairments {
     return Math.max(0, ...this.matching(from, to).map((each) => each.breaks ?? 0));
   }
 
-  /** The rate at which `to` reads from `from`, or Infinity if no fault limits it. */
   readBytesPerSecond(from: string, to: string): number {
     return Math.min(...this.matching(from, to).map((each) => each.readBytesPerSecond ?? Infinity), Infinity);
   }
 
-  /** The idle timeout of connections between two machines, or Infinity if there is none. */
   idleUsMax(from: string, to: string): number {
     return Math.min(...this.matching(from, to).map((each) => each.idleUsMax ?? Infinity), Infinity);
   }

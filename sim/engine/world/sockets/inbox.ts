@@ -17,7 +17,6 @@ interface Waiting {
 
 export interface InboxOptions {
   readonly lane: number;
-  /** Runs the program as soon as its machine is free. */
   readonly enter: (work: () => void) => void;
   readonly read: (item: Item) => void;
   /** The rate at which the program reads, or Infinity if no fault limits it. */
@@ -96,7 +95,6 @@ export class Inbox {
     return { kind: "bytes", bytes: item.bytes.subarray(0, SLOW_BYTES) };
   }
 
-  /** How long the program takes to read the item. */
   private busyUs(item: Item): number {
     if (item.kind !== "bytes") return 0;
     return Math.ceil((Math.min(countOf(item.bytes), SLOW_BYTES) * 1_000_000) / this.options.bytesPerSecond());

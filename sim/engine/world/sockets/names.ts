@@ -4,7 +4,6 @@ import type { Endpoint } from "../network/link.ts";
 import { ANYWHERE, machinesAt, type Places } from "../network/places.ts";
 import type { SocketProblem } from "./port.ts";
 
-/** The effect of a fault on the DNS lookups of all machines. */
 export interface NamingImpairment {
   /** Probability that a look-up fails, after the longest time that it may take. */
   readonly fails?: number;
@@ -41,7 +40,6 @@ export class Names {
   private readonly places: Places;
   private readonly byAddress = new Map<string, Endpoint>();
   private readonly addresses = new Map<string, string>();
-  /** The addresses of machines before they were moved. */
   private readonly former = new Map<string, string>();
   private readonly assigned = new Set<string>();
   /** Former addresses that now belong to another host, which refuses connections. */
@@ -65,7 +63,6 @@ export class Names {
     this.impairments.delete(owner);
   }
 
-  /** Makes a name resolve to these machines from now on. */
   group(name: string, machines: readonly string[]): void {
     this.groups.set(name, machines);
   }

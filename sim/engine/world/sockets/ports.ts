@@ -63,7 +63,6 @@ export class Ports {
     );
   }
 
-  /** Removes all listeners of a machine, because its program has ended. */
   clear(endpoint: Endpoint): void {
     for (const [key, [first]] of this.listeners) {
       if (first?.host.endpoint === endpoint) this.listeners.delete(key);
@@ -92,7 +91,6 @@ export class Ports {
   }
 }
 
-/** Whether a listener bound to `at` accepts connections to `address`. */
 export function covers(at: ListenAddress, address: string): boolean {
   if (at.address === address) return true;
   if (!isAnyAddress(at.address)) return false;
@@ -100,7 +98,6 @@ export function covers(at: ListenAddress, address: string): boolean {
   return at.address === "0.0.0.0" ? !isIpv6 : isIpv6 || at.isOnlyIpv6 !== true;
 }
 
-/** Whether a listener accepts connections to all addresses of its machine. */
 export function isAnyAddress(address: string): boolean {
   return address === "0.0.0.0" || address === "::" || address === "";
 }

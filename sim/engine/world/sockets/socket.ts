@@ -78,7 +78,6 @@ export class SimulatedSocket implements Socket, FlowEnd {
     return this.inbox.hasBytes;
   }
 
-  /** Connects the two sides. From now on, written bytes are sent. */
   attach(peer: SimulatedSocket, out: Flow): void {
     this.peer = peer;
     this.out = out;

@@ -256,7 +256,6 @@ export class WorldSockets {
     return socket;
   }
 
-  /** The name of the machine on the other side. */
   private nameAt({ remote, host }: SimulatedSocket): string {
     return this.names.machineAt(remote.address, host.endpoint)?.id ?? remote.address;
   }

@@ -11,7 +11,6 @@ export interface Sums {
 }
 
 export interface TimedWork {
-  /** The amount of each kind of work, keyed by its index in `names`. */
   readonly amounts: ReadonlyMap<number, number>;
   readonly us: number;
   readonly weight: number;

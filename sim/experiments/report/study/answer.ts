@@ -19,9 +19,7 @@ import { riskText } from "./risks.ts";
 /** The conclusion of a study, with which its report begins in every format. */
 export interface StudyConclusion {
   readonly headline: string;
-  /** The deciding numbers, and what the recommended policy gives up. */
   readonly reasons: readonly string[];
-  /** The verdict on each other policy. */
   readonly others: readonly string[];
 }
 

@@ -80,7 +80,10 @@ function pairsOf(dominances: readonly Dominance[], lossOf: LossOf): Outperforman
   );
 }
 
-/** Lists the measures in which the better policies always win. If there are none, it says "one or more of" the others. */
+/**
+ * Lists the measures in which the better policies always win. If no measure always applies, lists all that sometimes do, after
+ * "one or more of".
+ */
 function measuresText(measures: readonly string[], { by }: Outperformance): string {
   const common = measures.filter((name) => by.every((own) => own.includes(name)));
   return common.length > 0
@@ -88,7 +91,10 @@ function measuresText(measures: readonly string[], { by }: Outperformance): stri
     : `one or more of ${listed(measures.filter((name) => by.flat().includes(name)))}`;
 }
 
-/** Merges pairs that fit in one sentence: first the winners over the same policy, then the policies that lose to the same winners. */
+/**
+ * Merges results that can share a sentence. It first groups the policies that beat the same policy, and then those that lose to
+ * the same group.
+ */
 function merged(pairs: readonly Outperformance[]): Outperformance[] {
   const join = (
     all: readonly Outperformance[],

@@ -20,7 +20,6 @@ import { legend } from "./table.ts";
 import { type BrokenRun, brokenRunOf, brokenTexts, replayOf } from "./violations.ts";
 
 export interface ShownRuns {
-  /** The study's file, as commands name it. */
   readonly studyFile: string;
   /** The path of a run's HTML page, relative to the study's page. Null if none was written. */
   readonly pageOf: (run: BrokenRun) => string | null;
@@ -90,7 +89,6 @@ function frontSection({ measures, conditions }: StudyReport): string {
 <div id="front"></div><p class="quiet" id="front-text" role="status"></p></section>`;
 }
 
-/** Renders each policy's guarantees, whether it kept them, and which other invariants it violated. */
 function promisesSection(conducts: readonly Conduct[]): string {
   const { title, lines, remarks } = promiseTexts(conducts);
   const table = htmlTable({
@@ -187,7 +185,6 @@ function brokenSection(report: StudyReport, { studyFile, pageOf }: ShownRuns): s
   return `<section class="card" id="broken"><h2>What breaks</h2>${rows.length === 0 ? nothing : table}</section>`;
 }
 
-/** The data from which the page's script draws the trade-off plot. */
 function dataOf({ measures, rows }: StudyReport, conducts: readonly Conduct[]): unknown {
   const promises = new Map(conducts.map((conduct) => [conduct.policy, shortPromise(conduct)]));
   return {

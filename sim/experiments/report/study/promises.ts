@@ -81,7 +81,6 @@ function brokenText(all: readonly Broken[]): string {
   return texts.join(", ");
 }
 
-/** The strongest guarantee of a policy, in a few words. */
 export function shortPromise({ commitments }: Conduct): string {
   const [first] = commitments;
   return first === undefined ? "nothing" : promisesText([first]);

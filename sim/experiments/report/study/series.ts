@@ -66,7 +66,6 @@ export interface NotedTable extends SeriesTable {
   readonly notes: readonly string[];
 }
 
-/** Builds one table for each measure that the series plots. */
 export function tablesOf(series: Series): SeriesTable[] {
   const { label, policies, points, at } = series;
   return measuresOf(series).map((measure) => ({

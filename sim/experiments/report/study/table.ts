@@ -81,7 +81,6 @@ function seriesLines(series: Series, { style, width }: Page): string[] {
   });
 }
 
-/** Renders each policy's guarantees beside its name, or below it if the names are long. */
 function promiseLines({ title, lines, remarks }: PromiseTexts, { style, width }: Page): string[] {
   const names = lines.map(({ policy }) => visible(policy));
   const longest = Math.max(...names.map((name) => name.length));
