@@ -24,7 +24,7 @@ export interface LoadTurns {
 const TAKE = "load-turn";
 const END = "load-over";
 
-/** Each request for a turn removes up to this many expired turns of other keys. */
+/** Each request for permission to load a key also removes up to this many expired permissions of other keys. */
 const EXPIRED_REMOVED_MAX = 4;
 
 interface TurnRequest {

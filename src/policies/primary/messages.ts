@@ -14,7 +14,10 @@ export interface Ask {
   readonly attempt: number;
   /** The incarnation of the primary that should execute the request. A later incarnation cannot know whether it was executed. */
   readonly life: number;
-  /** For swap and fill: the version that the key must have, or null if it must be absent. */
+  /**
+   * For a compare-and-set (`swap`) or for storing a loaded value (`fill`): the version that the key must have, or null if it must
+   * be absent.
+   */
   readonly expected: string | null;
 }
 
@@ -24,7 +27,7 @@ export type PrimaryReply =
    * highest forgotten counter.
    */
   | { readonly outcome: "done"; readonly version: string | null; readonly forgotten?: number }
-  /** A swap or fill did not find the expected version, or a touch found no value. */
+  /** A conditional write did not find the expected version, or a TTL change found no value. */
   | { readonly outcome: "differs"; readonly version: string | null }
   | { readonly outcome: "full" }
   /** The write may have been executed already, but will not be executed from now on. */

@@ -35,7 +35,10 @@ export class Fence {
     this.raised = { group, since: this.membership.configuration };
   }
 
-  /** The nodes inside the fence, or null if it is not raised. All others are outside, even those that this node has never met. */
+  /**
+   * The nodes that stay in contact, or null if no nodes are excluded. All other nodes are excluded, even those that this node has
+   * never met.
+   */
   group(): readonly string[] | null {
     return this.raised?.group ?? null;
   }
@@ -50,7 +53,7 @@ export class Fence {
     this.liftCallbacks.push(callback);
   }
 
-  /** For a node outside the fence, returns the last epoch that it may learn of. Returns null for all other nodes. */
+  /** For an excluded node, returns the last epoch that it may learn of. Returns null for all other nodes. */
   epochFor(node: string): number | null {
     const { raised } = this;
     return raised === null || raised.group.includes(node) ? null : raised.since.epoch;

@@ -4,7 +4,10 @@ import type { Membership } from "../membership/membership.ts";
 import type { SettleRequest } from "../../base/messages.ts";
 import type { PullHost } from "./pull-host.ts";
 
-/** Handles a settle request from tombstone collection: stores the newer records, and responds once they are durable. */
+/**
+ * Handles a peer's request to confirm tombstones before they are collected: stores the newer records, and responds once they are
+ * durable.
+ */
 export function answerSettle(
   { rpc, store, catchUp, incarnations, hooks, takeOver, evictions }: PullHost,
   membership: Pick<Membership, "epoch" | "ownersOf">,

@@ -30,7 +30,7 @@ export function createHealthProcess(
     const { wallMs } = clock.now();
     const checked: CheckedNode[] = [];
     const { nodes } = state.swap((current) => {
-      // `withMutations` is several times faster than `update`.
+      // Use `withMutations`, which is several times faster than a series of `update` calls.
       const changed = current.nodes.withMutations((draft) => {
         for (const [nodeId, place] of peers) {
           const node = draft.get(nodeId);

@@ -12,7 +12,10 @@ export interface Settled extends HeldVersion {
 /** The map is split into parts, because growing one map of 100,000 entries blocks for 10 ms or more. */
 const PARTS = 64;
 
-/** The latest settled record of each key, in insertion order. Each operation takes O(1), without long pauses. */
+/**
+ * For each key, the latest record that all replicas have confirmed, in insertion order. Each operation takes O(1), without long
+ * pauses.
+ */
 export class SettledRecords {
   private parts: Map<string, Settled>[] = [];
   /** All entries in insertion order, including some that were deleted or replaced since. */

@@ -60,7 +60,7 @@ class TombstoneCollector {
   /** The limit on records dropped in one step. The clock is checked after every `togetherMax` of them. */
   private readonly droppedMax: number;
   private readonly togetherMax: number;
-  /** The clock is also checked after skipping this many records that were replaced since they were settled. */
+  /** The clock is also checked after skipping this many records that were replaced after all replicas had confirmed them. */
   private readonly replacedMax: number;
   private readonly steps: ShortSteps;
   private readonly early: EarlyEnd;
@@ -147,7 +147,10 @@ class TombstoneCollector {
     return expireAtMs + (place + 0.5) * timing.graceMs <= nowMs || (isEarly && this.early.isDue(place));
   }
 
-  /** Counts the records that should have been settled or dropped by now, had all replicas been reachable in recent rounds. */
+  /**
+   * Counts the records that should have been confirmed by all replicas or dropped by now, had all replicas been reachable in
+   * recent rounds.
+   */
   private countLate(): number {
     const { timing, state, hooks, ttl, clock, membership, self } = this.kit;
     const { graceMs, expiryMs } = timing;
@@ -222,7 +225,10 @@ class TombstoneCollector {
     }
   }
 
-  /** Drops the records that were settled long enough ago that no older version can be in flight, while the step has time. */
+  /**
+   * Drops the records that all replicas confirmed so long ago that no older version can be in flight. Stops when the step's time
+   * is up.
+   */
   private dropSettled(): CollectionStep {
     let dropped = 0;
     let isMore = true;
