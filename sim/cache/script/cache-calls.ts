@@ -7,6 +7,7 @@ import { LOCK_TTL_MS } from "../../../src/operations/locks/locks.ts";
 import type { ScriptCall, ScriptCalls, Settled } from "../../campaign/script/script-calls.ts";
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
 import { valueText } from "../../campaign/script/timeline.ts";
+import type { TrackedCall } from "../../campaign/script/tracked-call.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import { operationCause } from "../../engine/kernel/cause.ts";
 import type { Mutable } from "../../engine/kernel/collections.ts";
@@ -30,6 +31,8 @@ export interface CallRequest {
   readonly args: readonly unknown[];
   /** @throws UnavailableError if the node is down */
   readonly target: () => Methods;
+  /** Finds the node that now leads the call's key. */
+  readonly leader?: () => string | undefined;
 }
 
 export interface RecordedCall {
@@ -85,14 +88,31 @@ export class CacheCalls {
       what: `${method}(${typeof args[0] === "string" ? JSON.stringify(args[0]) : ""}) on ${machine}`,
       details: `${machine}.${namespace === null ? "" : `namespace("${namespace}").`}${method}(${args.map(valueText).join(", ")})`,
       isRead: READS.has(method),
-      send: (done, { beforeResponse }) => this.send(request, done, beforeResponse),
+      send: (done, { beforeResponse, tracked }) => {
+        const accesses = this.send(
+          request,
+          (settled) => {
+            if ("value" in settled) {
+              tracked.leader = READS.has(method) ? undefined : request.leader?.();
+              tracked.keysResult = failureOfKeys([...accesses.values()]);
+            }
+            done(settled);
+          },
+          beforeResponse,
+        );
+      },
       isSystemError: (error) => error instanceof CacheError,
       isRejection: (error) => outcomeOf(error).result === "fail",
     };
     return this.calls.call(call, callee);
   }
 
-  send(request: CallRequest, done: (settled: Settled) => void, beforeResponse?: () => boolean): void {
+  /** @returns what the call does to each key, which is complete when `done` is called */
+  send(
+    request: CallRequest,
+    done: (settled: Settled) => void,
+    beforeResponse?: () => boolean,
+  ): ReadonlyMap<string, KeyAccess> {
     const { kernel, world } = this.simulation;
     const { machine, namespace, method, args, target } = request;
     let client = this.loop.isOver ? this.finalReader : this.clients.find(({ isBusy }) => !isBusy);
@@ -137,6 +157,7 @@ export class CacheCalls {
         world.machine(machine).enter(() => void context.runInAsyncScope(perform));
       else void perform();
     });
+    return accesses;
   }
 
   machineCrashed(machine: string): void {
@@ -146,6 +167,14 @@ export class CacheCalls {
       settle({ error: new IndeterminateError(message) });
     }
   }
+}
+
+function failureOfKeys(accesses: readonly KeyAccess[]): TrackedCall["keysResult"] {
+  if (accesses.every(({ error }) => error === undefined)) return undefined;
+  const areRejected = accesses.every(
+    ({ error }) => error !== undefined && outcomeOf(error).result === "fail",
+  );
+  return areRejected ? "rejected" : "indeterminate";
 }
 
 function openOperation(

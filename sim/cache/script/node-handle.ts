@@ -53,15 +53,20 @@ export function nodeHandle(machine: string, run: CacheRun): Cache {
         }
         if (Object.hasOwn(SYNCHRONOUS, method)) return target()[method]?.(...given);
         const args = copyArguments(method, given, options.serializer);
+        const [key] = args;
+        // Policies know the keys of a namespace by other names.
+        const leader = (): string | undefined =>
+          namespace === null && typeof key === "string" ? cluster.findLeader(key) : undefined;
+        const request = { machine, namespace, method, args, target, leader };
         if (method === "followChanges")
           return cacheCalls
-            .call({ machine, namespace, method, args, target }, call)
+            .call(request, call)
             .then((stop) => listeners.keep(followingChanges(given[0] as ChangeListener), stop as Stop));
-        if (method !== "lock") return cacheCalls.call({ machine, namespace, method, args, target }, call);
+        if (method !== "lock") return cacheCalls.call(request, call);
         let holder: Cache;
         const locking = (): Methods => partOf((holder = cluster.cacheOn(machine))) as Methods;
         return cacheCalls
-          .call({ machine, namespace, method, args, target: locking }, call)
+          .call({ ...request, target: locking }, call)
           .then((lock) => lock && lockHandle(lock as Lock, holder, run));
       }
       if (typeof member === "function") handle[method] = call;

@@ -24,7 +24,9 @@ export interface ScriptCluster {
   cacheOn(name: string): Cache;
   /** Like `cacheOn`, but returns the cache of the last incarnation if the node is down. */
   lastCacheOn(name: string): Cache;
+  /** @throws Error if no node leads the key */
   leader(key: string): string;
+  findLeader(key: string): string | undefined;
   /** The functions to call when the running incarnation of a node ends. Each incarnation has its own set, and a node that is down has none. */
   crashListeners(name: string): Set<() => void> | undefined;
 }
@@ -90,11 +92,14 @@ export function createScriptCluster(policy: Policy, chosen: NodeOptions): Script
       return cluster.lastCacheOn(name);
     },
     lastCacheOn: (name) => caches.get(name) as Cache,
+    findLeader(key) {
+      const running = Array.from(up.keys(), (name) => [name, policyNodes.get(name) ?? {}] as const);
+      return leaderAmong(running, key);
+    },
     leader(key) {
       if ([...policyNodes.values()].every(({ termLed }) => termLed === undefined))
         throw new Error(`sim.leader: the policy ${policy.name} has no leaders`);
-      const running = Array.from(up.keys(), (name) => [name, policyNodes.get(name) ?? {}] as const);
-      const leader = leaderAmong(running, key);
+      const leader = cluster.findLeader(key);
       if (leader !== undefined) return leader;
       throw new Error(
         `sim.leader: no running node leads "${key}" now. Leaders are chosen on demand, so read or write the key first`,

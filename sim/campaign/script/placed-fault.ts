@@ -16,7 +16,7 @@ export type Moment = (typeof MOMENTS)[number];
 export interface PlacedFault {
   /** The call, query or timer at which the fault begins. Without it, `afterMs` counts from the start of the script. */
   readonly call?: string | undefined;
-  /** Which of the calls with this name is meant, counted from 1. Default: 1. */
+  /** Which of the calls with this name is meant, counted from 1. Default: the first one from each source line, in turn. */
   readonly nth?: number | undefined;
   /**
    * `before` the call is sent (the default), just before the `last-message` that it waits for arrives, when it has taken effect and

@@ -1,6 +1,7 @@
 /** Decides which runs a script gets: the sweep of single faults and then the random seeds, or the faults that the user has listed. */
 import { missingEvidence, withRequested } from "../../engine/contract/run-evidence.ts";
 import { outputText } from "../../engine/files/output.ts";
+import { groupBy, without } from "../../engine/kernel/collections.ts";
 import { missingEvidenceText } from "../testing/verdict.ts";
 import { coverageWarnings, NO_SWEEP, type SimulationCoverage, withinScenario } from "./coverage.ts";
 import { checkFaultList, type PlacedFault } from "./placed-fault.ts";
@@ -12,7 +13,8 @@ import type { RunRequest, ScriptSetup } from "./script-target.ts";
 import { shrinkFaults } from "./shrink-faults.ts";
 import { SingleFaults } from "./single-faults.ts";
 import { Sweep } from "./sweep.ts";
-import { anchorText, findCall } from "./tracked-call.ts";
+import { siteLines } from "./timeline.ts";
+import { anchorText, findCall, type TrackedCall } from "./tracked-call.ts";
 
 /**
  * @param unchecked receives what the runs could not check
@@ -68,6 +70,8 @@ async function runListedFaults<Api>(
   let problem: string | null | undefined;
   for (let seed = setup.seeds.first; seed <= setup.seeds.last; seed++) {
     const { missed, calls } = await passingRun(runner, { seed, faults }, faults);
+    for (const moved of movedToOtherLines(faults, calls))
+      await passingRun(runner, { seed, faults: moved }, moved);
     const [first] = missed;
     if (first === undefined) problem = null;
     if (first === undefined || problem !== undefined) continue;
@@ -84,6 +88,23 @@ async function runListedFaults<Api>(
         `The script is untested: ${problem}.\nUpdate the fault, or remove the option faults to search again.`,
       ),
     );
+}
+
+/**
+ * An edit may add an earlier call with the same name, which would take the fault away from the call that it was meant for. So a fault
+ * without `nth` also hits the first such call from each other place in the code.
+ *
+ * @returns a list for each further run
+ */
+function movedToOtherLines(faults: readonly PlacedFault[], calls: readonly TrackedCall[]): PlacedFault[][] {
+  return faults.flatMap((placed, index) => {
+    if (placed.nth !== undefined) return [];
+    const named = calls.filter(({ call }) => call === placed.call);
+    const [, ...others] = groupBy(named, ({ at }) => siteLines(at).join(" ")).values();
+    return others.map(([{ nth }]) =>
+      faults.with(index, { call: placed.call, nth, ...without(placed, "call", "nth") } as PlacedFault),
+    );
+  });
 }
 
 /**

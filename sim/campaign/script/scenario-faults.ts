@@ -42,9 +42,14 @@ interface FaultRun {
   readonly scenario: Scenario;
 }
 
+/** Matches the steps of `sim.sleep` and the other waits of `sim`, but not the queries of the origin. */
+const WAIT_OF_TEST = /^sim\.(?!origin)/;
+
 export class ScenarioFaults {
   /** The calls that were made before the script ended or called `sim.calm()`. */
   readonly calls: TrackedCall[] = [];
+  /** The writes after `sim.calm()`, if the application still had open work then. That work may have made them. */
+  readonly writesAfterCalm: TrackedCall[] = [];
   isCalm = false;
   readonly run: FaultRun;
   private readonly placement: Placement;
@@ -57,6 +62,7 @@ export class ScenarioFaults {
   private readonly callCounts = new Map<string, number>();
   private readonly lateTimers = new LateTimers();
   private readonly cause = backgroundCause("script/fault");
+  private wasBusyAtCalm = false;
   private lastDueUs = 0;
   private lateUntilUs = 0;
 
@@ -97,8 +103,9 @@ export class ScenarioFaults {
 
   /** Ends all faults, including the script's own, and starts no more. */
   calm(): void {
-    const { simulation, faults } = this.run;
+    const { simulation, faults, loop } = this.run;
     const { kernel } = simulation;
+    if (!this.isCalm) this.wasBusyAtCalm = [...loop.openSteps()].some(({ what }) => !WAIT_OF_TEST.test(what));
     this.isCalm = true;
     faults.stopAll();
     for (const fault of faults.all) if (waitsForStep(fault)) fault.endMs = Math.min(fault.endMs, this.nowMs);
@@ -133,6 +140,8 @@ export class ScenarioFaults {
     this.callCounts.set(description.call, nth);
     const call = { ...description, nth, startUs: this.run.simulation.kernel.nowUs };
     if (this.isOpen) this.calls.push(call);
+    else if (this.wasBusyAtCalm && call.kind !== "timer" && call.isRead !== true)
+      this.writesAfterCalm.push(call);
     return call;
   }
 

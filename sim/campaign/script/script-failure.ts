@@ -45,7 +45,7 @@ export async function errorOfFailedRun<Api>(
     .slice(0, VIOLATIONS_SHOWN)
     .flatMap((each) => [...renderViolation(each, null, plainPage), ""]);
   lines.push(...timelineLines(notes.timeline?.rows() ?? []));
-  if (faults !== undefined && options.faults === undefined) lines.push(regressionText(seed, faults), "");
+  if (faults !== undefined && faults !== options.faults) lines.push(regressionText(seed, faults), "");
   lines.push(rerunText(runner.setup, seed));
   let report: string | undefined;
   if (options.report !== false && notes.failure?.isTooLong !== true) {

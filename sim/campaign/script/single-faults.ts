@@ -126,6 +126,7 @@ export class SingleFaults {
           ...at("pause", "before", 0.001),
           ...at("slow", "before"),
         ],
+        this.atLeaderOf(call),
       ],
       "loses its response": () => [
         [...at("stop", "response"), ...at("cut", "last-message"), ...at("pause", "last-message")],
@@ -135,6 +136,16 @@ export class SingleFaults {
         [...at("pause", "response"), ...at("cut", "last-message").map(withinDeadline)],
       ],
     };
+  }
+
+  /** A write may also meet a failover, in which an isolated leader accepts writes that its successor never sees. */
+  private atLeaderOf(call: TrackedCall): Candidate[] {
+    if (call.leader === undefined) return [];
+    const cuts = this.onMachine("cut", call.leader, call).slice(0, 1);
+    const stops = this.onMachine("stop", call.leader, call).slice(0, 1);
+    if (call.leader !== call.machine) return [...cuts, ...stops];
+    // The called node is stopped in another run already, or is cut off there if the scenario cannot stop it.
+    return stops.length > 0 ? cuts : [];
   }
 
   private forProgramCall(call: TrackedCall): Record<CallOutcome, () => Candidate[][]> {

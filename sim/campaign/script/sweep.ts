@@ -10,7 +10,7 @@ import { coverageOf, NO_SUCH_FAULT, type SimulationCoverage } from "./coverage.t
 import type { PlacedFault } from "./placed-fault.ts";
 import { type FinishedRun, withExactTime } from "./script-runner.ts";
 import { type CallOutcome, type Candidate, clamped, type SingleFaults } from "./single-faults.ts";
-import { userLines } from "./timeline.ts";
+import { siteLines, userLines } from "./timeline.ts";
 import { anchorText, findCall, type TrackedCall } from "./tracked-call.ts";
 
 /** A fault of a sweep's run. `exact` is the same fault with its `last-message` moment replaced by a time. */
@@ -46,14 +46,13 @@ const RUNS = { perCall: 7, min: 70, max: 150 };
 const CANDIDATES_MAX = 3;
 /** A call counts as late if it takes this much longer, or half the length of a shorter fault. */
 const LATE_MS_MIN = 50;
-/** Two frames tell apart the callers of a helper function, such as a wrapper of `setTimeout`. */
-const SITE_FRAMES = 2;
 const OUTCOMES: readonly CallOutcome[] = ["fails", "loses its response", "is late"];
 
 const REASONS = {
   runs: "the sweep reached its limit of runs (raise sweepRunsMax)",
   budget: "the scenario's budget allows no further fault at that moment",
   gone: "the call did not happen when the script ran again (create its state inside the script)",
+  calm: "the call came after sim.calm(), which began while calls or timers were open (let that work finish first)",
   ...NO_SUCH_FAULT,
 };
 
@@ -80,7 +79,7 @@ export class Sweep {
   }
 
   async cover(seed: number, givenRunsMax: number | undefined): Promise<SimulationCoverage> {
-    const { calls } = await this.run([]);
+    const { calls, notes } = await this.run([]);
     const listed = calls.filter((call) => this.isListed(call));
     const siteCounts = this.countSites(calls);
     const first = new Set(listed.filter((call) => this.isNewPath(this.pathOf(call))));
@@ -99,6 +98,7 @@ export class Sweep {
       if (attempt === undefined) break;
       await this.attempt(attempt);
     }
+    this.addWritesAfterCalm(notes.faults?.writesAfterCalm ?? [], siteCounts);
     // Only the run without faults finds the lines of programs, so a retry gets the line of the first call with its name.
     const sourceOf = (call: TrackedCall): string =>
       call.programLine ?? userLines(call.at)[0] ?? findCall(calls, { call: call.call })?.programLine ?? "";
@@ -106,6 +106,17 @@ export class Sweep {
       reason === null ? [] : { call: anchorText(call), source: sourceOf(call), outcome, reason },
     );
     return coverageOf(this.cases.length, untried);
+  }
+
+  /** No fault can hit these writes, so each place in the code that has no other case counts as untried. */
+  private addWritesAfterCalm(writes: readonly TrackedCall[], siteCounts: Case["siteCounts"]): void {
+    const sites = new Set(this.cases.map(({ call }) => this.siteOf(call)));
+    for (const call of writes) {
+      if (!this.isListed(call) || sites.has(this.siteOf(call))) continue;
+      sites.add(this.siteOf(call));
+      for (const outcome of OUTCOMES)
+        this.cases.push({ call, outcome, earlier: [], siteCounts, reason: REASONS.calm });
+    }
   }
 
   /** Every place in the code comes first. The other queues then take turns. */
@@ -228,11 +239,11 @@ export class Sweep {
   /** Identifies the place in the code that made a call. A call between programs has no stack, so its name stands for the place. */
   private siteOf(call: TrackedCall): string {
     return memoized(this.sites, call, () => {
-      const lines = [...new Set(userLines(call.at))];
+      const lines = siteLines(call.at);
       // The key and the node of a script's call vary at one place, so only its method counts.
       const isByLine = call.caller === undefined && lines.length > 0;
       const name = isByLine ? call.call.replace(/[( ].*/s, "") : namelessText(call.call);
-      return [name, ...lines.slice(0, SITE_FRAMES)].join(" ");
+      return [name, ...lines].join(" ");
     });
   }
 
@@ -261,16 +272,17 @@ function extraMsOf(call: TrackedCall, usual: TrackedCall): number {
 /** @returns null if the fault has given the call the outcome that the case is for */
 function whyMissed({ outcome, call: usual }: Case, call: TrackedCall, fault: PlacedFault): string | null {
   const { end, isRead } = call;
+  const result = (usual.keysResult === undefined ? call.keysResult : undefined) ?? end?.result;
   if (outcome === "is late") {
-    if (end?.result !== "ok" && end?.isAbandoned !== true)
+    if (result !== "ok" && end?.isAbandoned !== true)
       return "the scenario's faults made the call fail instead of delaying it";
     return extraMsOf(call, usual) >= Math.min(LATE_MS_MIN, (fault.lastsMs ?? 0) / 2)
       ? null
       : "the scenario's faults did not delay the call";
   }
   if (end === undefined) return "the call never ended under the scenario's faults";
-  if (end.result === "ok") return "the call still succeeded under the scenario's faults";
+  if (result === "ok") return "the call still succeeded under the scenario's faults";
   // A fault that loses the response begins only after the effect, so every failure is the intended one.
-  if (outcome === "loses its response" || end.result === "rejected" || isRead === true) return null;
+  if (outcome === "loses its response" || result === "rejected" || isRead === true) return null;
   return "the scenario's faults made the call fail only in a way that may have left an effect";
 }

@@ -97,6 +97,11 @@ export function userLines(at: Entry["at"]): string[] {
   });
 }
 
+/** The lines that identify a place in the code. Two frames tell apart the callers of a helper function, such as a wrapper of `setTimeout`. */
+export function siteLines(at: Entry["at"]): string[] {
+  return [...new Set(userLines(at))].slice(0, 2);
+}
+
 /** Formats a value immediately, because the script may change it later. Strings are not truncated, so that secrets in them can still be redacted. */
 export function valueText(value: unknown): string {
   if (typeof value === "string") return `"${value}"`;

@@ -36,6 +36,10 @@ export interface TrackedCall extends CallDescription {
   readonly startUs: number;
   /** Undefined if the call never ended. */
   end?: CallEnd | undefined;
+  /** The node that led the key when a write succeeded, under a policy with leaders. */
+  leader?: string | undefined;
+  /** Set if a call for several keys returned, but reported failures of keys. It is `rejected` only if every key was rejected. */
+  keysResult?: "rejected" | "indeterminate" | undefined;
   /** The line of a program that made the call, as `file:line`. */
   programLine?: string | undefined;
   /** Set on a request of the script when its messages are tracked as calls of their own, which the sweep then lists instead. */

@@ -155,6 +155,61 @@ describe("the sweep", () => {
     expect(faults).toEqual([{ call: 'delete("k") on n2', kind: "crash", machine: "n2", lastsMs: 300 }]);
   });
 
+  test("cuts off the leader of a written key, also if another node was called", async () => {
+    const scenario = {
+      ...(scenarioWith({ kind: "partition", lasts: "15s" }) as object),
+      phases: { safety: "40s" },
+    } as ReturnType<typeof scenarioWith>;
+    const { faults } = await failureOf(
+      simulate({ ...QUICK, policy: "async-primary", scenario }, async (sim) => {
+        let redeemedCount = 0;
+        for (const name of sim.nodes) {
+          const result = await sim
+            .node(name)
+            .compareAndSet("used:tok", null, true)
+            .catch(() => undefined);
+          if (result?.isSet === true) redeemedCount++;
+          await sim.sleep(5000);
+        }
+        assert.ok(redeemedCount <= 1);
+      }),
+    );
+    expect(faults).toMatchObject([
+      { call: 'compareAndSet("used:tok") on n1', kind: "partition", left: ["n2"] },
+    ]);
+  });
+
+  test("counts a batch as failed if it reports the failure of its keys", async () => {
+    const { untried } = await simulate({ ...QUICK, scenario: "partition-heal" }, (sim) =>
+      sim.node("n1").getMany(["a", "b"]),
+    );
+    expect(untried).toEqual([]);
+  });
+
+  test.each([
+    [0, ['delete("k") on n1', 'delete("k") on n1', 'delete("k") on n1']],
+    [2500, []],
+  ])(
+    "counts a write that a timer makes after sim.calm() as untried (calm after %d ms)",
+    async (ms, expected) => {
+      const options = { ...QUICK, scenario: scenarioWith(CRASH), timerLateMsMax: 0 };
+      const { untried } = await simulate(options, async (sim) => {
+        const flushed = delay(2000).then(() =>
+          sim
+            .node("n1")
+            .delete("k")
+            .catch(() => {}),
+        );
+        await sim.sleep(ms);
+        await sim.calm();
+        await flushed;
+      });
+      expect(untried.filter(({ reason }) => reason.includes("sim.calm()")).map(({ call }) => call)).toEqual(
+        expected,
+      );
+    },
+  );
+
   test("ends a timer's delay in the middle of concurrent code", async () => {
     const options = { ...QUICK, scenario: scenarioWith(PAUSE) };
     const { faults } = await failureOf(
@@ -204,6 +259,21 @@ describe("a list of faults", () => {
     ).rejects.toThrow(
       'untested: the option faults has a fault at increment("visits") on n1, but that call no longer happens',
     );
+  });
+
+  test("still hits its call after an edit adds an earlier call with the same name", async () => {
+    const fault = { call: 'get("cart") on n1', kind: "crash", machine: "n1", lastsMs: 300 };
+    async function script(sim: Sim): Promise<void> {
+      await sim
+        .node("n1")
+        .get("cart")
+        .catch(() => {});
+      await sim.sleep(5000);
+      await sim.node("n1").get("cart");
+    }
+    const { faults } = await failureOf(simulate({ ...QUICK, faults: [fault] }, script));
+    expect(faults).toEqual([{ ...fault, nth: 2 }]);
+    await simulate({ ...QUICK, faults: [{ ...fault, nth: 1 }] }, script);
   });
 
   test("of a random seed is shrunk to the faults that the failure needs", async () => {
