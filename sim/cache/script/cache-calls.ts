@@ -37,15 +37,18 @@ export interface CallRequest {
 
 export interface RecordedCall {
   readonly namespace: string | null;
-  /** The operation's kind is always `call`. `accesses` records what the call did to each key. */
+  /** The call's entry in the history, always of the kind `call`. `accesses` records what the call did to each key. */
   readonly operation: Mutable<Operation>;
   readonly accesses: Map<string, KeyAccess>;
 }
 
-/** The checkers treat calls that touch in time as concurrent, so a script continues a microsecond after a response. */
+/** The delay between a response and the script's next step. Without it, the checkers would treat consecutive calls as concurrent. */
 const RESPONSE_MS = 0.001;
 
-/** An application may send a write without waiting for it, but these calls are made only for their results. */
+/**
+ * The methods that only read, so that not awaiting them is a mistake. An application may rightly send a write without waiting for
+ * it.
+ */
 const READS: ReadonlySet<string> = new Set([
   "get",
   "lookup",
@@ -61,9 +64,12 @@ export class CacheCalls {
   private readonly calls: ScriptCalls;
   private readonly simulation: Simulation;
   private readonly loop: ScriptLoop;
-  /** A client has one open call at a time, so concurrent calls get different clients. */
+  /** The clients under which calls are recorded. A client has one open call at a time, so concurrent calls get different clients. */
   private readonly clients: { readonly id: string; callCount: number; isBusy: boolean }[] = [];
-  /** The final reads use their own client, so that a counterexample does not show them as calls of the script. */
+  /**
+   * The client for the reads after the script ends. It is separate, so that a counterexample does not show them as the script's
+   * calls.
+   */
   private readonly finalReader = { id: "final", callCount: 0, isBusy: false };
   private readonly open = new Map<Operation, (settled: Settled) => void>();
   private readonly recorder: Omit<Recorder, "accesses">;

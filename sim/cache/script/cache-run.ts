@@ -3,7 +3,6 @@ import type { NodeOptions } from "../configuration/deployed-options.ts";
 import type { CacheCalls } from "./cache-calls.ts";
 import type { ScriptCluster } from "./script-cluster.ts";
 
-/** One run of a script against the cache. */
 export interface CacheRun extends ScriptRun {
   readonly cluster: ScriptCluster;
   readonly cacheCalls: CacheCalls;

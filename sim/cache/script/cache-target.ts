@@ -63,7 +63,7 @@ export function cacheUnderScript(policy: Policy, options: NodeOptions): ScriptSy
     },
     gaps: (outcome) => [...unsupportedCalls(scriptCalls, policy), ...gapsOf(outcome, unreadable, policy)],
     problems({ record }) {
-      // A script may choose a network that is too slow for its health checks, so that nodes fail over without any fault.
+      // Nodes may fail over without any fault if the script's network is too slow for its health checks, so do not report that.
       const mayBeTooSlow =
         record.longJourneys.length > 0 || (options.timing?.healthMs ?? options.health) !== undefined;
       const waivers = mayBeTooSlow ? [] : excuses.check(record);
@@ -97,7 +97,7 @@ async function boot(run: CacheRun): Promise<void> {
   await runUntil(kernel, () => isReady(run) || observed.rejections.length > 0, RECOVERY_US);
   const down = plan.cluster.machines.find((name) => !run.cluster.isUp(name));
   if (down === undefined) return;
-  // Node.js reports a rejected start in the next turn of its event loop.
+  // Wait for one turn of the event loop, which is when Node.js reports that a node's start was rejected.
   await new Promise<void>((resolve) => createQuiescence().yieldToEventLoop(resolve));
   throw new Error(
     `${down} did not start: ${observed.rejections[0]?.message ?? "faults kept it down for a minute"}`,

@@ -1,6 +1,6 @@
 /**
- * A real cache reads its arguments during the call, and the caller may then change them. A script's call reaches its node later, so it
- * carries copies. Invalid arguments stay as they are, for the cache to reject.
+ * Copies the arguments of a script's call. The call reaches its node later, and the caller may change the arguments meanwhile,
+ * which a real cache would not notice. Invalid arguments stay as they are, for the cache to reject.
  */
 import { DEFAULT_LIMITS } from "../../../src/index.ts";
 import { createValues, type Serializer } from "../../../src/storage/store/serializer.ts";

@@ -25,7 +25,7 @@ export function lockHandle(lock: Lock, holder: Cache, { cluster, cacheCalls, loo
     return { release: () => (hasRestarted ? undefined : lock.release()) };
   }
 
-  /** Releasing a lost lock sends nothing. Otherwise this is a call like any other, which may be repeated if it fails. */
+  /** Releases the lock with an ordinary call, which the script may repeat if it fails. Releasing a lost lock sends nothing. */
   async function release(): Promise<void> {
     isReleasing ||= !signal.aborted;
     end();

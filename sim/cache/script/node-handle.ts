@@ -17,7 +17,7 @@ type SyncMethod = {
     : never;
 }[keyof Cache];
 
-/** These methods are synchronous, and are not recorded in the history. */
+/** The methods that are synchronous, and are not recorded in the history. */
 const SYNCHRONOUS: Readonly<Record<SyncMethod, true>> = {
   namespace: true,
   peek: true,
@@ -30,7 +30,7 @@ const SYNCHRONOUS: Readonly<Record<SyncMethod, true>> = {
   getStateSnapshot: true,
 };
 
-/** The second argument of these methods is a function of the script, whose result the node waits for. */
+/** The methods whose second argument is a callback of the script, such as a loader, whose result the node waits for. */
 const WITH_CALLBACK: ReadonlySet<string> = new Set(["getOrLoad", "lookupOrLoad", "getOrLoadMany", "onAsk"]);
 
 type Callback = (...args: unknown[]) => unknown;
@@ -87,7 +87,7 @@ export function nodeHandle(machine: string, run: CacheRun): Cache {
   );
 }
 
-/** The script keeps running while a node is paused. This delays a callback's result until the node resumes, and drops it if the node has crashed. */
+/** Wraps a script's callback so that its result waits while the node is paused, and is dropped if the node has crashed. */
 function returningToNode(callback: Callback, machine: string, { simulation }: CacheRun): Callback {
   const node = simulation.world.machine(machine);
   return (...args) => {

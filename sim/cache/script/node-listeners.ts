@@ -8,7 +8,6 @@ export type Stop = () => void;
 export interface Registration {
   /** The listener, or the topic of an `onAsk` handler. */
   readonly identity: unknown;
-  /** Registers the listener with a new incarnation. */
   register(cache: Cache): Stop;
   onCrash?(): void;
 }
@@ -59,13 +58,16 @@ export class NodeListeners {
   }
 }
 
-/** The listener misses the changes between a crash and the restart, so it is told at both moments that any key may have changed. */
+/**
+ * Registers a change listener that survives restarts. It misses the changes while its node is down, so at both the crash and the
+ * restart it is told that any key may have changed.
+ */
 export function followingChanges(listener: ChangeListener): Registration {
   function reportGap(): void {
     try {
       listener(null);
     } catch {
-      // The cache ignores the errors of a listener too.
+      // Ignore the listener's error, as the cache itself does.
     }
   }
   return {
@@ -79,7 +81,7 @@ export function followingChanges(listener: ChangeListener): Registration {
         if (isStopped) stop();
         else reportGap();
       }
-      // This only fails if the incarnation has stopped, and then the next one registers the listener.
+      // Ignore a failure. It means that the node has stopped, and the listener is registered again when the node restarts.
       cache.followChanges((change) => (isStopped ? undefined : listener(change))).then(onFollowing, () => {});
       return () => {
         isStopped = true;

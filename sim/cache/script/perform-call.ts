@@ -13,18 +13,18 @@ export type Methods = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 /** The effect of one call on one key. Values are stored as JSON strings. */
 export interface KeyAccess {
   readonly commands: KeyCommand[];
-  /** Set if this key failed in a call for several keys. */
+  /** The error, if this key failed within a call for several keys. */
   error?: unknown;
   /** A value that the call returned as freshly loaded, perhaps by the loader of another call. */
   loaded?: string | null;
-  /** A load reported that there is no value. That may come from a loader or from a negative entry. */
+  /** Set if a load reported that there is no value, either from its loader or from a cached "not found" result. */
   isNegative?: true;
 }
 
 export const NEGATIVE_READ: KeyCommand = { type: "read", found: null, isNegative: true };
 
 export interface Recorder {
-  /** Writes are recorded here before they begin, because the call may never return. */
+  /** The call's effect on each key. Writes are recorded before they begin, because the call may never return. */
   readonly accesses: Map<string, KeyAccess>;
   readonly nowUs: () => number;
   readonly defaultTtlMs: number;
@@ -146,7 +146,8 @@ function noteRead(call: Call, result: object, key = call.args[0]): void {
     status?: string;
     error?: unknown;
   };
-  // `read` also returns Infinity under a policy that does not know when values expire.
+  // Record only a finite remaining TTL, because `read` also returns Infinity under a policy that does not know when values
+  // expire.
   const left = value !== undefined && Number.isFinite(remainingMs) && { remainingMs };
   if (error !== undefined) accessOf(call, key).error = error;
   else if (status === "negative") note(call, NEGATIVE_READ, key);
@@ -175,7 +176,6 @@ async function setMany(call: Call): Promise<ManyWrites> {
   const [given, ...rest] = call.args;
   if (typeof given !== "object" || given === null || !(Symbol.iterator in given)) return perform(call);
   const entries = [...(given as Iterable<unknown>)];
-  // If a key appears several times, its last entry wins.
   for (const entry of entries)
     if (Array.isArray(entry))
       accessOf(call, entry[0]).commands[0] = { type: "set", ...written(call, entry[1], rest[0]) };
@@ -233,7 +233,7 @@ async function load(call: Call): Promise<unknown> {
     const fromUs = call.nowUs();
     const askedKeys = isMany ? [...(asked as string[])] : [keys];
     const loaded = await loader(asked);
-    // A computed TTL starts as an empty range, which `watchedTtl` widens.
+    // If a function computes the TTL, start with an empty range. `watchedTtl` widens it with each result.
     const ttl = {
       ...(typeof ttlMs === "function" ? { minMs: Infinity, maxMs: 0 } : ttlOf(call, ttlMs)),
       staleMs,
@@ -254,7 +254,7 @@ async function load(call: Call): Promise<unknown> {
     return loaded;
   }
 
-  /** The user's TTL function receives only the value, so its result is applied to every loaded key with that value. */
+  /** Calls the user's TTL function. That function gets no key, so its result is recorded for every loaded key with this value. */
   function watchedTtl(value: unknown): number {
     const computedMs = (ttlMs as (value: unknown) => number)(value);
     const { minMs, maxMs } = ttlOf(call, computedMs);

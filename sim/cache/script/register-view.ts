@@ -1,7 +1,9 @@
 /**
- * The weaker consistency checks, and the fast linearizability check, assume a register with unique values. This file labels a
- * script's operations to fit that model. An operation that is not a plain read or write of one known value keeps the kind `call`, and so does
- * a read that such an operation can explain. The specification still judges both.
+ * Labels a script's operations as reads and writes of a register with unique values, which the weaker consistency checks and the
+ * fast linearizability check require.
+ *
+ * Other operations keep the kind `call`, and so does any read that may have seen their effect. Only the full specification checks
+ * those.
  */
 import { runningBest } from "../../engine/check/register/running-best.ts";
 import type { Operation } from "../../engine/contract/history.ts";
@@ -30,11 +32,12 @@ export function addRegisterView(operations: readonly Mutable<ScriptOperation>[],
   const isPlain = hidden.length === 0 && writes.every(({ tags = [] }) => tags.length === 0);
   const versions = versionsIn(steps);
 
-  /** The label of the write that a read has seen, null for a miss, or undefined if the register cannot tell. */
+  /** Returns the label of the write that a read has seen, null for a miss, or undefined if the register model cannot decide. */
   function sourceOf(read: Operation, found: string | null | undefined): string | null | undefined {
     const lasts = ({ fromUs, untilUs }: Step, sinceUs: number): boolean =>
       fromUs <= read.returnUs && untilUs >= sinceUs;
-    // Under a policy that is not linearizable, calls during a `clear` may disagree on the generation.
+    // Skip reads that overlap a `clear`, because under a policy that is not linearizable, they may disagree on whether it has
+    // happened.
     if (
       found === undefined ||
       read.outdatedUs !== undefined ||
@@ -106,7 +109,7 @@ function viewAsWrite(operation: Mutable<ScriptOperation>, all: readonly Write[])
   return value;
 }
 
-/** Returns a function that gives the earliest time at which a write's value may disappear for a reason outside the register model, such as expiry. */
+/** Returns a function that gives the earliest time at which a write's value may vanish without a delete, for example by expiry. */
 function createLossTimes(writes: readonly Write[], allowanceUs: number): (write: Write) => number {
   const expiryUs = ({ step, ttl }: Write): number =>
     step.fromUs + Math.floor((ttl?.minMs ?? Infinity) * 1000) - allowanceUs;

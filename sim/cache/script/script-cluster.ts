@@ -16,7 +16,7 @@ import type { NodeOptions } from "../configuration/deployed-options.ts";
 export interface ScriptCluster {
   readonly system: System;
   onCrash: (name: string) => void;
-  /** For each node, a function that receives its later incarnations when they have started. */
+  /** For each node, a function to call with its new cache after each restart. */
   readonly onStart: Map<string, (cache: Cache) => void>;
   isUp(name: string): boolean;
   hasCaughtUp(name: string): boolean;
@@ -53,7 +53,7 @@ export function createScriptCluster(policy: Policy, chosen: NodeOptions): Script
 
   const withChosen = (options: CacheOptions): CacheOptions => ({
     ...options,
-    // Scenario runs shorten the audit log. A script can read that log, so it gets the production limits.
+    // Use the production limits, because a script can read the audit log, which scenario runs shorten.
     limits: {},
     ...chosen,
     onEvent(event) {

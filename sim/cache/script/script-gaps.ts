@@ -13,7 +13,7 @@ export function gapsOf({ record, evidence }: Outcome, unreadable: string | null,
   const areClocksOff = clocksBeyondSkew(plan) !== null;
   const gaps: Gap[] = [];
   if (unreadable) {
-    // A policy such as `naive` makes no claim that calls return after a fault.
+    // A policy such as `naive` does not guarantee that calls succeed again after a fault.
     const mayStayDown =
       !policy.honoursDeadlines || hasLostData || areClocksOff || history.some(({ f }) => f === "stop");
     gaps.push({
@@ -42,7 +42,7 @@ export function gapsOf({ record, evidence }: Outcome, unreadable: string | null,
   return gaps;
 }
 
-/** An application that catches errors can hide that its calls never did anything. */
+/** Reports calls that the policy does not support. An application that catches errors could hide that they never did anything. */
 export function unsupportedCalls(calls: readonly Operation[], policy: Policy): Gap[] {
   const rejected = calls.filter(({ error }) => error === "not-supported");
   if (rejected.length === 0) return [];

@@ -112,7 +112,8 @@ function operationsOf(
     // A load may store its value after its caller has given up.
     if (operation.result === "fail" && commands.some(({ type }) => type === "load"))
       Object.assign(operation, { result: "indeterminate", returnUs: Infinity });
-    // A near copy is always a hit. In a namespace, the call may also use the generation from before a `clear`.
+    // A local copy can explain only a hit. In a namespace it can also explain a miss, since the node may not yet know of a
+    // `clear`.
     const mayBeNear =
       namespace !== null || commands.some((each) => each.type === "read" && each.found !== null);
     if (nearUs > 0 && mayBeNear && NEAR_READS.has(whole.f ?? "")) operation.outdatedUs = nearUs;
@@ -126,7 +127,10 @@ function mayShareEmptyLoad({ machine, callUs, returnUs }: Operation, key: Writte
   );
 }
 
-/** Returns the per-key commands of a bulk call, such as `clear`. `importFrom` yields none, because it must not change a key that the cluster already knows. */
+/**
+ * Returns the effect on each key of a bulk call, such as `clear`. `importFrom` has none, since it must not change a key that
+ * exists.
+ */
 function bulkCommands(
   { namespace, operation }: RecordedCall,
   written: ReadonlyMap<string, WrittenKey>,
@@ -158,7 +162,10 @@ function bulkCommands(
   ];
 }
 
-/** Adjusts the checks of one key: `listKeys` is not checked while the key is being written, and a near copy must be current if the key has not changed recently. */
+/**
+ * Adjusts the checks of one key's operations to its writes. `listKeys` is not checked while the key is being written. A near copy
+ * must be up to date if the key has not changed recently.
+ */
 function allowForConcurrentWrites(operations: readonly Mutable<ScriptOperation>[]): void {
   const changes = operations.flatMap((each) => stepsOf(each, each.commands)).filter((step) => !isRead(step));
   const lastToEnd = runningBest(

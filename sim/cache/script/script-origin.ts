@@ -13,9 +13,7 @@ const REASONS: Readonly<Record<OriginFailure, string>> = {
 
 interface Work {
   readonly onStart?: () => void;
-  /** The arguments after the key. */
   readonly args?: readonly unknown[];
-  /** @returns the result of the query */
   readonly commit: () => unknown;
 }
 
@@ -107,7 +105,7 @@ export function createScriptOrigin(run: ScriptRun): SimOrigin {
   return handle;
 }
 
-/** An outage that begins right after a commit loses the response of that query. */
+/** Whether the origin database is down now. An outage that begins right after a commit loses the response of that query. */
 function isOriginDown({ faults, simulation }: ScriptRun): boolean {
   const nowMs = simulation.kernel.nowUs / 1000;
   return faults.all.some(

@@ -23,7 +23,7 @@ export interface ClusterChoice {
   readonly origin?: ScenarioInput["origin"];
 }
 
-/** Every field of `base` is kept, unless it describes the workload or `unappliedFields` names it. */
+/** Builds the scenario for a script. It keeps every field of `base`, except the workload and those that `unappliedFields` names. */
 export function scriptScenario(
   options: ClusterChoice,
   deployment: Deployment,
@@ -33,7 +33,7 @@ export function scriptScenario(
   const own = ownScenario(options, deployment, base, registry);
   const { budget, thresholds = {} } = base ?? own;
   const { clockDriftPpm = budget.clockDriftPpm } = deployment;
-  // The limits reach the nodes through `nodeOptionsOf`, so that the checks treat them like those of the option `cache`.
+  // Remove the limits from the thresholds. They reach the nodes through `nodeOptionsOf`, like limits given in the `cache` option.
   const { limits } = settingsIn(base ?? own);
   const others = Object.entries(thresholds).filter(([name]) => !(name in limits));
   return {
@@ -104,7 +104,7 @@ function ownScenario(
       registry,
     );
   } catch (error) {
-    // The user wrote options, so positions and field names of a scenario file would mislead.
+    // Reword the error in terms of the options of `simulate()`, because the user wrote no scenario file.
     const message = (error as Error).message
       .replaceAll(/^scenario[:\d]*/gm, "simulate:")
       .replaceAll("cluster.machines", "nodes")

@@ -63,7 +63,10 @@ const OPTIONS = {
   cache: true,
 } as const;
 
-/** Scripts check the invariants that need only the recorded calls and the policy's reports. Other invariants need a plan's workload, or must know its faults in advance. */
+/**
+ * The invariants that scripts check, which need only the recorded calls and the policy's reports. The others need a plan's
+ * workload, or must know its faults in advance.
+ */
 const CHECKED = [
   "linearizable",
   "regular",
@@ -152,7 +155,7 @@ function readOptions(
   }
 }
 
-/** As with `--policy`, the option `policy` replaces a configured policy together with its parameters. */
+/** Selects the policy. As with `--policy`, the `policy` option replaces a configured policy together with its parameters. */
 function policyOf(
   options: SimulateOptions,
   { options: deployed }: Deployment,

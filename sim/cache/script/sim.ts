@@ -3,15 +3,18 @@ import type { Cache } from "../../../src/index.ts";
 import type { BaseSim } from "../../campaign/script/sim.ts";
 
 export interface QueryOptions {
-  /** Gives up the query. The origin's setting `abandoned` decides whether its work goes on. */
+  /** Aborts the query. The origin's `abandoned` setting decides whether the origin still finishes the work. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Queries reject with an error whose `code` is `origin-overloaded` or `origin-down`. After `origin-down`, a write may have committed. */
+/**
+ * The simulated database behind the cache. Failed queries reject with an error whose `code` is `origin-overloaded` or
+ * `origin-down`. After `origin-down`, a write may have committed.
+ */
 export interface SimOrigin {
   /** Returns a copy of the value that the key had when the origin began to serve the query. */
   readonly get: <T = unknown>(key: string, options?: QueryOptions) => Promise<T | undefined>;
-  /** Commits when the query ends. */
+  /** Writes a value. The write commits when the query ends. */
   readonly set: (key: string, value: unknown, options?: QueryOptions) => Promise<void>;
   readonly delete: (key: string, options?: QueryOptions) => Promise<void>;
   /** The committed data, for setup and assertions. Using it takes no time and no capacity. */

@@ -17,7 +17,7 @@ export interface WriteIndex {
   add(write: Operation, text: string): string;
   /** The label of the write that a read has seen, or undefined if several are possible. */
   sourceOf(read: Operation, text: string): string | undefined;
-  /** Returns a time such that every write that took effect before it had been overwritten when the read began. */
+  /** Returns a cutoff time for a read: every write that took effect before the cutoff had been overwritten when the read began. */
   overwrittenUs(read: Operation): number;
 }
 

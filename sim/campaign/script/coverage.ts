@@ -1,11 +1,11 @@
-/** Reports the coverage of a sweep, as the result of `simulate()` and as warnings. */
+/** Reports which single faults a script was tested with, as the result of `simulate()` and as warnings. */
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { outputText } from "../../engine/files/output.ts";
 
 export interface UntriedFault {
   /** The call, query or timer, such as `delete("price") on n1`. */
   readonly call: string;
-  /** Where it is made, as `file:line`. Empty if that is unknown. */
+  /** Where the call is made, as `file:line`. Empty if that is unknown. */
   readonly source: string;
   readonly outcome: "fails" | "loses its response" | "is late";
   readonly reason: string;
@@ -15,7 +15,7 @@ export interface UntriedFault {
 export interface SimulationCoverage {
   /** A phrase such as "31 of 33 single faults". */
   readonly summary: string;
-  /** How many single faults had their intended outcome in a run that passed. */
+  /** How many single faults made their call fail, lose its response or be late as intended, in a run that passed. */
   readonly covered: number;
   /** The number of single faults: three for each call and query, and one for each timer, whether or not they could be set up. */
   readonly total: number;
@@ -29,7 +29,7 @@ export const NO_SWEEP: SimulationCoverage = Object.freeze({
   untried: Object.freeze([]),
 });
 
-/** The reasons for an outcome that no fault of the scenario can cause. */
+/** The message for each way of disturbing a call that the scenario has no suitable fault for. */
 export const NO_SUCH_FAULT: Readonly<Record<UntriedFault["outcome"], string>> = {
   fails: "the scenario has no fault that can make the call fail",
   "loses its response": "the scenario has no fault that can lose the call's response",
@@ -48,7 +48,10 @@ export function coverageOf(total: number, untried: readonly UntriedFault[]): Sim
   };
 }
 
-/** Leaves out the outcomes that the scenario has no fault for. The user chose that scenario, so they must not fail a strict test. */
+/**
+ * Removes the untested cases for which the scenario has no suitable fault. The user chose that scenario, so they must not fail a
+ * test.
+ */
 export function withinScenario(coverage: SimulationCoverage): SimulationCoverage {
   const untried = coverage.untried.filter(({ outcome, reason }) => reason !== NO_SUCH_FAULT[outcome]);
   return { ...coverage, untried };

@@ -11,7 +11,7 @@ import type { ScriptRun, ScriptTarget } from "./script-target.ts";
 import type { BaseSim, LinkOptions } from "./sim.ts";
 
 const POLL_MS_MAX = 500;
-/** A machine that cannot start must not keep `sim.calm()` waiting for ever. */
+/** How long `sim.calm()` waits for restarts, so that a machine that cannot start does not block it forever. */
 const CALM_RESTART_MS_MAX = 60_000;
 
 type NetworkCommands = Pick<BaseSim, "partition" | "delay" | "drop" | "hold" | "release" | "heal">;
@@ -123,7 +123,7 @@ function machineCommands(run: ScriptRun, target: ScriptTarget<unknown>): Machine
   const stopOn = (name: string, kind: Fault["kind"]): void =>
     faults.stopWhere((fault) => fault.kind === kind && "machine" in fault && fault.machine === name);
 
-  /** Whether a node will be up once the crashes and restarts that wait for the end of the script's turn have happened. */
+  /** Whether each node will be up after its pending crashes and restarts, which take effect only when the script next waits. */
   const willBeUp = new Map<string, boolean>();
   function expectUp(name: string, isUp: boolean): void {
     willBeUp.set(name, isUp);
@@ -173,7 +173,7 @@ function machineCommands(run: ScriptRun, target: ScriptTarget<unknown>): Machine
     async calm() {
       calls.requireOpen("sim.calm");
       scenarioFaults.calm();
-      // Under a machine file, faults end only after the script's turn, so at least one wait is needed.
+      // Always wait at least once, because with a machine file, faults end only when the script yields.
       await waitUntil("sim.calm()", (waitedMs) => waitedMs > 0 && scenarioFaults.isQuiet);
       await waitUntil(
         "sim.calm()",
@@ -202,7 +202,7 @@ function duration(method: string, ms: number): number {
   throw new RangeError(`${method}: expected a number of milliseconds, from 0 to 30 days, got ${shown(ms)}`);
 }
 
-/** `impairsNetwork` alone is not enough, because it is also true for disk and CPU faults that keep a node from catching up. */
+/** Whether a fault affects the network. `impairsNetwork` is also true for disk and CPU faults, so those are excluded here. */
 function isNetworkFault(fault: Fault): boolean {
   const kind = kindOfFault(fault);
   const isOfProcessor = ["pause", "slow-cpu", "kill-process"].includes(fault.kind);

@@ -6,10 +6,13 @@ export interface Polling {
   readonly intervalMs: number;
 }
 
-/** An attempt counts as hanging after a quarter of the timeout, within these bounds. The lower one exceeds the usual deadlines of calls. */
+/** The bounds on how long an attempt may take before it counts as hanging. The minimum exceeds the usual deadlines of calls. */
 const HANGING_AFTER_MS = { min: 5000, max: 60_000 };
 
-/** A hanging attempt cannot be cancelled. So the next attempt runs beside it, and the first one to pass gives the result. */
+/**
+ * Repeats a check until it passes. A hanging attempt cannot be cancelled, so the next one runs beside it, and the first to pass
+ * wins.
+ */
 export async function pollUntilPassed<T>(
   loop: ScriptLoop,
   check: () => T | Promise<T>,
@@ -47,7 +50,7 @@ export async function pollUntilPassed<T>(
       }
       function abandon(): void {
         if (!isWaiting) return;
-        // Like the loser of a race, the calls that this attempt waits for are left behind on purpose.
+        // Mark this attempt's open calls as abandoned on purpose, so that they are not reported as a missing `await`.
         for (const step of loop.openSteps()) step.isRaced ||= !openBefore.has(step);
         stopWaiting(false);
       }

@@ -1,4 +1,7 @@
-/** Starts exactly the faults of a list: a case of the sweep, an attempt at shrinking, or the option `faults`. */
+/**
+ * Starts exactly the faults of a list. The list comes from the search of single faults, from shrinking, or from the `faults`
+ * option.
+ */
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";
 import { keepsItsTimes, LATE, type Moment, type PlacedFault, PROVIDER_TROUBLE } from "./placed-fault.ts";
@@ -35,7 +38,7 @@ export class ListedPlacement implements Placement {
 
   private start(placed: PlacedFault, message?: Outgoing): void {
     const { afterMs = 0 } = placed;
-    // A message can only be lost or held before it leaves, which is in the present event.
+    // Start a fault on a message immediately, because the message can only be lost or held before it is sent.
     if (message !== undefined && afterMs === 0) this.faults.tryStart(placed, message);
     else this.faults.schedule(afterMs, () => this.faults.tryStart(placed));
   }

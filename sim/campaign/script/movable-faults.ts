@@ -10,13 +10,16 @@ import { ANYWHERE } from "../../engine/world/network/places.ts";
 import { type Range, wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import { waitsForStep } from "../report/run/fault-times.ts";
 
-/** Checking the fault budget takes quadratic time, so it ignores faults whose catch-up period ended more than this long ago. */
+/** How long a past fault still counts towards the fault budget after its catch-up period. The check takes quadratic time. */
 const RECENT_MS = 60_000;
 
 const downBy = (fault: Fault, plan: Plan): string[] =>
   outagesOf(kindOfFault(fault), fault, clusterOf(plan)).map(({ machine }) => machine);
 
-/** The period in which the user wants an entry's faults to begin. The `between` of a shipped scenario only serves its workload. */
+/**
+ * Returns the period in which the user wants a fault to begin. A built-in scenario's `between` is ignored, since it only fits
+ * that scenario's own workload.
+ */
 export function userTimesOf({ at, between }: FaultSpec, { isShipped }: Scenario): Range | undefined {
   return at ?? (isShipped === true ? undefined : between);
 }
@@ -28,12 +31,15 @@ export function isTimedByUser(fault: Fault, scenario: Scenario): boolean {
   });
 }
 
-/** A fault keeps its time if the user chose that time, or if other parts of the plan were derived from it. */
+/**
+ * Whether a fault may be moved to a call. It may not if the user chose its time, or if other parts of the plan depend on that
+ * time.
+ */
 export function isMovable(fault: Fault, plan: Plan, scenario: Scenario): boolean {
   const definition = kindOfFault(fault);
   if (waitsForStep(fault) || definition.clockFault !== undefined || definition.needsDiscovery === true)
     return false;
-  // Aimed crashes avoid the planned times of the other outages.
+  // Do not move an outage if the plan has `aimed` faults, whose crashes avoid the outages' planned times.
   if (downBy(fault, plan).length > 0 && plan.faults.some(({ kind }) => kind === "aimed")) return false;
   return !isTimedByUser(fault, scenario);
 }
@@ -53,7 +59,7 @@ function victimsOf(fault: Fault): readonly string[] {
   return fault.right.length > 0 && fault.right.length < fault.left.length ? fault.right : fault.left;
 }
 
-/** Swaps the fault's victim for `machine`, unless the scenario says where faults of this kind happen. */
+/** Makes the fault hit `machine` instead of its planned machine, unless the scenario says where faults of this kind happen. */
 export function redirected(fault: Fault, machine: string, { faults }: Scenario): Fault {
   const [placeholder] = victimsOf(fault);
   const isPlaced =
@@ -80,7 +86,7 @@ export function fitsBudget(
   const victims = budget.victimsOf(fault);
   const isKnown = system.tellsRecovery === true && mayBeExceeded !== true;
   const lacking = isKnown && victims.length > 0 ? budget.lacking() : [];
-  // A rolling restart has more victims than the budget allows at once, so it may only begin while every machine has its data.
+  // Count the machines that already lack their data. A rolling restart affects so many that it may begin only if none does.
   if (lacking.length > 0 && new Set([...lacking, ...victims]).size > forgetting) return false;
   const recent = others.filter(({ endMs }) => endMs + catchUpMs + RECENT_MS >= fault.startMs);
   const allowedCount = (faults: readonly Fault[]): number =>

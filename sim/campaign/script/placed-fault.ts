@@ -1,4 +1,4 @@
-/** A fault as data that is anchored to a call. A failure prints a list of these, and the option `faults` replays it. */
+/** Describes a fault by the call at which it begins. A failure prints a list of these, and the `faults` option replays that list. */
 import type { Plan } from "../../engine/contract/plan.ts";
 import { findingsOf } from "../../engine/plan/load/load-issues.ts";
 import { checkFault } from "../../engine/plan/load/load-plan-check.ts";
@@ -19,8 +19,12 @@ export interface PlacedFault {
   /** Which of the calls with this name is meant, counted from 1. Default: the first one from each source line, in turn. */
   readonly nth?: number | undefined;
   /**
-   * `before` the call is sent (the default), just before the `last-message` that it waits for arrives, when it has taken effect and
-   * its `response` is about to leave, or `after` it has ended.
+   * When the fault begins, relative to the call:
+   *
+   * - `before`: before the call is sent. This is the default.
+   * - `last-message`: just before the last message that the call waits for arrives.
+   * - `response`: when the call has taken effect, and its response is about to be sent.
+   * - `after`: when the call has ended.
    */
   readonly moment?: Moment | undefined;
   /** How long after that moment the fault begins. Default: 0. */
@@ -40,7 +44,7 @@ const MESSAGE_EFFECTS: readonly unknown[] = ["fail", "lose", "delay"] satisfies 
 
 export const keepsItsTimes = (placed: PlacedFault): placed is PlacedFault & Fault => "startMs" in placed;
 
-/** Leaves out the fields that have their default values. */
+/** Describes a fault at a call, leaving out the fields that have their default values. */
 export function placedAt(
   { call, nth = 1, moment = "before", afterMs = 0 }: FaultPlace,
   fields: PlacedFault,
@@ -70,7 +74,6 @@ function faultAtZero(placed: PlacedFault): Fault {
   return { ...fields, ...aim, startMs: 0, endMs: lastsMs } as Fault;
 }
 
-/** The list as JavaScript source. */
 export function faultListText(faults: readonly PlacedFault[]): string {
   if (faults.length === 0) return "[]";
   return ["[", ...faults.map((fault) => `  ${sourceText(fault)},`), "]"].join("\n");

@@ -1,6 +1,6 @@
 /**
- * Places a seed's faults at random calls, to search for failures that need several faults. A plan spreads its faults over many
- * seconds, which a short script would never see. So each call may take one of them. The rest begin at their planned times.
+ * Starts a seed's faults at random calls, to find failures that need several faults. A plan spreads its faults over many seconds,
+ * longer than a short script runs, so any call may trigger one of them early. The others begin at their planned times.
  */
 import { createDraw, type Draw } from "../../engine/kernel/draw.ts";
 import type { Fault } from "../../engine/world/faults/index.ts";
@@ -10,9 +10,9 @@ import { type FaultPlace, type Moment, placedAt, withoutTimes } from "./placed-f
 import type { Placement, ScenarioFaults } from "./scenario-faults.ts";
 import type { TrackedCall } from "./tracked-call.ts";
 
-/** Each seed has one of these chances that a call takes a fault. Low ones save the faults for the later calls of a long script. */
+/** The probability that a call triggers a fault. Each seed picks one value. Low values save faults for a long script's later calls. */
 const CHANCES = [0.75, 0.5, 0.25, 0.05];
-/** In each seed, the timers with one name have one of these chances to be late. So a job can be slow while its rivals poll on time. */
+/** The probability that a timer is late. Each seed picks one value per timer name, so one job can be slow while others run on time. */
 const LATE_CHANCES = [0, 0.5];
 const MOMENTS = ["before", "during", "response", "after"] as const;
 
@@ -23,7 +23,7 @@ export class RandomPlacement implements Placement {
   private readonly draw: Draw;
   private unused: Set<Fault>;
   private beginMs = 0;
-  /** A script that outlasts the safety phase gets the same faults again. */
+  /** When the faults become available again, for a script that runs longer than the plan's fault phase. */
   private refillAtMs = Infinity;
   /** How long the latest successful call took, as an estimate for the next one. */
   private durationMs = 10;
@@ -54,7 +54,8 @@ export class RandomPlacement implements Placement {
       this.durationMs = (call.end.atUs - call.startUs) / 1000;
     const draw = this.drawFor(call);
     const drawn = draw.pick("moment", MOMENTS);
-    // Only the sweep decodes the messages of programs, so a random seed does not know when one responds.
+    // Random runs do not decode the messages of programs, and so cannot tell when a response is sent. Use a random time during
+    // the call.
     const chosen = drawn === "response" && this.hasPrograms ? "during" : drawn;
     const isNow = moment === (chosen === "during" ? "before" : chosen);
     if (!isNow || draw.uniform("hit") >= this.draw.pick("chance", CHANCES)) return false;
@@ -87,8 +88,8 @@ export class RandomPlacement implements Placement {
       this.refillAtMs = this.faults.nowMs + scenario.phases.safetyMs;
     }
     const draw = this.drawFor(call);
-    // Half of the faults go to the called machine. Machines that run different programs cannot trade faults, because one may be
-    // allowed to lose its disk and another not.
+    // Redirect half of the faults to the called machine. Do not for machine files, where only some machines may be able to lose a
+    // disk.
     const isRedirected = !this.hasPrograms && draw.uniform("direct") < 0.5;
     const victim = isRedirected ? call.machine : undefined;
     const taken = draw
@@ -103,7 +104,7 @@ export class RandomPlacement implements Placement {
     return this.faults.tryStart(placedAt(place, withoutTimes(this.faults.atLeader(fault))));
   }
 
-  /** Describes the present time by the script's latest call. */
+  /** Describes the current time as an offset from the script's latest call. */
   private placeNow(): FaultPlace {
     const { calls, nowMs } = this.faults;
     const latest = calls.findLast(({ kind }) => kind !== "timer");

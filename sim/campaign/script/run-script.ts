@@ -1,4 +1,4 @@
-/** Decides which runs a script gets: the sweep of single faults and then the random seeds, or the faults that the user has listed. */
+/** Decides which runs a script gets: each single fault in turn and then random faults, or only the faults that the user has listed. */
 import { missingEvidence, withRequested } from "../../engine/contract/run-evidence.ts";
 import { outputText } from "../../engine/files/output.ts";
 import { groupBy, without } from "../../engine/kernel/collections.ts";
@@ -44,7 +44,7 @@ export async function runScript<Api>(
   return coverage;
 }
 
-/** The sweep uses the first seed, so that the option `seed` repeats its failures like those of a random run. */
+/** Tries each single fault in turn. All these runs use the first seed, so that the `seed` option can repeat their failures. */
 async function sweep<Api>(runner: ScriptRunner<Api>): Promise<SimulationCoverage> {
   const { setup } = runner;
   const { sweepRunsMax } = setup.options;
@@ -60,7 +60,7 @@ async function sweep<Api>(runner: ScriptRunner<Api>): Promise<SimulationCoverage
   ).cover(seed, sweepRunsMax);
 }
 
-/** A regression test whose faults no longer happen tests nothing, so that fails even with `onUnchecked`. */
+/** Runs the script with the user's list of faults. Fails if one no longer happens, even with `onUnchecked`, as that tests nothing. */
 async function runListedFaults<Api>(
   runner: ScriptRunner<Api>,
   faults: readonly PlacedFault[],

@@ -21,9 +21,8 @@ import type { Timeline } from "./timeline.ts";
 import type { CallDescription, TrackedCall } from "./tracked-call.ts";
 
 export interface Placement {
-  /** The faults of the plan that this placement starts. The others keep their planned times. */
+  /** The plan's faults that this strategy starts at calls. The others keep their planned times. */
   readonly moved: readonly Fault[];
-  /** Called when the script begins. */
   begin(): void;
   /**
    * @param message the request or response that is about to leave, for a call between programs
@@ -57,7 +56,7 @@ export class ScenarioFaults {
   /** The faults that keep their planned times, and have not begun yet. */
   private readonly upcoming: Set<Fault>;
   private readonly active = new Set<Fault>();
-  /** The events that end the faults at steps of the protocol. */
+  /** The scheduled events that end the faults that were triggered by a protocol step. */
   private readonly stops: Scheduled[] = [];
   private readonly callCounts = new Map<string, number>();
   private readonly lateTimers = new LateTimers();
@@ -66,7 +65,6 @@ export class ScenarioFaults {
   private lastDueUs = 0;
   private lateUntilUs = 0;
 
-  /** Schedules the faults that keep their planned times. */
   constructor(run: FaultRun, createPlacement: (faults: ScenarioFaults) => Placement) {
     const { simulation, loop, faults, timeline } = (this.run = run);
     this.placement = createPlacement(this);
@@ -87,12 +85,12 @@ export class ScenarioFaults {
     loop.latenessUs = (timer) => this.timerWaitUs(timer);
   }
 
-  /** Called when the script begins. Moved faults count their times from here, so that a slow boot uses up none of them. */
+  /** Called when the script begins. Moved faults count their times from now, so that they are not used up during a slow boot. */
   begin(): void {
     this.placement.begin();
   }
 
-  /** Advances time until all faults have ended. Those after the script still test whether its writes survive. */
+  /** Advances time until all faults have ended. Faults after the end of the script still test whether its writes survive. */
   async finish(): Promise<void> {
     const { simulation, faults } = this.run;
     const runTo = (us: number): Promise<unknown> =>
@@ -177,7 +175,8 @@ export class ScenarioFaults {
     } else {
       const others = [...faults.all, ...this.upcoming];
       if (!fitsBudget(fault, others, simulation, scenario) || !simulation.gate.take(fault)) return false;
-      // The fault begins after the present event. A machine that crashes or pauses before it responds must not get its response out.
+      // The fault begins only after the current event, so block the response now. A machine that crashes or pauses must not send
+      // it.
       if (placed.moment === "response" && "machine" in fault && fault.machine === this.senderOf(placed)) {
         if (kindOfFault(fault).isOneCrash === true) message?.lose();
         if (fault.kind === "pause" && message !== undefined) {
@@ -199,7 +198,7 @@ export class ScenarioFaults {
     kernel.schedule(dueUs, NEXT, WORLD_LANE, this.cause, work);
   }
 
-  /** Replaces the placeholder of a fault that aims at the leader with the machine that leads now. */
+  /** Resolves a fault that targets "the leader" to the machine that leads now. */
   atLeader(fault: Fault): Fault {
     const { leader } = fault;
     return leader === undefined ? fault : withLeader(fault, currentLeader(this.run.simulation, leader));
@@ -227,7 +226,8 @@ export class ScenarioFaults {
     const { step, delayMs } = timer;
     const { nowUs } = this.run.simulation.kernel;
     if (delayMs === 0) return 0;
-    // The waits of `sim` belong to the test. They are late only to stay behind a late timer of the application.
+    // Never delay the test's own `sim` waits directly. They are late only to keep their order after a late timer of the
+    // application.
     const call = step.what.startsWith("sim.")
       ? undefined
       : this.track({ kind: "timer", call: step.what, at: step });

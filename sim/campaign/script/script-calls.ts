@@ -16,13 +16,12 @@ export interface CallProgress {
 }
 
 export interface ScriptCall {
-  /** The machine that receives the call. */
   readonly machine: string;
   /** Describes the call, such as `get("a") on n1`. */
   readonly what: string;
   /** Describes the call with its arguments, for the timeline. Default: `what`. */
   readonly details?: string;
-  /** The call is made only for its result, so not awaiting it is a mistake. */
+  /** Whether the call is made only for its result, so that not awaiting it is a mistake. */
   readonly isRead: boolean;
   /** Sends the call and records it in the history. */
   send(done: (settled: Settled) => void, progress: CallProgress): void;
@@ -66,7 +65,7 @@ export class ScriptCalls {
     };
   }
 
-  /** How many microseconds the result of a query that has just ended is late. A busy process delays it like a timer. */
+  /** Returns how many microseconds to delay the result of a query that has just ended, as a busy process would. */
   lateResultUs(step: ScriptStep, { tracked }: CallProgress): number {
     const lateUs = this.faults.lateUs(tracked);
     if (lateUs > 0) this.timeline.lateTimer(step, lateUs);

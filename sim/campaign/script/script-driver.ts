@@ -26,7 +26,10 @@ export type Script<Api> = (sim: BaseSim & Api) => unknown;
 /** How long the system may take to boot, and to recover after the script. */
 export const RECOVERY_US = 60_000_000;
 
-/** @param listed the faults to place. Without them, those of the seed are placed at random */
+/**
+ * Creates the driver for one run of a script.
+ * @param listed the faults to start. If omitted, the seed's faults start at random calls.
+ */
 export function scriptDriver<Api>(
   script: Script<Api>,
   system: ScriptSystem<Api>,
@@ -68,7 +71,7 @@ export function scriptDriver<Api>(
     }
 
     const globals = await virtualGlobals(loop, simulation.system.wallStartMs, target.fetch);
-    // Promise jobs of other tests may be queued. They must finish before time becomes virtual.
+    // Let the pending promise callbacks of other tests finish before time becomes virtual.
     await new Promise<void>((resolve) => createQuiescence().yieldToEventLoop(resolve));
     setSubstitutes(globals);
     try {

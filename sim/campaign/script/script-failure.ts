@@ -118,7 +118,7 @@ async function writeReport<Api>(
   return path;
 }
 
-/** Extends the original error, so that a test runner still shows its diff and its line. */
+/** Builds the test's failure by extending the original error, so that a test runner still shows its diff and its line. */
 function failureOf(
   thrown: unknown,
   lines: readonly string[],

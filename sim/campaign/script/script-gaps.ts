@@ -4,9 +4,9 @@ import type { Timeline } from "./timeline.ts";
 import type { ScriptFailure } from "../../engine/run/script/script-loop.ts";
 
 export interface Gap {
-  /** Completes the sentence "simulate() did not check". */
+  /** What was not checked, as a phrase that completes "simulate() did not check". */
   readonly unchecked: string;
-  /** The error message, if a warning is not enough. */
+  /** The error message, if this gap must fail the test rather than only cause a warning. */
   readonly failure?: string;
 }
 

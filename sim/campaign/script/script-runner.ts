@@ -32,18 +32,17 @@ export interface FinishedRun {
 
 /** The invariant name under which a report lists the script's own error. */
 export const SCRIPT = "script";
-/** The script gets a response one microsecond after the message that completed its call has arrived. */
+/** How long before a call's end to start a `last-message` fault. That message arrives one microsecond before the end. */
 const LAST_MESSAGE_LEAD_US = 2;
 
 export class ScriptRunner<Api = unknown> {
   readonly setup: ScriptSetup<Api>;
-  /** The evidence of all runs so far. */
   evidence: RunEvidence | undefined;
   /** Whether a fault of the scenario was active while the script ran, in any run. */
   hasMetFault = false;
   private readonly script: Script<Api>;
   private readonly unchecked: Set<string>;
-  /** The plan of the latest run with a list. The next one usually has the same seed. */
+  /** The plan of the latest run with listed faults. It is cached because the next such run usually has the same seed. */
   private listPlan: Plan | undefined;
 
   /** @param unchecked receives what the checks could not judge */
@@ -53,7 +52,10 @@ export class ScriptRunner<Api = unknown> {
     this.unchecked = unchecked;
   }
 
-  /** @param request its faults must have exact times: see `withExactTimes` */
+  /**
+   * Runs the script once.
+   * @param request the seed and faults. The faults must have exact times: see `withExactTimes`.
+   */
   async run(request: RunRequest): Promise<FinishedRun> {
     const { setup } = this;
     const notes: ScriptNotes = { failure: null, unchecked: this.unchecked };
@@ -86,8 +88,8 @@ export class ScriptRunner<Api = unknown> {
   }
 
   /**
-   * A run cannot know in advance which message completes a call, so each fault at that moment needs a rehearsal: a run without it shows when the call
-   * ends. Storing that time instead would not survive an edit that changes the network's delays.
+   * Gives each `last-message` fault an exact time. A run cannot know in advance which message completes a call, so this first
+   * runs the script without the fault. A stored time would become wrong after any edit that changes the network's delays.
    */
   async withExactTimes(request: RunRequest): Promise<RunRequest> {
     if (request.faults === undefined) return request;
@@ -126,24 +128,30 @@ export class ScriptRunner<Api = unknown> {
       [SCRIPT, ...required].includes(violation.invariant) ? null : whyExpected(violation);
   }
 
-  /** Adds the gaps to the unchecked things. @returns the messages of those that fail the test */
+  /**
+   * Records what the run could not check.
+   * @returns the error messages of the gaps that fail the test
+   */
   reportGaps(gaps: readonly Gap[]): string[] {
     for (const gap of gaps) this.unchecked.add(outputText(gap.unchecked));
     if (this.setup.options.onUnchecked !== undefined) return [];
     return gaps.flatMap(({ failure }) => (failure === undefined ? [] : outputText(failure)));
   }
 
-  /** A list replaces the seed's faults, except for those whose time the user chose, because the script may rely on them. */
+  /**
+   * Builds a run's plan. Listed faults replace the seed's faults, except those whose time the user chose, as the script may rely
+   * on them.
+   */
   private planFor({ seed, faults: list }: RunRequest): Plan {
     if (list === undefined) return this.setup.planFor(seed);
     if (this.listPlan?.seed !== seed) this.listPlan = this.setup.planFor(seed);
     const plan = this.listPlan;
-    // A run changes the end of a fault that it stops early, so it gets copies.
+    // Copy the faults, because a run modifies the end time of a fault that it stops early.
     const faults = structuredClone([
       ...plan.faults.filter((fault) => isTimedByUser(fault, this.setup.scenario)),
       ...list.filter(keepsItsTimes),
     ]);
-    // The seed's clock faults may have exceeded the budget. Without them, that must excuse nothing.
+    // If the seed's clock faults were removed, also remove the note that they exceed the budget, so that it excuses no violation.
     if (plan.overBudget === undefined || faults.some((fault) => kindOfFault(fault).clockFault !== undefined))
       return { ...plan, faults };
     return { ...plan, faults, overBudget: without(plan.overBudget, "clocksFromMs") };

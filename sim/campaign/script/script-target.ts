@@ -16,7 +16,6 @@ import type { ScriptCalls } from "./script-calls.ts";
 import type { Gap } from "./script-gaps.ts";
 import type { ScriptOptions } from "./script-options.ts";
 
-/** Says which run of a script to make. */
 export interface RunRequest {
   readonly seed: number;
   /** The faults that replace the random ones of the seed. */
@@ -28,14 +27,13 @@ export interface RunRequest {
 export interface ScriptSetup<Api = unknown> {
   readonly options: ScriptOptions;
   readonly registry: Registry;
-  /** The scenario that the plans are drawn from. */
   readonly scenario: Scenario;
   /** The name of the policy or machine file, for messages. */
   readonly subject: string;
   readonly seeds: SeedRange;
   /** The invariants that the user has asked for. They must hold even if the policy does not guarantee them. */
   readonly required: readonly string[];
-  /** Whether the background scenario is one of the package's. */
+  /** Whether the scenario is a built-in one. */
   readonly isShipped: boolean;
   /** Lines for the user about options and fields that have no effect. */
   readonly notes: readonly string[];
@@ -67,20 +65,16 @@ export interface ScriptRun {
   readonly calls: ScriptCalls;
 }
 
-/** The running system. */
 export interface ScriptTarget<Api> {
-  /** The machines that faults can hit. */
   readonly nodes: readonly string[];
   readonly api: Api;
   /** Serves the global `fetch` inside the script. */
   readonly fetch?: typeof globalThis.fetch;
-  /** Advances time until the script can begin. */
   boot(): Promise<void>;
   /** Whether `sim.restart` can resolve. */
   hasRestarted(name: string, waitedMs: number): boolean;
   /** Advances time until the system has recovered from the faults, which have all ended. */
   recover(): Promise<void>;
-  /** Makes the final reads. */
   audit(): Promise<void>;
   /** @param unchecked receives the kinds of calls that the checks cannot judge */
   history(unchecked: Set<string>): Operation[];

@@ -8,11 +8,10 @@ import { userLines } from "./timeline.ts";
 
 export interface ListedFailure {
   readonly faults: readonly PlacedFault[];
-  /** The failing run with exactly these faults. */
   readonly run: FinishedRun;
 }
 
-/** A run that reaches a limit of the script is slow, so such a failure gets fewer attempts. */
+/** The most runs to spend on shrinking. A script that fails by hitting a limit is slow, so it gets fewer. */
 const ATTEMPTS_MAX = { usual: 60, tooLong: 6 };
 
 /**
@@ -40,14 +39,14 @@ export async function shrinkFaults<Api>(
       };
       return true;
     } catch {
-      // A run that throws is a different failure from the one being shrunk.
+      // A run that throws does not count as the same failure. Stop only if the test was aborted.
       runner.setup.options.signal?.throwIfAborted();
       return false;
     }
   }
 
   if (listed === undefined && best.faults.length > 0 && !(await stillFails(best.faults))) return null;
-  // The sweep has already seen the script pass without faults.
+  // Skip minimizing a single listed fault, because the script is already known to pass without faults.
   if (listed?.length !== 1) await minimize(best.faults, stillFails);
   for (const simplify of [withoutDelay, rounded])
     for (let index = 0; index < best.faults.length; index++) {
@@ -61,7 +60,7 @@ export async function shrinkFaults<Api>(
 
 const withoutDelay = (placed: PlacedFault): PlacedFault => without(placed, "afterMs") as PlacedFault;
 
-/** Rounds the length down, because the scenario may allow no longer fault. */
+/** Rounds a fault's duration. It rounds down, because the scenario may not allow a longer fault. */
 function rounded(placed: PlacedFault): PlacedFault {
   const { afterMs = 0, lastsMs = 0 } = placed;
   return {
@@ -71,7 +70,7 @@ function rounded(placed: PlacedFault): PlacedFault {
   };
 }
 
-/** Two failures are the same if they violate the same invariants, and the script throws the same kind of error at the same line. */
+/** Returns a key that is equal for failures that violate the same invariants, and throw the same kind of error at the same line. */
 function signatureOf({ notes, violations }: FinishedRun): string {
   const invariants = [...new Set(violations.map(({ invariant }) => invariant))].sort();
   const error = notes.failure?.error;

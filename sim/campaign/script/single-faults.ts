@@ -1,4 +1,7 @@
-/** Finds the faults of a scenario that may give a call a certain outcome. Only a run shows whether one really does. */
+/**
+ * Finds the faults of a scenario that may make a call fail, lose its response or be late. Only a run shows whether one really
+ * does.
+ */
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
@@ -20,11 +23,9 @@ export type CallOutcome = "fails" | "loses its response" | "is late";
 export interface Candidate {
   /** The scenario's entry that allows the fault. Its `count` limits how many such faults one run may have. */
   readonly source: Pick<FaultSpec, "count"> | undefined;
-  /** The lengths that the scenario allows. */
   readonly lasts: Range;
-  /** The length to try first. */
   readonly lastsMs: number;
-  /** Undefined if such a fault does not fit the cluster or the budget. */
+  /** Builds the fault with this duration. Returns undefined if it does not fit the cluster or the fault budget. */
   readonly place: (lastsMs: number) => PlacedFault | undefined;
 }
 
@@ -40,7 +41,7 @@ const KINDS = {
   origin: ["origin-outage", "slow-origin"],
 };
 
-/** The ordinary faults that do what the effects of an `aimed` fault do to a machine. */
+/** For each effect of an `aimed` fault, the ordinary fault that does the same to a machine. */
 const AIMED: Readonly<Record<string, object>> = {
   crash: { kind: "crash", stops: "process" },
   "power-cut": { kind: "crash" },
@@ -49,7 +50,6 @@ const AIMED: Readonly<Record<string, object>> = {
   clog: { kind: "clog" },
 };
 
-/** The range of delays of a slow provider's response, in milliseconds. */
 const PROVIDER_DELAY: Range = { min: 2000, max: 20_000 };
 const NO_STEPS = { sends: [], receives: [], reaches: [] };
 
@@ -106,9 +106,12 @@ export class SingleFaults {
     };
   }
 
-  /** The script runs on the node that it calls, so the network cannot lose the response. It can lose the last message before it. */
+  /**
+   * Returns the faults to try on a call, by outcome. The script runs on the node that it calls, so the network cannot lose the
+   * response. To get the same result, a fault loses the last message that the node waits for.
+   */
   private forCall(call: TrackedCall): Record<CallOutcome, () => Candidate[][]> {
-    // A call that its node answers alone takes only the microsecond of its response.
+    // A call that took only one microsecond was served by its node alone, without any message.
     const isLocal = (call.end?.atUs ?? 0) - call.startUs <= 1;
     const at = (effect: Effect, moment: FaultPlace["moment"], afterMs = 0): Candidate[] =>
       moment === "last-message" && isLocal
@@ -272,7 +275,7 @@ export const clamped = (ms: number, { min, max }: Range): number => Math.min(max
 const aimedEffectsOf = (spec: Spec): readonly string[] =>
   spec.kind === "aimed" ? (spec["effect"] as string[]) : [];
 
-/** The longest fault is the most likely one to outlast a timeout, a lease or a series of retries. */
+/** Prefers the longest allowed duration, which is the most likely to outlast a timeout, a lease or a series of retries. */
 function longest(source: Candidate["source"], lasts: Range, place: Candidate["place"]): Candidate {
   return { source, lasts, lastsMs: lasts.max, place };
 }

@@ -12,7 +12,7 @@ import type { TimelineRow } from "../report/run/script-timeline.ts";
 
 export type Settled = { readonly value: unknown } | { readonly error: unknown };
 
-/** Formatting a stack trace is slow, so an entry stores the object that carries the trace, and formats it only on failure. */
+/** One timeline entry. It keeps the object that carries its stack trace, because formatting is slow and only a failure needs it. */
 type Entry = Omit<TimelineRow, "source"> & {
   readonly at?: { readonly stack?: string | undefined } | undefined;
 };
@@ -58,7 +58,8 @@ export class Timeline {
       what: failure === null ? "the script returns" : "the script fails",
       at,
     });
-    // Later faults can explain a failure of the final reads, but not one of the script.
+    // Keep the faults after the script's end only if the script passed. They can explain a failure of the final reads, but not
+    // its own.
     if (failure === null) this.entries.push(...later);
   }
 

@@ -1,4 +1,4 @@
-/** The calls, queries and timers of one run. Faults are placed at them, and the sweep lists its cases from them. */
+/** Describes the calls, queries and timers of one run, which are the points at which faults can be started. */
 
 /** Identifies a call across runs. It has no line number or time, so it survives unrelated edits of the script. */
 export interface CallAnchor {
@@ -34,7 +34,7 @@ export interface TrackedCall extends CallDescription {
   readonly nth: number;
   /** When the call was made, or when the timer was due. */
   readonly startUs: number;
-  /** Undefined if the call never ended. */
+  /** How and when the call ended, or undefined if it never did. */
   end?: CallEnd | undefined;
   /** The node that led the key when a write succeeded, under a policy with leaders. */
   leader?: string | undefined;
@@ -42,7 +42,7 @@ export interface TrackedCall extends CallDescription {
   keysResult?: "rejected" | "indeterminate" | undefined;
   /** The line of a program that made the call, as `file:line`. */
   programLine?: string | undefined;
-  /** Set on a request of the script when its messages are tracked as calls of their own, which the sweep then lists instead. */
+  /** Set on a script's request if its network messages are tracked as separate calls. Faults are then tried on those instead. */
   isTrackedOnWire?: boolean;
 }
 
@@ -52,7 +52,6 @@ export interface CallEnd {
   readonly result: "ok" | "rejected" | "indeterminate";
   /** Whether the caller stopped waiting, as after a timeout. */
   readonly isAbandoned?: boolean;
-  /** The returned value, as text. */
   readonly text?: string;
 }
 
