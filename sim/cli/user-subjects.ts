@@ -132,7 +132,7 @@ function printNotes({ systems }: Registry): void {
   }
 }
 
-/** Checks that the subject's system can use the releases, before anything is run. */
+/** Checks that the tested system can use the releases, before anything is run. */
 function requireReleases(
   { systems, releases: loaded }: Registry,
   subject: string,

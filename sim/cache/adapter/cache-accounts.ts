@@ -256,7 +256,7 @@ function heardAtNoTime(cache: Cache): number {
   );
 }
 
-/** Counts the node's tombstones, except the generations of namespaces and tags, which are permanent. */
+/** Counts the node's tombstones, except the permanent ones that record a cleared namespace or a deleted tag. */
 function deletedIn(cache: Cache): number {
   const records = [...cache.getStateSnapshot().records.values()];
   return records.filter(({ key, value }) => value === null && namedKeyOf(key) !== null).length;
@@ -307,7 +307,7 @@ export function isFull(cache: Cache, plan: Pick<Plan, "thresholds" | "protocol">
   return [...cache.getStateSnapshot().records.values()].length >= (recordsMax + stubsMax) * share;
 }
 
-/** Whether the node may have pulled its peers' records, which it does after a restart, a membership change or a flush. */
+/** Whether the node may have copied its peers' records, which it does after a restart, a membership change or a flush. */
 export function hasTakenOverIn(cache: Cache, plan: Plan, incarnation: number): boolean {
   if (incarnation > 1) return true;
   return mayChangeEpoch(plan) && cache.getStateSnapshot().membership.configuration.epoch > 1;

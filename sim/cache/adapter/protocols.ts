@@ -27,7 +27,10 @@ export function storedKeyOf(plan: Pick<Plan, "protocol">, key: string): string {
   return namespace === null ? key : prefixOf(namespace, "") + key;
 }
 
-/** Returns the stored keys that an operation reads: the key itself and, in a namespace, that namespace's generation key. */
+/**
+ * Returns the stored keys that an operation reads: the key itself and, in a namespace, the key that records the namespace's
+ * clears.
+ */
 export function askedKeysOf(plan: Pick<Plan, "protocol">, key: string): readonly string[] {
   const namespace = namespaceOf(plan, key);
   return namespace === null ? [key] : [storedKeyOf(plan, key), generationKeyOf(namespace)];

@@ -27,7 +27,7 @@ export const noNeedlessWaits = defineInvariant({
     if (roundTrips === undefined || quiet === null) return [];
     const { journeyUs, operations } = quiet;
     const loaderUs = loaderTimes(run);
-    // The "many" protocol keeps its keys in a namespace, so each operation first reads the namespace's generation.
+    // The "many" protocol keeps its keys in a namespace, so each operation first reads whether the namespace was cleared.
     const firstly = run.plan.protocol === "many" ? roundTrips.get : 0;
     const following = roundTrips.again === undefined ? null : followingOwn(run.history);
     const late = new Map<string, { readonly needed: number; readonly operations: Operation[] }>();

@@ -86,7 +86,7 @@ export function unlessReplicaFull(invariant: Invariant): Invariant {
       const full = run.machines.filter(({ isFull }) => isFull === true).map(({ machine }) => machine);
       if (full.length === 0) return invariant.check(run);
       const halfMade = new Set(run.history.filter(isHalfMade).map(({ key }) => key));
-      // Reading a namespaced key also needs the replicas that store the namespace's generation.
+      // Reading a namespaced key also needs the replicas that record whether the namespace was cleared.
       const lacksCapacity = (key: string): boolean =>
         storedKeyOf(run.plan, key) !== key || (run.owners(key) ?? []).some((owner) => full.includes(owner));
       const isStuck = ({ kind, key, result, returnUs, deadlineUs }: Operation): boolean =>

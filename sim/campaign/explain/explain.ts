@@ -51,7 +51,7 @@ export interface FailureExplanation {
   readonly jumpEvent: StoryStep | null;
   /** The effect of the decisive random choice, if a single choice determines the failure. */
   readonly jumpEffect?: ChoiceEffect;
-  /** Each fault, membership change, detour, fixed choice and operation of the plan, and whether the failure needs it. */
+  /** Each removable part of the plan, such as a fault, a membership change or an operation, and whether the failure needs it. */
   readonly parts: readonly PlanPart[];
 }
 

@@ -5,7 +5,7 @@ import type { ChoiceEffect } from "./choice-effect.ts";
 /** A part of the plan that can be removed alone, and whether the failure needs it. */
 export interface PlanPart {
   readonly part: "operation" | "fault" | "change" | "detour" | "choice";
-  /** The part's index in the plan's list. For a detour or a choice, this is the index of its key. */
+  /** The part's index in the plan's list. For `detours` and `choices`, which are objects, this is the index of the part's key. */
   readonly index: number;
   /** True if the plan passes without this part. */
   readonly isNecessary: boolean;

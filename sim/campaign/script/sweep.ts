@@ -1,6 +1,7 @@
 /**
- * Tries every single fault. A run without faults lists the calls. Each of them then fails, loses its response and is late, in a run
- * of its own. Calls that appear only after a fault join the list, and get a second fault on top of the first.
+ * Tries every single fault in turn (a "sweep"). A run without faults lists the calls. Each call is then made to fail, lose its
+ * response and be late, in separate runs. Calls that appear only after a fault are tried too, with a second fault on top of the
+ * first.
  */
 import { memoized } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
@@ -13,7 +14,7 @@ import { type CallOutcome, type Candidate, clamped, type SingleFaults } from "./
 import { siteLines, userLines } from "./timeline.ts";
 import { anchorText, findCall, type TrackedCall } from "./tracked-call.ts";
 
-/** A fault of a sweep's run. `exact` is the same fault with its `last-message` moment replaced by a time. */
+/** A fault to inject in one run. `exact` is the same fault with its `last-message` moment replaced by a time. */
 export interface SweptFault {
   readonly placed: PlacedFault;
   readonly exact: PlacedFault;
@@ -21,30 +22,30 @@ export interface SweptFault {
 }
 
 interface Case {
-  /** The call, as it went in the run without this case's fault. */
+  /** The call to disturb, as it went in the run without this fault. */
   readonly call: TrackedCall;
   readonly outcome: CallOutcome;
   /** The faults without which the call does not happen. */
   readonly earlier: readonly SweptFault[];
-  /** How many calls each place in the code made in that run. */
+  /** How many calls each source location made in the run without this fault. */
   readonly siteCounts: ReadonlyMap<string, number>;
-  /** Why the case is not covered. Null once it is. */
+  /** Why this fault has not been tested, or null once it has. */
   reason: string | null;
 }
 
-/** One run to make. If the first candidate does not have the outcome, the others get their turn. */
+/** One run to make. If the first candidate fault does not have the intended effect, the others are tried in turn. */
 interface Attempt {
   readonly of: Case;
   readonly candidates: readonly Candidate[];
   readonly queue: Attempt[];
-  /** The run is only needed while the case is not covered. */
+  /** Whether to skip this run if another one has already produced the intended outcome. */
   readonly isFallback?: boolean;
 }
 
 /** The default limit of runs. A call takes up to four runs, and its retry up to three. */
 const RUNS = { perCall: 7, min: 70, max: 150 };
 const CANDIDATES_MAX = 3;
-/** A call counts as late if it takes this much longer, or half the length of a shorter fault. */
+/** How much longer than usual a call must take to count as late. For a short fault, half its duration is enough. */
 const LATE_MS_MIN = 50;
 const OUTCOMES: readonly CallOutcome[] = ["fails", "loses its response", "is late"];
 
@@ -66,7 +67,7 @@ export class Sweep {
   private readonly recoveryCalls: Attempt[] = [];
   /** The other calls of the run without faults, in random order. */
   private readonly repeatedCalls: Attempt[] = [];
-  /** Repeats of late calls with shorter delays, which end between the steps of concurrent code. */
+  /** Further runs of delayed calls with shorter delays, chosen to end between the steps of concurrent code. */
   private readonly shorterDelays: Attempt[] = [];
   private turns = [this.recoveryCalls, this.shorterDelays, this.repeatedCalls];
   private readonly knownPaths = new Set<string>();
@@ -91,7 +92,7 @@ export class Sweep {
     for (const call of repeated) this.addCases({ call, earlier: [], siteCounts }, this.repeatedCalls);
 
     const runsMax = givenRunsMax ?? clamped(RUNS.perCall * listed.length, RUNS);
-    // If the runs do not suffice, every place gets its first outcome before any gets its second.
+    // Sort by outcome, so that if the runs are limited, every call site is tested with one outcome before any gets a second.
     this.firstCalls.sort((a, b) => OUTCOMES.indexOf(a.of.outcome) - OUTCOMES.indexOf(b.of.outcome));
     for (let runCount = 1; runCount < runsMax; runCount++) {
       const attempt = this.nextAttempt();
@@ -99,7 +100,8 @@ export class Sweep {
       await this.attempt(attempt);
     }
     this.addWritesAfterCalm(notes.faults?.writesAfterCalm ?? [], siteCounts);
-    // Only the run without faults finds the lines of programs, so a retry gets the line of the first call with its name.
+    // Only the run without faults records the source lines of programs, so a retry uses the line of the first call with the same
+    // name.
     const sourceOf = (call: TrackedCall): string =>
       call.programLine ?? userLines(call.at)[0] ?? findCall(calls, { call: call.call })?.programLine ?? "";
     const untried = this.cases.flatMap(({ call, outcome, reason }) =>
@@ -119,7 +121,7 @@ export class Sweep {
     }
   }
 
-  /** Every place in the code comes first. The other queues then take turns. */
+  /** Returns the next run to make. The first call from each call site has priority, and after those the other queues take turns. */
   private nextAttempt(): Attempt | undefined {
     for (;;) {
       const queue =
@@ -132,12 +134,11 @@ export class Sweep {
     }
   }
 
-  /** Only successful calls are swept, because a call that already fails has no effect or response to lose. */
+  /** Whether to try faults on a call. Only successful calls qualify, because a failed one has no effect or response to lose. */
   private isListed({ kind, end, isTrackedOnWire }: TrackedCall): boolean {
     return end?.result === "ok" && isTrackedOnWire !== true && (kind !== "timer" || this.faults.delaysTimers);
   }
 
-  /** @returns the new cases */
   private addCases(
     fields: Pick<Case, "call" | "earlier" | "siteCounts">,
     queue: Attempt[],
@@ -153,7 +154,7 @@ export class Sweep {
         .filter((each) => each.length > 0);
       const reason = REASONS[allowed.length > 0 ? "runs" : variants.length > 0 ? "budget" : outcome];
       const of: Case = { ...fields, outcome, reason };
-      // To save runs, a retry is tried in a second variant only if the first variant did not produce the outcome.
+      // To save runs, try further faults on a retry only if the first one did not produce the intended outcome.
       for (const candidates of allowed) queue.push({ of, candidates, queue, isFallback: isRetry });
       return of;
     });
@@ -204,15 +205,16 @@ export class Sweep {
           .length > 0;
       if (!isNew) continue;
       const cases = this.addCases({ call, earlier, siteCounts }, this.recoveryCalls, isRetry);
-      // A retry that had to wait for the end of the first fault has been late already.
+      // A retry that had to wait for the first fault to end has already been tested as late.
       if (isRetry && extraMsOf(call, of.call) >= LATE_MS_MIN)
         for (const each of cases) if (each.outcome === "is late") each.reason = null;
     }
   }
 
   /**
-   * The longest delay lets concurrent code finish, but a race may need the late call to land in the middle of that code, as when it
-   * releases the lock of another holder. So the delay also ends right after each different step that happened during it.
+   * Adds runs in which a call is delayed for a shorter time. The longest delay lets all concurrent code finish, but a race may
+   * need the call to arrive in the middle of that code, for example to release another holder's lock. So one delay ends right
+   * after each distinct step that ran during the longest delay.
    */
   private addShorterDelays(
     of: Case,
@@ -236,18 +238,21 @@ export class Sweep {
         this.shorterDelays.push({ of, candidates: [{ ...candidate, lastsMs }], queue: this.shorterDelays });
   }
 
-  /** Identifies the place in the code that made a call. A call between programs has no stack, so its name stands for the place. */
+  /** Identifies the source location that made a call. A call between programs has no stack, so its name is used instead. */
   private siteOf(call: TrackedCall): string {
     return memoized(this.sites, call, () => {
       const lines = siteLines(call.at);
-      // The key and the node of a script's call vary at one place, so only its method counts.
+      // Ignore the key and the node of a script's call, since one line may use many. Keep only the method name.
       const isByLine = call.caller === undefined && lines.length > 0;
       const name = isByLine ? call.call.replace(/[( ].*/s, "") : namelessText(call.call);
       return [name, ...lines].join(" ");
     });
   }
 
-  /** The kind of result decides what the code does next: a granted lock leads elsewhere than a denied one. */
+  /**
+   * Identifies a call by its location and its kind of result, because the code continues differently after a granted or denied
+   * lock.
+   */
   private pathOf(call: TrackedCall): string {
     return `${this.siteOf(call)} ${namelessText(call.end?.text ?? "")}`;
   }
@@ -263,13 +268,12 @@ export class Sweep {
   }
 }
 
-/** How much longer a call took than usual. */
 function extraMsOf(call: TrackedCall, usual: TrackedCall): number {
   const durationUs = ({ startUs, end }: TrackedCall): number => (end?.atUs ?? startUs) - startUs;
   return (durationUs(call) - durationUs(usual)) / 1000;
 }
 
-/** @returns null if the fault has given the call the outcome that the case is for */
+/** Returns why the fault did not give the call the intended outcome, or null if it did. */
 function whyMissed({ outcome, call: usual }: Case, call: TrackedCall, fault: PlacedFault): string | null {
   const { end, isRead } = call;
   const result = (usual.keysResult === undefined ? call.keysResult : undefined) ?? end?.result;
@@ -282,7 +286,7 @@ function whyMissed({ outcome, call: usual }: Case, call: TrackedCall, fault: Pla
   }
   if (end === undefined) return "the call never ended under the scenario's faults";
   if (result === "ok") return "the call still succeeded under the scenario's faults";
-  // A fault that loses the response begins only after the effect, so every failure is the intended one.
+  // A fault that loses the response begins only after the call took effect, so any failure is the intended outcome.
   if (outcome === "loses its response" || result === "rejected" || isRead === true) return null;
   return "the scenario's faults made the call fail only in a way that may have left an effect";
 }

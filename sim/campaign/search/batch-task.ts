@@ -8,7 +8,7 @@ import type { JobTally } from "./tally.ts";
 export interface BatchTask {
   readonly job: Job;
   readonly seeds: SeedRange;
-  /** For a job with the guided strategy: the generations that these seeds belong to. */
+  /** For a job that mutates earlier plans: which plans each range of these seeds may mutate. */
   readonly generations?: readonly Generation[] | undefined;
   readonly campaign: SeedRange;
   /** Whether an earlier job in the campaign tests the same policy or system. */

@@ -22,7 +22,7 @@ export function shrunkFileName(run: Run, invariant = ""): string {
 }
 
 function nameOf({ scenario, policy, seed }: Run): string {
-  // The name of a subject may be a path.
+  // Replace special characters, because the name of a policy or system may be a path.
   return fitted(`${scenario}-${policy}-${seed}`.replaceAll(/[^A-Za-z0-9._-]+/g, "-"), seed);
 }
 

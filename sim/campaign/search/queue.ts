@@ -11,7 +11,7 @@ export interface Queue {
   putBack(batches: readonly Batch[]): void;
   /** Call this when results have reached the ledger. */
   noteResults(): void;
-  /** The generations that a guided batch's seeds belong to. Undefined for other jobs. */
+  /** For a job that mutates earlier plans: which plans this batch's seeds may mutate. Undefined for other jobs. */
   generationsOf(batch: Batch): readonly Generation[] | undefined;
   /** Closes the queue, so that `take` returns undefined from now on. */
   close(): void;

@@ -181,10 +181,7 @@ const jobSchema = z.strictObject({
 export type TrialJob = z.infer<typeof jobSchema>;
 
 const pairSchema = z.strictObject({
-  /**
-   * Requests sent after the setup. They prepare a state in which both tested requests succeed, or in which a limit is almost
-   * reached.
-   */
+  /** Requests sent after the setup. They prepare a state in which both tested requests succeed, or bring the system to a limit. */
   before: ids,
   requests: z.tuple([z.string(), z.string()]),
   /** Read requests sent after each trial, to observe what clients then see. */

@@ -125,7 +125,7 @@ const DIAGNOSIS_SHARE = 0.2;
 /** The minimum fraction of the time budget that the search gets, however long preparation took. Does not apply to services. */
 const SEARCH_SHARE_MIN = 0.25;
 
-/** The time budget that remains for the search after loading, surveying requests and replaying saved plans. */
+/** The time budget that remains for the search after loading, trying out the service's requests, and replaying saved plans. */
 function searchBudgetMs(
   { process }: CliContext,
   budgetMs: number | undefined,

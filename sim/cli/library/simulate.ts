@@ -13,8 +13,8 @@ import { endingWith, runningVitestTest, throwingSoftFailures } from "./vitest-te
 import { warnOnce } from "../../campaign/testing/warn-once.ts";
 
 /**
- * Runs a fault test under the faults of a scenario. First, it makes three runs for each call, in which that call fails, loses its
- * response, or is late. Then each seed places several faults at random.
+ * Runs a fault test under the faults of a scenario. First, it makes each call fail, lose its response and be late, in separate
+ * runs. Then each seed places several faults at random.
  *
  * @returns how many of the single faults were covered, and why the others were not
  */

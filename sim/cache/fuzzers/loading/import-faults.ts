@@ -1,6 +1,6 @@
 /**
- * Runs imports during an outage, during writes, after tombstones were purged, and with another cluster's generations. An import
- * must report correct counts, and never resurrect deleted data.
+ * Runs imports during an outage, during writes, after tombstones were purged, and from a cluster that has cleared its namespaces
+ * differently. An import must report correct counts, and never resurrect deleted data.
  */
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";

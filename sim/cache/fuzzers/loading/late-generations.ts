@@ -65,7 +65,7 @@ export function checkLateWritesAfterClear(pick: RandomInt): Promise<string | nul
   });
 }
 
-/** A node exports values whose generations it must fetch over slow links. The delay must not extend their TTLs. */
+/** During an export, a node must check over slow links whether its values were cleared. The delay must not extend their TTLs. */
 export function checkSlowExport(pick: RandomInt): Promise<string | null> {
   let lateMs = 0;
   const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };

@@ -100,8 +100,8 @@ async function failEachKey({ pass, place, part, lose }: LoadingScene): Promise<v
 }
 
 /**
- * A tag is deleted while its value is being loaded. A later caller must not get that value if it can read the tag's generation,
- * or if it uses `whenUnavailable: "fail"`.
+ * A tag is deleted while its value is being loaded. A later caller must not get that value if it can see the deletion, or if it
+ * uses `whenUnavailable: "fail"`.
  */
 async function doubtTags(
   { pick, caches, pass, lose }: LoadingScene,

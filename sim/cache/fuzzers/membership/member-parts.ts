@@ -78,7 +78,7 @@ export function groupsOf({ members, previous }: Configuration, replication: numb
   return lists.map((list) => [...createPlacement({ nodes: idsOf(list), replication }).ownersOf(key)]);
 }
 
-/** Records that the node has pulled all records from these peers. */
+/** Records that the node has copied all records from these peers. */
 export function give({ catchUp, incarnations }: MemberParts, peers: readonly string[]): void {
   for (const peer of peers) {
     catchUp.notePulled(peer, { incarnation: incarnations.latestOf(peer), missing: [], known: [] }, NO_VOTES);

@@ -24,7 +24,10 @@ const KEYS = keysOf(8);
 const STORIES = 6;
 const VERSION = { counter: 1, node: SELF, incarnation: 1 };
 
-/** Gives the node a record for every key that it may hold, a ballot promise and a completed pull. Returns the keys. */
+/**
+ * Gives the node a record for every key that it may hold, a ballot promise, and a completed copy of a peer's records. Returns the
+ * keys.
+ */
 function fill({ state, membership }: MemberParts): string[] {
   const keys = KEYS.filter((key) => membership.mayHold(key));
   const recordOf = (key: string) => ({ key, version: VERSION, value: "1", expireAtMs: 1, operation: 0 });

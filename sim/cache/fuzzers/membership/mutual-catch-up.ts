@@ -8,7 +8,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const CAUGHT_UP_MS = 5000;
 
-/** A node must pull again from a peer that was still empty at its first attempt. */
+/** A node must request a peer's records again if that peer was still empty at the first attempt. */
 export function checkLateCatchUpSource(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = {

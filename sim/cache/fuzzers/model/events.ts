@@ -95,7 +95,7 @@ const WRITING: ReadonlySet<EventName> = new Set([
   "crampedRestart",
 ]);
 
-/** Runs a random one of the world's events. Resolves with its name, or with null if none is possible. */
+/** Runs a random one of the events that this test has enabled. Resolves with its name, or with null if none is possible. */
 async function happen(session: Session, draw: Draw): Promise<EventName | null> {
   for (const name of draw.shuffle("events", session.world.events)) {
     const happened = await EVENT[name](session, draw);

@@ -24,7 +24,7 @@ const DEADLINES_MS = [3, 10, 30, 70, 70, 400];
 const SPREAD_MS = 20;
 const DELAY_MS_MAX = 30;
 
-/** Injects a fault, and resolves with its description, or with null if the fault is not possible in this world. */
+/** Injects a fault, and resolves with its description, or with null if this cluster's configuration does not allow the fault. */
 type Outage = (session: Session, draw: Draw) => Promise<string | null>;
 
 async function badLinks(session: Session, draw: Draw): Promise<string> {

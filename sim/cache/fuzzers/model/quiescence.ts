@@ -8,7 +8,7 @@ function firstProblem(names: readonly string[], problemOf: (name: string) => str
   return names.map(problemOf).find((problem) => problem !== null) ?? null;
 }
 
-/** Returns the node's records, except the generations of namespaces and tags, which never expire. */
+/** Returns the node's records, except the permanent ones that record a cleared namespace or a deleted tag. */
 function recordsOf({ cluster }: Session, node: string): readonly CacheRecord[] {
   const { records } = cluster.cacheOf(node).getStateSnapshot();
   return [...records.values()].filter(({ key }) => namedKeyOf(key) !== null);
@@ -73,7 +73,7 @@ export function disagreeing(session: Session): string | null {
   });
 }
 
-/** Reports a member that is more than three quarters full, in a world with tight capacity. */
+/** Reports a member that is more than three quarters full, in a test with tight capacity. */
 export function crowded({ cluster }: Session): string | null {
   return firstProblem(cluster.members(), (node) => {
     const { size } = cluster.cacheOf(node).getStateSnapshot().records;

@@ -14,7 +14,7 @@ export interface Session {
   readonly model: Model;
   /** The machine's clock, without the shifts applied to the nodes' clocks. */
   readonly clock: Clock;
-  /** Each node's `Namespace` object. It is reused, as in a real application, because it caches the namespace's generation. */
+  /** Each node's `Namespace` object. It is reused, as in a real application, because it remembers the namespace's last clear. */
   readonly namespaces: Map<Cache, KeyedOperations>;
   readonly happened: Set<EventName>;
   /** The value read for each key and version, to check that a version identifies a single write. */
@@ -75,7 +75,7 @@ export function drawNode(session: Session, draw: Draw): Cache {
   return session.cluster.cacheOf(isFavoured ? favourite : draw.pick("node", nodes));
 }
 
-/** Returns the node's view of the keys under test: the world's namespace, or the cache itself. */
+/** Returns the node's view of the keys under test: the test's namespace if it has one, or else the cache itself. */
 export function partOf({ world: { namespace }, namespaces }: Session, cache: Cache): KeyedOperations {
   if (namespace === undefined) return cache;
   const part = namespaces.get(cache) ?? cache.namespace(namespace);

@@ -117,7 +117,7 @@ export interface World {
   readonly keys: readonly string[];
   readonly namespace: string | undefined;
   readonly valueLength: number;
-  /** The events enabled in this world. Most are disabled, so that one event does not mask another's effects. */
+  /** The events enabled in this test. Most are disabled, so that one event does not mask another's effects. */
   readonly events: readonly EventName[];
   readonly eventShare: number;
 }
@@ -138,13 +138,13 @@ export function drawWorld(policy: string, draw: Draw): World {
     // Sometimes skip events that need a spare node, or a one-member cluster would rarely be tested on its own.
     if (memberCount === 1 && WITH_SPARE.has(name) && isSo("alone")) return false;
     if (name === "fill" || name === "oneFull") return capacity === "tight";
-    // Cleared values occupy space until their original expiry, so worlds with tight capacity have no clears.
+    // Cleared values occupy space until their original expiry, so tests with tight capacity have no clears.
     if (name === "loseClearing" && policy !== "async-primary") return false;
     if (CLEARING.has(name) && capacity === "tight") return false;
     if (WITH_JOURNAL.has(name)) return hasJournal && isSo(name);
     return isSo(`event ${name}`, name === "outage" ? 0.6 : share);
   });
-  // Vary the names, because they determine which nodes replicate the keys and the namespace's generation.
+  // Vary the names, because they determine which nodes replicate the keys and the record of the namespace's clears.
   const firstKey = draw.int("first key", 10, 90);
   const hasSpare = events.some((name) => WITH_SPARE.has(name));
   const nodes = NODES.slice(0, memberCount + (hasSpare ? 1 : 0));

@@ -1,4 +1,4 @@
-/** A `PullHost` that checks every pull that the node records as complete. */
+/** Checks every "pull", a copy of all of a peer's records, that the node reports as complete. */
 import { isDeepStrictEqual } from "node:util";
 import type { PullHost } from "../../../../src/replication/repair/pull-host.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";

@@ -1,6 +1,7 @@
 /**
- * A pull counts as complete only if all its pages came from one incarnation of the peer, in one configuration, and are stored.
- * Each waiter must be notified once, unless it has cancelled. Every pull must end, and counts as in-flight work until then.
+ * Tests "pulls", in which a node copies all of a peer's records page by page. A pull is complete only if all its pages came from
+ * one incarnation of the peer, in one configuration, and are stored. Each waiter must be notified once, unless it has cancelled.
+ * Every pull must end, and counts as in-flight work until then.
  */
 import { createPulls, type Pulls } from "../../../../src/replication/repair/pulls.ts";
 import { takeAll } from "../../../../src/replication/repair/take-all.ts";
@@ -13,7 +14,7 @@ import { hostOf, KEYS, mustHold } from "./pull-monitor.ts";
 
 const RETRY_MS = 30;
 const EVENTS = 40;
-/** Enough time for two complete pulls with the smallest pages. */
+/** Enough time to copy all of the peer's records twice, with the smallest pages. */
 const CALM_MS = 4 * (KEYS.length + 2) * 2 * PAGE_MS_MAX;
 
 interface Waiter {
@@ -86,7 +87,7 @@ export function checkPullCompleteness(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Checks that a pull counts as in-flight work from its first page request. */
+/** Checks that copying a peer's records counts as in-flight work from the first page request. */
 function watchBeginnings({ nowMs, onSend }: FakePeerStage, pulls: Pulls): void {
   let first = { request: 0, sentMs: 0 };
   onSend((_to, page) => {

@@ -100,7 +100,7 @@ async function mustHurry(
   }
 }
 
-/** After the node has caught up, its remaining pulls must continue for live peers and stop for down ones. */
+/** After the node has caught up, it must keep copying the records of its remaining live peers, and give up on those that are down. */
 async function mustTend(
   pick: RandomInt,
   { kit, nowMs, reset }: FakePeerStage,

@@ -1,6 +1,6 @@
 /**
- * A node that restarted empty may vote exactly when it has pulled from enough peers. Each of those must have been able to vote,
- * and their incarnations must have been alive at the same time.
+ * A node that restarted empty may vote exactly when it has copied the records of enough peers. Each of those must have been able
+ * to vote, and their incarnations must have been alive at the same time.
  */
 import { createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";

@@ -47,7 +47,7 @@ export async function overtake(apiCall: ApiCall): Promise<void> {
   const part = cache.namespace(namespace);
   const by = ENDS[number % ENDS.length] as (typeof ENDS)[number];
   const change: Change = { by, namespace, key: "value", tag: `source of ${id}`, value: AFTER };
-  // With near copies, a node may keep reading a cleared namespace until it refreshes the namespace's generation.
+  // With near copies, a node may keep reading a cleared namespace until it next checks for clears.
   const unawareMs = by === "clear" && apiCall.staleMsMax > 0 ? apiCall.staleMsMax + 1 : 0;
   let source = BEFORE;
   const { opened: hasBegun, open: begin } = createLatch();

@@ -182,7 +182,7 @@ export interface PageExplanation {
   readonly faults: readonly number[];
   readonly operations: readonly number[];
   readonly changes: readonly string[];
-  /** Descriptions of the other necessary parts, such as detours and fixed choices. */
+  /** Descriptions of the other parts that the failure needs, such as rare code paths and fixed random choices. */
   readonly otherNecessary: readonly string[];
   readonly otherParts: number;
 }

@@ -34,7 +34,7 @@ export interface Explanation {
     readonly faults: readonly number[];
     readonly operations: readonly number[];
     readonly changes: readonly number[];
-    /** Descriptions of the necessary detours and fixed choices. */
+    /** Descriptions of the rare code paths ("detours") and the fixed random choices that the failure needs. */
     readonly others: readonly string[];
   };
   /** The number of remaining parts, any one of which can be removed without making the run pass. */

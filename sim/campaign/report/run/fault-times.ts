@@ -6,7 +6,7 @@ type Struck = Fault & { readonly machine: string };
 export interface FaultTimes {
   readonly startUs: number;
   readonly endUs: number;
-  /** For an aimed fault: the step and the machine that it actually hit. */
+  /** For a fault that targets one step of a program: the step and the machine that it actually hit. */
   readonly hit?: Struck;
 }
 

@@ -295,7 +295,7 @@ function canLoseDisk(kind: string): boolean {
   return "disk" in (faultKind(kind)?.specShape ?? {});
 }
 
-/** Describes an aimed fault, as in "crash (shop-2), up to 300 ms, when shop sends POST /charges". */
+/** Describes a fault that targets one step of a program, as in "crash (shop-2), up to 300 ms, when shop sends POST /charges". */
 function aimedText({
   effect,
   target,

@@ -26,7 +26,7 @@ export interface BaselineComparison {
   readonly news: readonly Finding[];
   /** Failures that the base has too, at about the same rate. */
   readonly known: readonly Finding[];
-  /** Findings of the earlier report that are gone, although their scenario and subject ran again. */
+  /** Findings of the earlier report that are gone, although their scenario ran again with the same policy or system. */
   readonly vanished: readonly Finding[];
   readonly dropped: readonly DroppedCheck[];
   /** Behaviours that occurred in the earlier report's runs, and no longer do. */

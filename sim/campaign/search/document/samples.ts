@@ -1,4 +1,4 @@
-/** Collects the runs of a change and of its base, for each scenario and subject. */
+/** Collects the runs of a change and of its base commit, for each scenario and each policy or system. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { countSeeds } from "../../../engine/registry/job.ts";
 import { trialCountsOf } from "../../trials/trial-tally.ts";

@@ -10,7 +10,7 @@ export interface Silenced {
   readonly runs: number;
 }
 
-/** The kinds of feature that the system itself produces. Faults and detours are excluded, because they come from the plan. */
+/** The kinds of coverage feature that the system itself produces, as opposed to those that the plan dictates, such as faults. */
 const KINDS = /^(?:answered|message|probe|state)\//;
 
 /** A missing feature is reported only if the probability of missing it by chance, at its earlier frequency, is below this. */

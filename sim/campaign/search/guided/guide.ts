@@ -8,7 +8,7 @@ import type { BehaviourTally } from "../behaviour-tally.ts";
  * only from earlier ones, so the result does not depend on which worker runs which seed, or when.
  */
 export interface Guide {
-  /** Whether the generation of this seed may run. */
+  /** Whether this seed may run yet, which requires the results of all earlier generations of seeds. */
   isOpen(seed: number): boolean;
   /** The last seed of the current generation. */
   readonly last: number;
