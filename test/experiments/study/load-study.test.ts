@@ -93,7 +93,7 @@ describe("a study", () => {
       thresholds: { suspectedAfter: 1 },
     });
     expect(problemsOf(text.replace("suspectedAfter", "suspectAfter"))).toEqual([
-      's.yaml:11:68 settings.hasty.thresholds.suspectAfter: expected one of the 64 thresholds, got "suspectAfter"; did you mean "suspectedAfter"?',
+      's.yaml:11:68 settings.hasty.thresholds.suspectAfter: expected one of the 65 thresholds, got "suspectAfter"; did you mean "suspectedAfter"?',
     ]);
     expect(problemsOf(text.replace("healthMs: 1s", "heathMs: 1s"))[0]).toMatch(
       /^s\.yaml:5:\d+ scenario\.timing\.heathMs: expected one of the timings/,
