@@ -12,7 +12,7 @@ import type { PlacedFault } from "./placed-fault.ts";
 import { type FinishedRun, withExactTime } from "./script-runner.ts";
 import { type CallOutcome, type Candidate, clamped, type SingleFaults } from "./single-faults.ts";
 import { siteLines, userLines } from "./timeline.ts";
-import { anchorText, findCall, type TrackedCall } from "./tracked-call.ts";
+import { anchorText, type CallEnd, findCall, type TrackedCall } from "./tracked-call.ts";
 
 /** A fault to inject in one run. `exact` is the same fault with its `last-message` moment replaced by a time. */
 export interface SweptFault {
@@ -192,11 +192,12 @@ export class Sweep {
     earlier: SweptFault[],
     calls: readonly TrackedCall[],
   ): void {
-    const later = calls.slice(calls.indexOf(hit) + 1).filter((call) => this.isListed(call));
+    const later = calls
+      .slice(calls.indexOf(hit) + 1)
+      .filter((call) => this.isListed(call) && resultOf(call) === "ok");
     const siteCounts = this.countSites(calls);
     const site = this.siteOf(hit);
-    const isRetried =
-      hit.end?.result !== "ok" && (siteCounts.get(site) ?? 0) > (of.siteCounts.get(site) ?? 0);
+    const isRetried = resultOf(hit) !== "ok" && (siteCounts.get(site) ?? 0) > (of.siteCounts.get(site) ?? 0);
     const retry = isRetried ? later.find((call) => this.siteOf(call) === site) : undefined;
     for (const call of later) {
       const isRetry = call === retry;
@@ -268,6 +269,10 @@ export class Sweep {
   }
 }
 
+/** A call for several keys has failed if one of its keys has. */
+const resultOf = ({ keysResult, end }: TrackedCall): CallEnd["result"] | undefined =>
+  keysResult ?? end?.result;
+
 function extraMsOf(call: TrackedCall, usual: TrackedCall): number {
   const durationUs = ({ startUs, end }: TrackedCall): number => (end?.atUs ?? startUs) - startUs;
   return (durationUs(call) - durationUs(usual)) / 1000;
@@ -276,7 +281,7 @@ function extraMsOf(call: TrackedCall, usual: TrackedCall): number {
 /** Returns why the fault did not give the call the intended outcome, or null if it did. */
 function whyMissed({ outcome, call: usual }: Case, call: TrackedCall, fault: PlacedFault): string | null {
   const { end, isRead } = call;
-  const result = (usual.keysResult === undefined ? call.keysResult : undefined) ?? end?.result;
+  const result = resultOf(usual) === "ok" ? resultOf(call) : end?.result;
   if (outcome === "is late") {
     if (result !== "ok" && end?.isAbandoned !== true)
       return "the scenario's faults made the call fail instead of delaying it";

@@ -179,11 +179,11 @@ describe("the sweep", () => {
     ]);
   });
 
-  test("counts a batch as failed if it reports the failure of its keys", async () => {
-    const { untried } = await simulate({ ...QUICK, scenario: "partition-heal" }, (sim) =>
-      sim.node("n1").getMany(["a", "b"]),
+  test("counts a batch as failed if it reports the failure of its keys, and sweeps its retry", async () => {
+    const { total, untried } = await simulate({ ...QUICK, scenario: "partition-heal" }, (sim) =>
+      sim.eventually(async () => (await sim.node("n1").getMany(["a"])).get("a")?.status === "miss"),
     );
-    expect(untried).toEqual([]);
+    expect({ total, untried }).toEqual({ total: 6, untried: [] });
   });
 
   test.each([
