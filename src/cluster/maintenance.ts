@@ -37,7 +37,7 @@ export interface MaintenanceOptions extends MemberChangesOptions {
   readonly usualParameters: PolicyParameters;
   readonly founders: readonly NodeIncarnation[];
   readonly node: CacheNode;
-  /** Null for a node that keeps everything in memory. */
+  /** The write-ahead log, or null for a node that keeps everything in memory. */
   readonly log: RecordLog | null;
   readonly identity: IdentityKeeper;
   readonly transport: ClusterTransport;
@@ -63,13 +63,16 @@ export class Maintenance {
   private readonly findReplaced: ReturnType<typeof trackReplaced>;
   /** Whether transactions are atomic across keys while there are no more members than replicas. */
   private readonly hasTransactions: boolean;
-  /** For each member, since when this node has known it as a member while reaching enough others. Earlier silence does not count. */
+  /**
+   * For each member, the time from which its absence counts: since this node has known it as a member and reached enough other
+   * members.
+   */
   private memberSinceMs = new Map<string, number>();
   private memberCount: number;
   /** The progress of this node's attempt to join, or null while it is a member. */
   private joining: { readonly sinceMs: number; readonly next: JoinStep } | null = null;
   private replaced: readonly string[] = [];
-  /** While this node is on standby: the last time at which all members were reachable. */
+  /** The last time at which all members were reachable. It is used while this node is on standby, waiting to replace a lost member. */
   private allSeenMs = -Infinity;
   private stage: "running" | "leaving" = "running";
   private isLeaving = false;
@@ -117,7 +120,6 @@ export class Maintenance {
     this.announce(configuration, losses);
   }
 
-  /** Whether nothing is left of the cluster that this node is trying to join. */
   mustStartOver(): boolean {
     return this.lostMembers?.mustStartOver() === true;
   }
@@ -314,7 +316,8 @@ export class Maintenance {
     // Accept the peers' reports of ended nodes, because this node cannot detect that for a node that it never reached.
     for (const { notice } of neighbours.linked().values())
       notice?.ended?.forEach((ended) => neighbours.mesh.noteEnded(ended));
-    // A node that is starting takes its configuration from notices, and could pass it on to a fenced node.
+    // Stop excluding absent nodes if an excluded peer is starting. A starting node takes its configuration from its peers'
+    // notices, and could pass it on to other excluded nodes.
     for (const [name, { notice }] of neighbours.linked())
       if ((notice?.stage ?? "seeking") === "seeking" && node.fence?.epochFor(name) !== null)
         node.fence?.lift();
@@ -353,7 +356,6 @@ export class Maintenance {
     );
   }
 
-  /** Whether this node is a member, and has not been stopped. */
   private isMember(): boolean {
     const { self, cache } = this.options;
     return !this.isStopped && includes(cache.members().members, self.name);
@@ -364,7 +366,10 @@ export class Maintenance {
     return !this.isStopped && !this.isMember() && includes(cache.members().previous, self.name);
   }
 
-  /** Hands off the data but keeps the membership, for this node's return or a replacement, because no member can be spared. */
+  /**
+   * Hands off this node's data but stays a member, because the cluster cannot spare one. The place is kept for this node's
+   * return, or for a replacement.
+   */
   private async handOver(): Promise<boolean> {
     const { clock, self, cache, node } = this.options;
     node.retire();

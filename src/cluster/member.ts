@@ -55,14 +55,12 @@ export interface MemberOptions {
   /** Must be cryptographically secure if the cluster has a secret. */
   readonly random: () => number;
   readonly cluster: string;
-  /** Returns this node's name, which may depend on the port that it listens on. */
   readonly nameAt: (port: number) => string;
   readonly zone: string | null;
   readonly secret: Secret;
   readonly listen: Endpoint;
   /** The address at which peers reach this node, if it differs from the source address of its connections. */
   readonly advertise: Endpoint | null;
-  /** The configured addresses to dial. */
   readonly members: readonly Endpoint[];
   readonly expected: number;
   readonly terms: Terms;
@@ -121,13 +119,14 @@ async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promi
   const listener = await options.sockets.listen(options.listen, (connection) => member.accept(connection));
   const member: ClusterMember = new ClusterMember(options, { clock, recovery, listener, found });
   const hasLog = (found?.life ?? null) !== null;
-  // Only the member may keep the loaded log, so that it can release it.
+  // Drop this reference to the loaded log, so that the member can free it once the cache has opened it.
   found = null;
   try {
     const startedMs = clock.now().monoMs;
     const running = await member.openCache(await member.seekCluster());
     member.startMaintenance(running);
-    // A node without a log starts this quiet period only now, so that the short wait after founding causes no warning.
+    // For a node without a log, the period without warnings starts only now, so that the short wait after founding causes no
+    // warning.
     const quietUntilMs = (hasLog ? startedMs : clock.now().monoMs) + PATIENCE_MS.first;
     if (await member.untilReady(running, quietUntilMs)) return member.asClusterCache(running);
     await member.end();

@@ -11,13 +11,11 @@ export interface NodeIncarnation {
 
 /** A proposal to found a cluster, made by the founder with the lowest name. See `bootstrap.ts`. */
 export interface Offer {
-  /** The proposer's sequence number for this offer. */
   readonly number: number;
   readonly founders: readonly NodeIncarnation[];
 }
 
 export interface Acceptance extends NodeIncarnation {
-  /** The number of the accepted offer. */
   readonly number: number;
 }
 
@@ -44,18 +42,23 @@ export interface LogReport extends NodeIncarnation {
   readonly hadIdentity: boolean;
 }
 
-/** Earlier releases may omit the optional fields. */
+/** A node's state, as it announces it to its peers. Earlier releases may omit the optional fields. */
 export interface Notice {
   /** The identity of the sender's cluster; null while it knows none. */
   readonly clusterId?: string | null;
-  /** The configuration in a write-ahead log that the sender has not opened yet: see `check-log.ts`. Its stage is `seeking`. */
+  /**
+   * The configuration in the sender's write-ahead log, while the sender checks that log before opening it (`check-log.ts`). The
+   * sender's stage is then `seeking`.
+   */
   readonly opening?: Configuration;
   /** The synced position of the sender's log, once that log has the cluster's identity. */
   readonly logPosition?: LogPosition | undefined;
   readonly logReports?: readonly LogReport[];
-  /** A recovery whose values are not all imported yet. Null if the sender knows that its cluster's recovery is complete. */
+  /**
+   * The `phyxius-cache recover` run whose values are still being imported. Null if the sender knows that its cluster's recovery
+   * is complete.
+   */
   readonly recovery?: Recovery | null;
-  /** Whether the sender has no write-ahead log. */
   readonly isInMemory?: boolean;
   /** In-memory members that the sender knows to have stopped: see `lost-members.ts`. */
   readonly lost?: readonly string[];

@@ -35,7 +35,8 @@ export async function importRecovered(
   if (backups === undefined) return;
   const message = "importing the values that were recovered from the previous cluster";
   log("info", message, { file });
-  // Otherwise /readyz would go on showing earlier advice, such as to empty the other nodes' folders.
+  // Report the import as the current problem, or /readyz would keep showing earlier advice, such as to empty the other nodes'
+  // folders.
   onProblem({ code: "waiting", address: null, message: `this node is ${message}` });
   try {
     const counts = await restoreSnapshot(platform, file, (entries) => {

@@ -97,7 +97,6 @@ async function resizeReserve(
 ): Promise<boolean> {
   const { log } = queue;
   const wanted = BASE_BYTES + bytes;
-  // Resolves to whether another step is needed.
   const step = async (): Promise<boolean> => {
     if (log.tail !== null && log.spare.hasLent) return false;
     const hasGrown = await log.spare.growTo(Math.min(wanted, log.spare.bytes + RESERVE_STEP_BYTES));

@@ -127,7 +127,6 @@ export class LogFile {
 
   // Opening and closing.
 
-  /** Returns the open log file, and creates it if it does not exist. */
   async opened(): Promise<OpenFile> {
     if (this.file !== null) return this.file;
     const existing = await this.openExisting();

@@ -80,7 +80,6 @@ export interface RecordLog {
   readonly shrink?: () => boolean;
   /** Rewrites the log if it has patches, which earlier releases cannot read. Null if it has none. Never rejects. */
   readonly dropPatches?: () => Promise<unknown> | null;
-  /** Connects the log to the running node. */
   follow(owner: LogOwner): void;
   /** Stops writing. The callbacks of pending writes are never called. */
   close(): void;
@@ -99,7 +98,6 @@ export interface RecordLogOptions {
   readonly retryMs: number;
   /** The maximum delay between attempts to repair a broken log: see `Backoff`. */
   readonly retryMsMax: number;
-  /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
   /** The log may always exceed its live data by this much without a compaction. */
   readonly slackBytes: number;
@@ -181,7 +179,7 @@ class DiskLog implements RecordLog, EntriesWriter {
   private owner: LogOwner;
   /** The writes that have no result yet, oldest first. */
   private readonly unsettled = new Set<Append>();
-  /** The writes that were unsettled at the last successful rewrite. */
+  /** The writes that had no result yet at the last successful rewrite, which therefore copied them. */
   private copiedWrites = new WeakSet<Append>();
   private readonly patches: PatchWriter;
   /** The number of writes with patches so far, and how many of them a rewrite has since replaced by full values. */
@@ -194,10 +192,9 @@ class DiskLog implements RecordLog, EntriesWriter {
   /** The end of the policy's log as of its last durable change. */
   private durableNextIndex: number;
   private readonly space: LogSpace;
-  /** Unsettled writes that the full disk has rejected, with its errors. They wait for a rewrite that includes them. */
+  /** The unfinished writes that the full disk has rejected, each with its error. They wait for a log rewrite that includes them. */
   private readonly parked = new Map<Append, unknown>();
   private rejectedBytes = 0;
-  /** The timer that checks for free space while the disk is full. */
   private spaceTimer: TimerHandle | null = null;
   private fileTimer: TimerHandle | null = null;
   private isProbing = false;
@@ -300,7 +297,8 @@ class DiskLog implements RecordLog, EntriesWriter {
     write.isSettled = true;
     this.unsettled.delete(write);
     if (end === "kept" && write.records.length > 0) this.recordWrites++;
-    // A parked write becomes durable through a rewrite, which has already stored a newer node state.
+    // A write that a full disk rejected becomes durable through a log rewrite. That rewrite has already stored a newer node
+    // state.
     const wasParked = this.parked.delete(write);
     if (write.patched !== null) this.patches.end(write.patched, end === "kept");
     if (write === this.stateWrite) this.stateWrite = null;
@@ -449,12 +447,12 @@ class DiskLog implements RecordLog, EntriesWriter {
     const isBackground = isLarge && this.options.disk.compact !== undefined;
     try {
       await this.rewrite(isBackground);
-      // Writes that found no space meanwhile are in neither file.
+      // Writes that the full disk rejected during a background rewrite are in neither file, so rewrite again in the foreground.
       if (isBackground && this.parked.size > 0) return void this.compact(false);
       this.afterRewrite();
     } catch (error) {
       if (!isDiskFull(error)) return this.fail(error);
-      // In the background, a rewrite also needs space for all appends that arrive meanwhile.
+      // A background rewrite also needs space for the appends that arrive meanwhile, so retry in the foreground.
       if (isBackground && this.options.disk.reserve !== undefined && this.canRewrite())
         return void this.compact(false);
       // The old file remains in use, and may have space for appends.
@@ -475,7 +473,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     if (this.isClosed) return;
     const records = this.owner.live();
     const { isVote = () => false, mayHold = () => true } = this.owner;
-    // Only records are copied from unsettled writes. Their node state is no newer than `nodeState`.
+    // Copy only the records of the unfinished writes. Any node state in them is no newer than `nodeState`.
     const included = [...this.unsettled];
     const pendingRecords = included.flatMap((write) =>
       write.records.filter(({ key }) => mayHold(key, write.epoch)),
@@ -498,7 +496,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     if (this.isClosed) return;
     this.rewrittenPatchedWrites = patchedWrites;
     this.copiedWrites = new WeakSet(included);
-    // During a background rewrite, a newer state may have become durable, or a write may have failed.
+    // Skip this after a background rewrite, during which a newer state may have become durable, or a write may have failed.
     if (!isBackground) {
       this.durableState = nodeState;
       if (this.isBroken) this.noteWritable();
@@ -507,7 +505,6 @@ class DiskLog implements RecordLog, EntriesWriter {
     for (const write of included) if (this.parked.has(write)) this.settle(write, "kept");
   }
 
-  /** Replaces the file, and keeps account of its size. */
   private async writeFile(
     parts: Iterable<Uint8Array>,
     pendingRecords: readonly CacheRecord[],
@@ -566,7 +563,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     return nodeState === null ? (this.owner.purposeOf?.(records) ?? null) : "state";
   }
 
-  /** Starts a compaction for the parked writes, or rejects them if that would not help. */
+  /** Starts a compaction for the writes that the full disk has rejected, or fails them if a compaction would not help. */
   private resolveParked(): void {
     if (this.parked.size === 0 || this.isRewriting || this.reclaim()) return;
     for (const [write, error] of this.parked) {
@@ -581,7 +578,7 @@ class DiskLog implements RecordLog, EntriesWriter {
   /** Starts a compaction if that may free space. Writes wait for it, since they would compete for the space. */
   private reclaim(): boolean {
     if (!this.canRewrite()) return false;
-    // Include the unsettled records that the last rewrite counted as live, or the data would seem to shrink after every rewrite.
+    // Include the unfinished writes that the last rewrite counted as live, or the data would seem to shrink after every rewrite.
     const copied = [...this.unsettled].flatMap((write) =>
       this.copiedWrites.has(write) ? write.records : [],
     );
@@ -695,7 +692,6 @@ class DiskLog implements RecordLog, EntriesWriter {
   }
 }
 
-/** Resolves to null on success, and never rejects. */
 function failureOf(work: Promise<unknown>): Promise<{ readonly reason: unknown } | null> {
   return work.then(
     () => null,
@@ -707,7 +703,7 @@ function failureOf(work: Promise<unknown>): Promise<{ readonly reason: unknown }
 function isSameState(a: IncarnationState, b: IncarnationState | null): boolean {
   // The membership state is immutable, so comparing references is enough.
   if (b === null || a.membership !== b.membership || a.policyState !== b.policyState) return false;
-  // A value that the policy saves again must be written again, because the one in between may have reached the disk.
+  // If the policy saves A, then B, then A again, A must be written again, because B may have reached the disk.
   if ((a.policyRevision ?? 0) !== (b.policyRevision ?? 0) || a.cluster !== b.cluster) return false;
   if (a.isWhole !== b.isWhole || a.promised !== b.promised || a.known.length !== b.known.length) return false;
   return a.known.every(({ node, incarnation }, index) => {
@@ -723,7 +719,6 @@ function withRecords({ size, bytes }: LiveSize, records: readonly CacheRecord[])
   };
 }
 
-/** The entries of a rewritten log. */
 function* encodeLog(
   format: LogFormat,
   nodeState: IncarnationState,
