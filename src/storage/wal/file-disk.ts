@@ -45,7 +45,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
 
   async function findOutsideChange(): Promise<string | null> {
     let change: string | null = null;
-    await queue.inTurn(() => log.checkOutsideChange((found) => (change = found)));
+    await queue.inTurn(async () => (change = await log.findOutsideChange()) !== null);
     return change;
   }
 

@@ -1,5 +1,6 @@
 /** The operating system calls that logs and snapshots need: files and Unix sockets. The simulator provides its own implementation. */
 import { randomUUID } from "node:crypto";
+import { statSync } from "node:fs";
 import {
   chmod,
   copyFile,
@@ -44,12 +45,23 @@ export interface OpenFile {
   close(): Promise<void>;
 }
 
+export interface FileStatus {
+  readonly dev: number;
+  readonly ino: number;
+  readonly size: number;
+}
+
 /** A subset of Node's file system and socket functions. Errors have Node's codes, such as `ENOENT`. */
 export interface Computer {
   /** Whether other programs can change files that are open here. */
   readonly isShared?: boolean;
   open(path: string, flags: "r" | "r+" | "w+" | "wx"): Promise<OpenFile>;
-  stat(path: string): Promise<{ readonly dev: number; readonly ino: number; readonly size: number }>;
+  stat(path: string): Promise<FileStatus>;
+  /**
+   * Much cheaper than `stat`, but blocks the process if the disk hangs. Call it only just after a sync of that file has returned,
+   * when the kernel has the result in memory.
+   */
+  readonly statSync?: (path: string) => FileStatus;
   lstat(path: string): Promise<{ isFile(): boolean }>;
   realpath(path: string): Promise<string>;
   readdir(path: string): Promise<string[]>;
@@ -113,6 +125,7 @@ export const COMPUTER: Computer = {
   isShared: true,
   open: openTracked,
   stat,
+  statSync,
   lstat,
   realpath,
   readdir,

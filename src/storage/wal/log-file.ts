@@ -1,6 +1,6 @@
 /** The file operations of a `FileDisk`. `DiskQueue` calls them one at a time, except for the writes of a background compaction. */
 import { join } from "node:path";
-import type { Computer, OpenFile } from "./file-system.ts";
+import type { Computer, FileStatus, OpenFile } from "./file-system.ts";
 import { DiskError, UnopenedError } from "./disk.ts";
 import { errorCode } from "./error-code.ts";
 import { FolderInUseError, type FolderLock, lockFolder } from "./folder-lock.ts";
@@ -48,6 +48,10 @@ export class LogFile {
   /** Whether this process has synced the folder since the file was created or renamed. */
   private isNameSynced = false;
   private lock: FolderLock | null = null;
+  /** The inode number of `file`, once it is needed. */
+  private inode: number | undefined;
+  /** Whether another program has changed the file since it was last replaced. */
+  private wasChangedOutside = false;
 
   constructor(computer: Computer, folder: string, bytesPerPart: number, owner: LogFileOwner) {
     this.computer = computer;
@@ -85,6 +89,10 @@ export class LogFile {
   async sync(): Promise<void> {
     try {
       await (await this.opened()).datasync();
+      // Syncing a deleted or replaced file succeeds, but the next start would not find its data.
+      const { statSync } = this.computer;
+      const change = statSync === undefined ? null : await this.findOutsideChange(statSync);
+      if (change !== null) throw new DiskError("disk-failed", change);
     } catch (error) {
       this.owner.onSyncFailure(this.explain(error));
       throw error;
@@ -181,23 +189,36 @@ export class LogFile {
     this.lock = null;
   }
 
-  /** Calls `report` and resolves to true if another program has removed, replaced or resized the file. */
-  async checkOutsideChange(report: (change: string) => void): Promise<boolean> {
-    const change =
-      this.file === null ? null : await outsideChangeOf(this.computer, this.path, this.file, this.length);
-    if (change === null) return false;
-    report(change);
-    // The reserve and the lock may be gone too. `replace` creates both again.
-    this.spare = new ReservedSpace(this.computer, join(this.folder, "spare"));
-    const held = this.lock;
-    this.lock = null;
-    await held?.release();
-    return true;
+  /** Describes how another program has removed, replaced or resized the file. Resolves to null if none has. */
+  async findOutsideChange(
+    stat: (path: string) => FileStatus | Promise<FileStatus> = (path) => this.computer.stat(path),
+  ): Promise<string | null> {
+    const { file, path } = this;
+    if (file === null) return null;
+    let change = "overwritten";
+    try {
+      this.inode ??= (await file.stat()).ino;
+      const { ino, size } = await stat(path);
+      if (ino === (this.inode ?? ino) && size === this.length) return null;
+    } catch (error) {
+      if (errorCode(error) !== "ENOENT") return null;
+      change = "deleted or moved";
+    }
+    this.wasChangedOutside = true;
+    return `${path} was ${change} while the node was running`;
   }
 
   // Replacing the file.
 
   async replace(parts: Iterable<Uint8Array>): Promise<void> {
+    if (this.wasChangedOutside) {
+      // The reserve and the lock may be gone too, so create both again.
+      this.wasChangedOutside = false;
+      this.spare = new ReservedSpace(this.computer, join(this.folder, "spare"));
+      const held = this.lock;
+      this.lock = null;
+      await held?.release();
+    }
     await makeFolder(this.computer, this.folder);
     await this.ensureLocked();
     await this.install(await this.computer.open(this.freshPath, "w+"), 0, parts);
@@ -259,6 +280,7 @@ export class LogFile {
     }
     const old = this.file;
     this.file = fresh;
+    this.inode = undefined;
     this.isNameSynced = false;
     this.length = freshLength;
     // The rename is durable only once the folder has been synced.
@@ -267,21 +289,6 @@ export class LogFile {
       await this.syncName();
     });
     await ((await this.spare.growTo(BASE_BYTES)) ? this.spare.claim() : this.spare.restore());
-  }
-}
-
-async function outsideChangeOf(
-  computer: Computer,
-  path: string,
-  file: OpenFile,
-  length: number,
-): Promise<string | null> {
-  try {
-    const [named, open] = [await computer.stat(path), await file.stat()];
-    const isSame = named.ino === (open.ino ?? named.ino) && open.size === length;
-    return isSame ? null : `${path} was overwritten while the node was running`;
-  } catch (error) {
-    return errorCode(error) === "ENOENT" ? `${path} was deleted or moved while the node was running` : null;
   }
 }
 

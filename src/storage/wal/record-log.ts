@@ -201,6 +201,8 @@ class DiskLog implements RecordLog, EntriesWriter {
   /** The trial append that tests for free space on a disk without a reserve, which has no other way to find out. */
   private probeWrite: Append | null = null;
   private isReserving = false;
+  /** Whether the log has failed since the last check of its file. The reserve may then have been deleted along with the file. */
+  private needsReserve = false;
   private isBroken = false;
   private isFull = false;
   private isRewriting = false;
@@ -396,7 +398,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     if (this.isRewritePostponed) void this.compact(true);
     else void this.reserve();
     this.isRewritePostponed = false;
-    if (this.fileTimer === null) this.watchFile(false);
+    if (this.fileTimer === null) this.watchFile();
   }
 
   dropPatches(): Promise<unknown> | null {
@@ -637,7 +639,7 @@ class DiskLog implements RecordLog, EntriesWriter {
 
   private fail(error: unknown): void {
     if (this.isClosed) return;
-    this.isBroken = true;
+    this.isBroken = this.needsReserve = true;
     this.owner.onFailure(error);
     const failed = [...this.unsettled];
     this.unsettled.clear();
@@ -673,22 +675,22 @@ class DiskLog implements RecordLog, EntriesWriter {
     this.repairTimer = null;
   }
 
-  /**
-   * Periodically checks that no other program has deleted the file. Writes to it would still succeed, but be lost at the next
-   * start.
-   */
-  private watchFile(needsReserve: boolean): void {
+  /** Periodically checks that no other program has deleted the file. Each sync checks that too, but an idle log has no syncs. */
+  private watchFile(): void {
     const { clock, disk } = this.options;
     if (disk.findOutsideChange === undefined || this.isClosed) return;
-    this.fileTimer = after(inBackground(clock), FILE_CHECK_MS, () => void this.checkFile(needsReserve));
+    this.fileTimer = after(inBackground(clock), FILE_CHECK_MS, () => void this.checkFile());
   }
 
-  private async checkFile(needsReserve: boolean): Promise<void> {
-    if (!this.canRewrite()) return this.watchFile(needsReserve);
+  private async checkFile(): Promise<void> {
+    if (!this.canRewrite()) return this.watchFile();
     const change = (await this.options.disk.findOutsideChange?.()) ?? null;
     if (change !== null) this.fail(new DiskError("disk-failed", change));
-    else if (needsReserve) void this.reserve();
-    this.watchFile(change !== null);
+    else if (this.needsReserve) {
+      this.needsReserve = false;
+      void this.reserve();
+    }
+    this.watchFile();
   }
 }
 
