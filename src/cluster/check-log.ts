@@ -6,6 +6,7 @@ import { createRejectionCheck, differenceOf, otherOptions } from "./compatibilit
 import { type Discovery, noticeWhileSeeking, PATIENCE_MS, type SeekingOptions } from "./discovery.ts";
 import { judgeLog, type OwnLog, respondentsOf } from "./log-verdict.ts";
 import { ProblemError } from "./problems.ts";
+import { abandonmentOf, recoveriesAmong } from "./recovery.ts";
 
 /** A peer that does not respond within this time does not delay the start any further. */
 const RESPONSE_MS = 1000;
@@ -58,7 +59,10 @@ export function createLogCheck(options: SeekingOptions, found: CheckedLog): () =
       decidedMs = null;
       const reasons = [verdict.reason, ...refusals.slice(0, 1).map(({ why }) => why)];
       const message = `this node cannot be asked yet: ${reasons.join("; ")}`;
-      if (monoMs - startedMs >= PATIENCE_MS.first) onProblem({ code: "waiting", address: null, message });
+      // Waiting does not help once a survivor has left this cluster, so give the advice at once.
+      const isAbandoned = abandonmentOf(clusterId, recoveriesAmong(null, linked)) !== null;
+      if (isAbandoned || monoMs - startedMs >= PATIENCE_MS.first)
+        onProblem({ code: "waiting", address: null, message });
       return null;
     }
     decidedMs ??= monoMs;

@@ -73,7 +73,7 @@ describe("a restore", () => {
   const entry = (key: string, untilMs = 9_000_000) => ({ key, value: '"saved"', untilMs });
 
   test.each([
-    ["keep-newer", ["superseded", "superseded", "stored", "expired"], ["new", undefined, "saved", undefined]],
+    ["keep-newer", ["superseded", "removed", "stored", "expired"], ["new", undefined, "saved", undefined]],
     ["overwrite", ["stored", "stored", "stored", "expired"], ["saved", "saved", "saved", undefined]],
   ] as const)("in mode %s reports what happened to each value", async (mode, outcomes, values) => {
     const cache = start("multi-paxos");
@@ -98,7 +98,7 @@ describe("a restore", () => {
     await cluster.await(cache.delete("k0"));
     for (const key of ["a", "b", "c"]) {
       await cluster.pass(6000);
-      expect(await restore(key, "k0")).toEqual(["stored", "superseded"]);
+      expect(await restore(key, "k0")).toEqual(["stored", "removed"]);
     }
     await cluster.pass(25_000);
     expect(await restore("k0")).toEqual(["undecidable"]);

@@ -1,13 +1,16 @@
 /** The second half of `recover`: a starting node imports the snapshot that the command left in its folder. */
+import { join } from "node:path";
 import { messageOf } from "../../base/errors.ts";
 import type { Problem } from "../../cluster/problems.ts";
 import type { Cache } from "../../node/cache.ts";
 import { replicaOf } from "../../node/replica.ts";
+import type { ImportResult } from "../../operations/backup/backups.ts";
 import { syncFolder } from "../../storage/wal/folders.ts";
 import { recoveredSnapshotIn } from "../../storage/wal/recovery-files.ts";
+import type { SnapshotEntry } from "../../storage/wal/snapshot-format.ts";
 import type { Log } from "../log.ts";
 import type { Platform } from "../platform.ts";
-import { restoreSnapshot, summaryOf } from "./restore-snapshot.ts";
+import { type Counts, MissingValuesError, restoreWithoutEvictions, summaryOf } from "./restore-snapshot.ts";
 
 interface ImportContext {
   readonly log: Log;
@@ -15,6 +18,8 @@ interface ImportContext {
   readonly signal: AbortSignal | undefined;
 }
 
+/** A missing value that would expire within this time counts as expired, because the clocks of the nodes may differ. */
+const EXPIRY_MARGIN_MS = 5000;
 const CONFLICT =
   'If "recover" ran on several nodes, those keys may now have outdated values: see docs/cache/runbooks.md#lost-majority';
 
@@ -31,25 +36,45 @@ export async function importRecovered(
   const { computer } = platform;
   const file = recoveredSnapshotIn(folder);
   if ((await computer.stat(file).catch(() => null)) === null) return;
-  const backups = replicaOf(cache)?.backups;
-  if (backups === undefined) return;
+  const replica = replicaOf(cache);
+  if (replica === null) return;
   const message = "importing the values that were recovered from the previous cluster";
   log("info", message, { file });
   // Report the import as the current problem, or /readyz would keep showing earlier advice, such as to empty the other nodes'
   // folders.
   onProblem({ code: "waiting", address: null, message: `this node is ${message}` });
-  try {
-    const counts = await restoreSnapshot(platform, file, (entries) => {
-      signal?.throwIfAborted();
-      return backups.importBatch(entries, "keep-newer");
+  const importBatch = async (entries: readonly SnapshotEntry[]): Promise<readonly ImportResult[]> => {
+    signal?.throwIfAborted();
+    const results = await replica.backups.importBatch(entries, "keep-newer");
+    const soonMs = platform.clock.now().wallMs + EXPIRY_MARGIN_MS;
+    return results.map((result, index) => {
+      if (result !== "removed" && result !== "undecidable") return result;
+      return (entries[index]?.untilMs ?? Infinity) <= soonMs ? "expired" : "removed";
     });
+  };
+  const importAll = async (): Promise<Counts> => {
+    const countEvictions = async (): Promise<number> => cache.getStats().evictions;
+    const counts = await restoreWithoutEvictions(platform, file, importBatch, countEvictions);
+    if (counts.removed === 0) return counts;
+    throw new MissingValuesError(
+      `${counts.removed} of the ${counts.total} values in ${file} were evicted or deleted in the new cluster`,
+    );
+  };
+  try {
+    const counts = await importAll();
+    // This node does not count the evictions of its peers, which may have less memory. A second pass reads every value back.
+    if (replica.hasPeers()) await importAll();
     await computer.rm(file);
     await syncFolder(computer, folder);
     if (counts.superseded === 0) log("info", summaryOf(file, counts));
     else log("warn", `${summaryOf(file, counts)} ${CONFLICT}`);
   } catch (error) {
+    const advice =
+      error instanceof MissingValuesError
+        ? `To import all values, stop all nodes, raise --max-memory on each, delete ${join(folder, "log")}, empty the folders of the other nodes, and start all nodes again`
+        : "The next start resumes it";
     throw new Error(
-      `the recovery is incomplete: ${messageOf(error)}. The next start resumes it. To start without the remaining values, move ${file} away; "phyxius-cache restore" can import it later`,
+      `the recovery is incomplete: ${messageOf(error)}. ${advice}. To start without the remaining values, move ${file} away; "phyxius-cache restore" can import it later`,
       { cause: error },
     );
   }

@@ -9,7 +9,12 @@ import { readSnapshot, type SnapshotEntry, writeSnapshot } from "../../storage/w
 import { type Platform, systemPlatform } from "../platform.ts";
 import type { Settings } from "../settings.ts";
 import { connectToNode, type NodeConnection, ReplyError } from "./node-connection.ts";
-import { restoreSnapshot, RETRY_PAUSES_MS, summaryOf } from "./restore-snapshot.ts";
+import {
+  MissingValuesError,
+  restoreWithoutEvictions,
+  RETRY_PAUSES_MS,
+  summaryOf,
+} from "./restore-snapshot.ts";
 
 /** A backup never replaces a file with this many times more values, which after a data loss may be the only copy. */
 const SHRINK_FACTOR_MAX = 10;
@@ -84,20 +89,22 @@ export async function runRestore(
 ): Promise<string> {
   const node = await connectToNode(settings, platform);
   try {
-    const evictedBefore = await evictionsOf(node);
-    let evicted = 0;
-    const evictionNote = (): string =>
-      `The node evicted ${evicted} values meanwhile, so restored values may be missing: raise --max-memory, and repeat the restore with --overwrite`;
-    const counts = await restoreSnapshot(platform, file, async (entries) => {
-      const reply = await node.send("SNAPSHOT.IMPORT", mode, JSON.stringify(entries));
-      evicted = (await evictionsOf(node)) - evictedBefore;
-      return JSON.parse(reply) as ImportResult[];
-    }).catch((error: unknown) => {
-      throw evicted > 0 ? new Error(`${messageOf(error)}. ${evictionNote()}`, { cause: error }) : error;
+    const counts = await restoreWithoutEvictions(
+      platform,
+      file,
+      async (entries) =>
+        JSON.parse(await node.send("SNAPSHOT.IMPORT", mode, JSON.stringify(entries))) as ImportResult[],
+      () => evictionsOf(node),
+    ).catch((error: unknown) => {
+      if (!(error instanceof MissingValuesError)) throw error;
+      const advice = "raise --max-memory, and repeat the restore with --overwrite";
+      throw new Error(`${error.message}: ${advice}`, { cause: error });
     });
-    const hint = counts.superseded > 0 ? " Pass --overwrite to restore the written or deleted keys too." : "";
+    const hint =
+      counts.superseded > 0
+        ? ` So up to ${counts.superseded} of the backup's ${counts.total} keys now have no value. Pass --overwrite to restore the written or deleted keys too.`
+        : "";
     const summary = summaryOf(file, counts) + hint;
-    if (evicted > 0) throw new Error(`${summary} ${evictionNote()}`);
     if (counts.total === counts.expired)
       throw new Error(`${summary} The file has no live values: use another backup`);
     if (counts.stored === 0 && counts.superseded > 0) throw new Error(summary);

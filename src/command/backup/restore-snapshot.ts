@@ -10,7 +10,10 @@ import type { Platform } from "../platform.ts";
 export const RETRY_PAUSES_MS: readonly number[] = [250, 1000, 4000];
 
 type ImportBatch = (entries: readonly SnapshotEntry[]) => Promise<readonly ImportResult[]>;
-type Counts = Record<"total" | "stored" | "present" | "expired" | "superseded", number>;
+export type Counts = Record<"total" | "stored" | "present" | "expired" | "superseded" | "removed", number>;
+
+/** Some values of the snapshot are not in the cluster, although no write has failed. Each caller adds its own advice. */
+export class MissingValuesError extends Error {}
 
 const BATCH_ENTRIES_MAX = 256;
 const UNDECIDABLE =
@@ -27,7 +30,7 @@ export async function restoreSnapshot(
   const snapshots = snapshotsOn(computer);
   let total = 0;
   for await (const entries of readSnapshot(snapshots, file)) total += entries.length;
-  const counts: Counts = { total, stored: 0, present: 0, expired: 0, superseded: 0 };
+  const counts: Counts = { total, stored: 0, present: 0, expired: 0, superseded: 0, removed: 0 };
 
   async function send(
     entries: readonly SnapshotEntry[],
@@ -63,6 +66,35 @@ export async function restoreSnapshot(
       { cause: error },
     );
   }
+  return counts;
+}
+
+/**
+ * Runs `restoreSnapshot`, and fails if the node evicts values meanwhile.
+ * @param countEvictions returns the number of values that the node has evicted since its start
+ * @throws MissingValuesError after evictions, and the errors of `restoreSnapshot`
+ */
+export async function restoreWithoutEvictions(
+  platform: Platform,
+  file: string,
+  importBatch: ImportBatch,
+  countEvictions: () => Promise<number>,
+): Promise<Counts> {
+  const evictedBefore = await countEvictions();
+  let evicted = 0;
+  const evictionError = (result: string, cause?: unknown): Error =>
+    new MissingValuesError(
+      `${result} The node evicted ${evicted} values meanwhile, so restored values may be missing`,
+      { cause },
+    );
+  const counts = await restoreSnapshot(platform, file, async (entries) => {
+    const results = await importBatch(entries);
+    evicted = (await countEvictions()) - evictedBefore;
+    return results;
+  }).catch((error: unknown) => {
+    throw evicted > 0 ? evictionError(`${messageOf(error)}.`, error) : error;
+  });
+  if (evicted > 0) throw evictionError(summaryOf(file, counts));
   return counts;
 }
 

@@ -24,10 +24,10 @@ import type { PageSource } from "./cluster-values.ts";
 export type ImportMode = "keep-newer" | "overwrite";
 
 /**
- * `present`: the key already has this value. `superseded`: the key was changed or deleted in this cluster. `undecidable`: the
- * cluster has dropped tombstones, so it cannot tell whether the key was deleted.
+ * `present`: the key already has this value. `superseded`: the key was changed in this cluster. `removed`: it was deleted, cleared or
+ * evicted there. `undecidable`: the cluster has dropped tombstones, so it cannot tell whether the key was deleted.
  */
-export type ImportOutcome = "stored" | "present" | "expired" | "superseded" | "undecidable";
+export type ImportOutcome = "stored" | "present" | "expired" | "superseded" | "removed" | "undecidable";
 
 interface ImportTarget extends PageSource {
   readonly limits: Limits;
@@ -67,7 +67,7 @@ export async function importEntry(
   const present = await tagsNow(Object.keys(exported), generationOf);
   const isDeleted =
     isEndedSince(generation, group) || present.some(([tag, now]) => isEndedSince(exported[tag] ?? "", now));
-  if (isDeleted && mode === "keep-newer") return "superseded";
+  if (isDeleted && mode === "keep-newer") return "removed";
   const versions = present.map(([tag, { version }]) => [tag, version] as const);
   const tags = versions.length === 0 ? undefined : Object.fromEntries(versions);
   return (mode === "overwrite" ? overwrite : storeIfUnknown)(target, {
@@ -87,7 +87,8 @@ async function storeIfUnknown(
   try {
     const found = await operations.run(reading, policy.get);
     if (found?.value === text) return "present";
-    if (found !== null || reading.seen !== null) return "superseded";
+    if (found !== null) return "superseded";
+    if (reading.seen !== null) return "removed";
     if (reading.forgotten > 0 || store.forgotten() > 0) return "undecidable";
     return await operations.run(writing, async (running) =>
       (await policy.fill?.(running, text, ttlMs, null)) === true ? "stored" : "superseded",

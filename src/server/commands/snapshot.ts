@@ -43,8 +43,11 @@ function parseEntries(text: Text): SnapshotEntry[] {
 function importCommand(mode: ImportMode): PlainCommand {
   return {
     arity: 3,
-    run: async (host, _client, [, , entries = ""]) =>
-      JSON.stringify(await backupsOf(host).importBatch(parseEntries(entries), mode)),
+    run: async (host, _client, [, , entries = ""]) => {
+      const results = await backupsOf(host).importBatch(parseEntries(entries), mode);
+      // The `restore` of an earlier release knows only "superseded", and would not report other skipped keys.
+      return JSON.stringify(results.map((result) => (result === "removed" ? "superseded" : result)));
+    },
   };
 }
 

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { runRecover } from "../../../src/command/backup/recover-command.ts";
@@ -71,6 +71,17 @@ describe("backup and restore", () => {
     const empty = newFile();
     await runBackup(await serve(), empty);
     await expect(runRestore(source, empty, "overwrite")).rejects.toThrow("no live values");
+  });
+
+  test("a restore that skips deleted keys says how many may have no value", async () => {
+    const [{ file }, target] = [await backedUp(), await serve()];
+    for (const key of ["k1", "k2"]) {
+      await target.cache.set(key, "newer");
+      await target.cache.delete(key);
+    }
+    expect(await runRestore(target, file, "keep-newer")).toContain(
+      "up to 2 of the backup's 11 keys now have no value",
+    );
   });
 
   test("a restore into too small a cluster fails", async () => {
@@ -165,6 +176,31 @@ describe("recover", () => {
     ).leave();
     expect(lines.at(-1)).toMatch(/^warn .*several nodes/);
   });
+
+  test.each([
+    ["deletes the log and raises the limit", "log", 100, 20],
+    ["removes the snapshot", "recovered.snapshot", 8, 8],
+  ])(
+    "a node that evicts recovered values starts only after the operator %s",
+    async (_, file, limit, keys) => {
+      const journal = emptyFolder();
+      const start = (recordsMax: number) =>
+        startNode({ journal }, ignore, ignore, { eviction: "lru", limits: { recordsMax } });
+      const old = await start(100);
+      await old.cache.setMany(Array.from({ length: 20 }, (_, index) => [`k${index}`, index]));
+      await old.leave();
+      await recover(journal);
+      await expect(start(8)).rejects.toThrow(
+        /evicted \d+ values meanwhile.*raise --max-memory.*move .* away/,
+      );
+      // The resumed import evicts nothing more, but the values are still missing.
+      await expect(start(8)).rejects.toThrow(/of the 20 values .* were evicted or deleted/);
+      rmSync(join(journal, file));
+      const { cache, leave } = await start(limit);
+      onTestFinished(() => leave());
+      expect((await cache.listKeys()).keys).toHaveLength(keys);
+    },
+  );
 
   test("rejects a damaged log and a folder without a log", async () => {
     const journal = await survivor();

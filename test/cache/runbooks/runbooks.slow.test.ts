@@ -29,8 +29,11 @@ test.each<[string, Runbook, RegExp, string]>([
 });
 
 describe("a recovery", () => {
-  async function simulate(script: (site: Site, operator: Operator) => Promise<void>): Promise<void> {
-    const site = await stoppedSite("multi-paxos", "recover");
+  async function simulate(
+    script: (site: Site, operator: Operator) => Promise<void>,
+    policy = "multi-paxos",
+  ): Promise<void> {
+    const site = await stoppedSite(policy, "recover");
     await site.run(() => script(site, new Operator(site, "recover")));
   }
 
@@ -91,6 +94,38 @@ describe("a recovery", () => {
       };
       await operator.follow(RUNBOOKS.recover.filter((step) => step !== "empty n2"));
       expect(problem).toContain("this node is importing the values");
+    }));
+
+  test("keeps the snapshot and stays unready if only the other nodes evict values", () =>
+    simulate(async (site, operator) => {
+      site.recordsMax.set("n1", 10_000).set("n2", 4).set("n3", 4);
+      await operator.follow([...RUNBOOKS.recover.slice(0, -1), "pause", "pause"]);
+      expect(site.filesOf("n1").has("recovered.snapshot")).toBe(true);
+      expect(site.problemOf("n1")).toContain("raise --max-memory on each");
+      expect(site.problemOf("n2")).toContain("has not imported all values");
+      await operator.follow(["stop n1", "stop n2", "stop n3", "empty n2", "empty n3"]);
+      site.deleteFile("n1", "log");
+      site.recordsMax.clear();
+      await operator.follow(["start n1", "start n2", "start n3", "wait"]);
+      await requireAllValues(site, "recover");
+    }, "chain"));
+
+  test("gives its advice at once on a node with an old folder", () =>
+    simulate(async (site, operator) => {
+      await operator.follow(["recover n1", "start n1", "start n2"]);
+      await site.sleep(2000);
+      expect(site.problemOf("n2")).toContain('Stop all nodes except "n1"');
+    }));
+
+  test("gives its advice on a node that opened its old log before the survivor started", () =>
+    simulate(async (site, operator) => {
+      site.onStep = (step) => {
+        if (step !== "n2: create log.new") return;
+        site.kill("n3");
+        void site.stop("n3");
+      };
+      await operator.follow(["recover n1", "empty n3", "start n2", "start n3", "pause", "start n1", "pause"]);
+      expect(site.problemOf("n2")).toContain('Stop all nodes except "n1"');
     }));
 
   test("by mistake does not stop a cluster that still has most of its disks", async () => {

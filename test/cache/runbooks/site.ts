@@ -57,6 +57,8 @@ export class Site {
   /** Called just before each step. */
   onStep: (step: string) => void = () => {};
   onServing: (node: NodeName) => void = () => {};
+  /** Limits for the next start of a node, which then evicts values to stay within them. */
+  readonly recordsMax = new Map<NodeName, number>();
   /** Resolves when no node is cut off. */
   healed: Promise<void> = Promise.resolve();
   private readonly policy: string;
@@ -175,7 +177,10 @@ export class Site {
     const note = ({ code, message }: { code: string; message: string }): void => {
       if (code === "waiting" && service.cache === null) service.problem = () => message;
     };
-    const starting = startNode(this.settingsOf(node), () => {}, note, { signal: stopping.signal }, platform);
+    const recordsMax = this.recordsMax.get(node);
+    const capacity = recordsMax === undefined ? {} : { eviction: "lru" as const, limits: { recordsMax } };
+    const further = { ...capacity, signal: stopping.signal };
+    const starting = startNode(this.settingsOf(node), () => {}, note, further, platform);
     service.stop = () => {
       stopping.abort();
       const leaving = starting.then(({ leave }) => leave()).catch(() => {});
