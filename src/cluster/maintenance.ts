@@ -12,6 +12,7 @@ import { type LostMembers, watchLostMembers } from "./lost-members.ts";
 import type { ClusterTransport } from "./cluster-transport.ts";
 import { createHandingOver, type HandingOver } from "./handing-over.ts";
 import type { MeshPeer } from "./known-peer.ts";
+import { LinkWatch } from "./link-watch.ts";
 import { createLostChange } from "./lost-change.ts";
 import { createMemberChanges, type MemberChanges, type MemberChangesOptions } from "./member-changes.ts";
 import type { NodeIncarnation } from "./notice.ts";
@@ -69,6 +70,7 @@ export class Maintenance {
    */
   private memberSinceMs = new Map<string, number>();
   private memberCount: number;
+  private linkWatch: LinkWatch | null = null;
   /** The progress of this node's attempt to join, or null while it is a member. */
   private joining: { readonly sinceMs: number; readonly next: JoinStep } | null = null;
   private replaced: readonly string[] = [];
@@ -120,6 +122,13 @@ export class Maintenance {
     this.announce(configuration, losses);
   }
 
+  /** Starts to watch this node's links. The returned function says why they make the running node unready, or returns null. */
+  watchLinks(): () => string | null {
+    const watch = (this.linkWatch ??= new LinkWatch(this.options));
+    this.step();
+    return () => watch.whyNotReady();
+  }
+
   mustStartOver(): boolean {
     return this.lostMembers?.mustStartOver() === true;
   }
@@ -152,7 +161,8 @@ export class Maintenance {
     const needed = this.options.isBestEffort ? 1 : majorityOf(members.length);
     if (reported.length + 1 >= needed) return null;
     const alike = mismatches.size === 0 ? "" : " with the same options";
-    return `${needed} of the members ${members.map(({ id }) => id).join(", ")} must be there${alike}`;
+    const names = members.map(({ id }) => id).join(", ");
+    return this.whyAbandoned() ?? `${needed} of the members ${names} must be there${alike}`;
   }
 
   /**
@@ -192,6 +202,7 @@ export class Maintenance {
     const gone = neighbours.mesh.peers().filter(({ isGone }) => isGone);
     neighbours.setNotice({
       ...losses,
+      ...this.linkWatch?.step(),
       ...this.options.identity.step(node, this.options.log),
       stage: this.stage,
       zone,

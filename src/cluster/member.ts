@@ -8,6 +8,7 @@ import { frameBytesMax } from "../wire/frame-bytes.ts";
 import type { CacheNode } from "../node/cache-node.ts";
 import { createNode } from "../node/node.ts";
 import { PARTS } from "../node/parts.ts";
+import { WATCH_LINKS, type WithLinks } from "../node/readiness.ts";
 import { withStorageTrouble } from "./storage-trouble.ts";
 import { openNode, readJournal, requireOwnLog } from "../node/open-cache.ts";
 import type { CacheOptions } from "../node/cache-options.ts";
@@ -284,11 +285,12 @@ class ClusterMember {
     }
   }
 
-  asClusterCache(running: Running): ClusterCache {
+  asClusterCache(running: Running): ClusterCache & WithLinks {
     let ending: Promise<void> | null = null;
     const stop = (): Promise<void> => (ending ??= this.end());
     return {
       ...running.cache,
+      [WATCH_LINKS]: () => running.maintenance.watchLinks(),
       endpoint: this.listener.endpoint,
       stop,
       leave: async ({ limitMs } = {}) => {

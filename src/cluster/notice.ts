@@ -85,6 +85,8 @@ export interface Notice {
   readonly addresses: readonly string[];
   /** The sender and the members that it is linked to (see `replacement.ts`). Sent only by clusters with atomic transactions. */
   readonly reached?: readonly string[];
+  /** The peers that the sender is linked to. Sent only by nodes that report their readiness: see `link-watch.ts`. */
+  readonly links?: readonly NodeIncarnation[];
   /** Former members whose place another node has taken: see `replacement.ts`. */
   readonly replaced?: readonly string[];
   /** The members whose last incarnation has ended, and that have not returned. */

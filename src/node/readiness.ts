@@ -4,13 +4,25 @@ import { majorityOf } from "../replication/membership/placement.ts";
 import type { Cache } from "./cache.ts";
 import { replicaOf } from "./replica.ts";
 
+export const WATCH_LINKS = Symbol("watch links");
+
+/** A cache of `joinCluster` knows its connections, which show a problem sooner than pings and test reads do. */
+export interface WithLinks {
+  readonly [WATCH_LINKS]?: () => () => string | null;
+}
+
 /**
  * Call this once, when the node has started. The returned function says why the node is not ready, or null if it is. A node that can
  * read no key turns unready within three times `timing.healthMs + timing.deadlineMs`, with or without client traffic.
  */
-export function watchReadiness(cache: Cache): () => string | null {
+export function watchReadiness(cache: Cache & WithLinks): () => string | null {
   const readError = replicaOf(cache)?.startReadProbe();
-  return () => diskProblem(cache) ?? membershipProblem(cache) ?? readProblem(cache, readError?.() ?? null);
+  const linkProblem = cache[WATCH_LINKS]?.();
+  return () =>
+    diskProblem(cache) ??
+    membershipProblem(cache) ??
+    linkProblem?.() ??
+    readProblem(cache, readError?.() ?? null);
 }
 
 /** A disk that is only full leaves the node ready, because reads and deletes must still reach it. */

@@ -352,6 +352,52 @@ describe("readiness", () => {
     expect(reason).toEqual(isServing ? null : expect.stringContaining("cannot serve requests: a test read"));
   });
 
+  test.each(POLICIES)(
+    "halts a secret rotation at the node that drops the old secret too early (%s)",
+    async (policy) => {
+      const [oldSecret, secret] = ["old secret of the cluster", "new secret of the cluster"];
+      shared = { ...shared, policy, secret: oldSecret };
+      await run(THREE);
+      kill([2]);
+      shared = { ...shared, secret, previousSecret: oldSecret };
+      await run([2]);
+      const others = [2, 3].map((number) => watchReadiness(cache(number)));
+      kill([1]);
+      shared = { ...shared, previousSecret: undefined };
+      await run([1]);
+      const whyNotReady = watchReadiness(cache(1));
+      expect(whyNotReady()).toContain('cannot connect to "n3"');
+      await machines.pass(4000);
+      expect(whyNotReady()).toContain('cannot connect to "n3"');
+      expect(others.map((why) => why())).toEqual([null, null]);
+    },
+  );
+
+  test("ends on one side of a lasting cut between two members, and returns with the link", async () => {
+    await run(THREE);
+    kill([1]);
+    await run([1]);
+    const reasons = THREE.map((number) => watchReadiness(cache(number)));
+    await machines.pass(4000);
+    machines.internet.cut(addressOf(1), addressOf(3));
+    await machines.pass(8000);
+    expect(reasons.map((why) => why())).toEqual([expect.stringContaining('connect to "n3"'), null, null]);
+    machines.internet.heal();
+    expect(await machines.until(() => reasons.every((why) => why() === null), 6000)).toBe(true);
+  });
+
+  test("survives a stopped member and a stranger with its name, but ends at once without a majority", async () => {
+    await run(THREE);
+    const [first, second] = [watchReadiness(cache(1)), watchReadiness(cache(2))];
+    await machines.pass(4000);
+    kill([3]);
+    machines.start(3, { ...shared, name: "n3", secret: "the secret of a stranger" });
+    expect(await machines.until(() => (first() ?? second()) !== null, 10_000)).toBe(false);
+    kill([2]);
+    await machines.pass(100);
+    expect(first()).toContain("needs 1 of 2 other nodes");
+  });
+
   test("returns by itself, so that a rolling update goes on", async () => {
     shared = { ...shared, policy: "chain" };
     await run(THREE);

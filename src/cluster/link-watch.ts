@@ -1,0 +1,88 @@
+/**
+ * Decides from a node's links whether an operator may stop the next node. If two running members cannot connect to each other, the
+ * cluster depends on the members between them. Only authenticated peers are consulted, so a stranger cannot affect the result.
+ */
+import type { Clock } from "@phyxius/clock";
+import type { Cache } from "../node/cache.ts";
+import { majorityOf } from "../replication/membership/placement.ts";
+import type { Neighbours } from "./neighbours.ts";
+import type { NodeIncarnation, Notice } from "./notice.ts";
+
+/** Peers notice at slightly different times that a member has stopped or returned, so a missing link is tolerated this long. */
+const SETTLE_MS = 3000;
+
+interface LinkWatchOptions {
+  readonly clock: Clock;
+  readonly self: NodeIncarnation;
+  readonly cache: Pick<Cache, "members">;
+  readonly neighbours: Neighbours;
+  /** Whether the policy keeps serving when a majority of the members is gone. */
+  readonly isBestEffort: boolean;
+}
+
+export class LinkWatch {
+  private readonly options: LinkWatchOptions;
+  private readonly startedMs: number;
+  /** Since when this node has lacked a link to a running member, or null if it lacks none. */
+  private missingSinceMs: number | null = null;
+
+  constructor(options: LinkWatchOptions) {
+    this.options = options;
+    this.startedMs = options.clock.now().monoMs;
+  }
+
+  /** Call this in each maintenance step. Returns the `links` field of this node's notice. */
+  step(): Pick<Notice, "links"> {
+    const { clock, neighbours } = this.options;
+    if (this.findUnlinked() === undefined) this.missingSinceMs = null;
+    else this.missingSinceMs ??= clock.now().monoMs;
+    return { links: [...neighbours.linked()].map(([name, { life }]) => ({ name, life })) };
+  }
+
+  whyNotReady(): string | null {
+    const { clock, isBestEffort } = this.options;
+    const { present, absent, needed } = this.countMembers();
+    if (!isBestEffort && present.length + 1 < needed)
+      return `the node needs ${needed - 1} of ${present.length + absent.length} other nodes, and has no connection to ${absent.join(", ")}`;
+    const { monoMs } = clock.now();
+    const sinceMs = this.missingSinceMs ?? monoMs;
+    // A node that has just started does not wait, because the operator stops the next node as soon as this one is ready.
+    const isSettled = monoMs - sinceMs >= SETTLE_MS || sinceMs - this.startedMs < SETTLE_MS;
+    const unlinked = isSettled ? this.findUnlinked() : undefined;
+    if (unlinked === undefined) return null;
+    return (
+      `the node cannot connect to "${unlinked}", although other members can, so stopping one of them could stop the cluster. ` +
+      "Check the logs of both nodes, their secrets and certificates, and the network between them"
+    );
+  }
+
+  /** Splits the other members by whether this node is linked to them. */
+  private countMembers(): { present: string[]; absent: string[]; needed: number } {
+    const { self, cache, neighbours } = this.options;
+    const { members } = cache.members();
+    const others = members.flatMap(({ id }) => (id === self.name ? [] : [id]));
+    return {
+      present: others.filter((name) => neighbours.isLinked(name)),
+      absent: others.filter((name) => !neighbours.isLinked(name)),
+      needed: majorityOf(members.length),
+    };
+  }
+
+  /**
+   * Finds a member that has a majority, has run longer than this node, and is not linked to it. So only the side that started later
+   * turns unready: that halts a rolling restart at the node that was changed last, and the longest-running node keeps its clients.
+   */
+  private findUnlinked(): string | undefined {
+    const { self, neighbours } = this.options;
+    const { present, absent, needed } = this.countMembers();
+    const reported = present.flatMap((name) => neighbours.lastOf(name)?.links ?? []);
+    return absent.find((name) => {
+      const reports = reported.filter((link) => link.name === name && hasStartedBefore(link, self));
+      return reports.length > 0 && reports.length + 1 >= needed;
+    });
+  }
+}
+
+function hasStartedBefore(a: NodeIncarnation, b: NodeIncarnation): boolean {
+  return a.life === b.life ? a.name < b.name : a.life < b.life;
+}
