@@ -189,7 +189,7 @@ export interface RenewReply extends Reply, Channelled {
 /** A one-way notice that a version of which the receiver has a near copy was replaced. */
 export interface InvalidateMessage extends Request, Channelled {
   readonly type: "invalidate";
-  /** The incarnation of the receiver that set the watch. */
+  /** The receiver's incarnation at the time when it asked to be notified of changes to this key. */
   readonly holder: number;
   readonly key: string;
 }

@@ -19,12 +19,18 @@ type Changed = Pick<CacheRecord, "version" | "changes">;
  */
 export const CHANGES_MAX = 8;
 
-/** Returns the change that produced the record's content. The record's version may be newer, if it was accepted again. */
+/**
+ * Returns the version of the change that produced the record's content. The record's own version may be newer, if Paxos accepted
+ * the same content again under a later ballot.
+ */
 export function lastChange({ version, changes }: Changed): Version {
   return changes?.[0] ?? version;
 }
 
-/** Returns the node that made the last change. A revision names its author only in records without `changes`. */
+/**
+ * Returns the node that made the last change. A version's `revision` field identifies that node only in records without
+ * `changes`. In other records, it identifies the write whose value was kept.
+ */
 export function authorOf(record: Changed): Pick<Version, "node" | "incarnation"> {
   const change = lastChange(record);
   if (record.changes !== undefined) return change;
@@ -36,7 +42,10 @@ export function sameChanges({ version, changes }: Changed): readonly Version[] {
   return changes ?? [version];
 }
 
-/** Returns the `changes` entry for a touch (a TTL change): its ballot, with a revision that names the write whose value is kept. */
+/**
+ * Returns the `changes` entry for a touch, which changes only the TTL. The entry is the touch's ballot, and its `revision` field
+ * identifies the write whose value is kept.
+ */
 export function touchOf(before: Changed, ballot: Version): Version {
   const { counter: number, node, incarnation } = writeIn(lastChange(before));
   return { ...ballot, revision: { number, node, incarnation } };

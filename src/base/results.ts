@@ -4,7 +4,7 @@ import type { HitSource } from "./observe/events.ts";
 /** A value that was found. */
 interface FoundValue<T> {
   readonly value: T;
-  /** Whether this node stored the value itself. */
+  /** Where the value came from: this node's own store (`local`), or another node (`remote`). */
   readonly source: HitSource;
   /** Identifies the write of the value. Null if the policy has no versions. */
   readonly version: string | null;

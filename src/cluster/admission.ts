@@ -24,7 +24,8 @@ export function admit(
     const isDead = link.madeAt < begun;
     decide(isDead || caller.name < self.name ? null : { code: "linked", why: "has a link to this node" });
   } else {
-    // A new incarnation calls while the old link is open. Either the old machine crashed, or two nodes share a name.
+    // A different incarnation of the peer is connecting while the existing connection is still open. Either the old machine
+    // crashed, or two nodes share a name. Probe the existing connection to find out which.
     const where = nameOfEndpoint(known.endpoint);
     link.probe((isAlive) => {
       const why = `knows another node of the name "${caller.name}", at ${where}: give each a name of its own`;

@@ -36,7 +36,10 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
   const { clock, self, terms, node, neighbours } = options;
   let state: "normal" | "stranded" | "last-survivor" = "normal";
   let sinceMs = 0;
-  /** The members that each member last reported as lost while it still had its data. A new node may never have met them itself. */
+  /**
+   * For each member, the peers that it last reported as lost while it still had its own data. A new node needs these reports,
+   * because it may never have been connected to those peers.
+   */
   let reports = new Map<string, readonly string[]>();
   const hasLasted = (): boolean => clock.now().monoMs - sinceMs >= PATIENCE_MS;
 
@@ -57,7 +60,8 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
     const members = nodesOf(configuration);
     const notices = [...linked.values()].map(({ notice }) => notice);
     const present = members.filter((name) => !absent.includes(name)).sort();
-    // If a majority is present, it recovers by itself, even without data. See `arrival.ts`.
+    // Nothing needs to be done if a majority of the members is present: the cluster then recovers by itself, even without data.
+    // See `arrival.ts`.
     if (present.length >= majorityOf(terms.replication)) return "normal";
     const survivors = present.filter((name) =>
       name === self.name ? node.state.deref().catchUp.isDone : linked.get(name)?.notice?.hasCaughtUp,
@@ -65,8 +69,8 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
     if (survivors.length === 0) {
       const reported = new Set([...reports.values()].flat());
       const areLost = absent.every((name) => fateOf(name, neighbours) !== "unknown" || reported.has(name));
-      // Keep a conclusion that this node or a peer has reached earlier, because the peer that had the evidence may start over
-      // first.
+      // The cluster also counts as stranded if this node or a peer has concluded so earlier, because the peer that had the
+      // evidence may reset itself before this node does.
       const isKnown = state === "stranded" || notices.some((notice) => notice?.isStranded === true);
       return areLost || isKnown ? "stranded" : "normal";
     }
@@ -126,8 +130,8 @@ function replaceMembers(options: LostMembersOptions, lost: readonly string[]): v
   const { self, zone, node, neighbours, isBestEffort } = options;
   const others = [...neighbours.linked()].map(([id, { notice }]) => ({ id, zone: notice?.zone ?? null }));
   const records = node.state.deref().records.size;
-  // The surviving node may have missed writes. Advancing the epoch by the length of two flushes drops its records and the writes
-  // in flight.
+  // The surviving node may have missed writes. Unless the policy is best-effort, advance the epoch as far as two flushes of all
+  // keys would, which drops the node's records and the writes in flight.
   const epoch = node.membership.epoch + (isBestEffort ? 2 : 2 * FLUSH_EPOCHS);
   node.membership.adopt({ ...firstConfiguration([{ id: self.name, zone }, ...others]), epoch });
   const detail = `the members ${lost.join(", ")} stopped and lost their data, so new nodes took their places`;

@@ -126,8 +126,8 @@ async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promi
     const startedMs = clock.now().monoMs;
     const running = await member.openCache(await member.seekCluster());
     member.startMaintenance(running);
-    // For a node without a log, the period without warnings starts only now, so that the short wait after founding causes no
-    // warning.
+    // Warnings that the node is not ready are suppressed for a while. For a node without a write-ahead log, that period starts
+    // only now, so that the short wait after founding a cluster causes no warning.
     const quietUntilMs = (hasLog ? startedMs : clock.now().monoMs) + PATIENCE_MS.first;
     if (await member.untilReady(running, quietUntilMs)) return member.asClusterCache(running);
     await member.end();
@@ -324,7 +324,8 @@ class ClusterMember {
   }
 
   private readonly report = (problem: Problem): void => {
-    // During startup, a rejection by a peer is mentioned only when the node gives up or reports what it is waiting for.
+    // During startup, report only the problems in `REPORTED_WHILE_STARTING`. A peer's rejection is mentioned later, when the node
+    // gives up or reports what it is waiting for.
     if (this.running !== null || REPORTED_WHILE_STARTING.has(problem.code)) this.notify(problem);
   };
 

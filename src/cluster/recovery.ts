@@ -83,7 +83,7 @@ export const NO_RECOVERY: RecoveryStart = { own: null, marked: null, mark: async
 export class RecoveryState {
   /** The recovery that was started on this node with `phyxius-cache recover`, until its values are imported. Null on other nodes. */
   own: Recovery | null;
-  /** The incomplete recovery for which this node waits. */
+  /** The unfinished cluster recovery that must end before this node serves clients. */
   private pending: Recovery | null;
   private readonly mark: RecoveryStart["mark"];
 
@@ -93,7 +93,10 @@ export class RecoveryState {
     this.mark = mark;
   }
 
-  /** The `recovery` field of this node's notice. Only a recovered cluster needs to announce that no recovery is in progress. */
+  /**
+   * Returns the `recovery` field of the status notice that this node sends to its peers. If no recovery is in progress, the field
+   * is null in a cluster that was founded by a recovery, and omitted in any other.
+   */
   announcement(clusterId: string | null): Pick<Notice, "recovery"> {
     const recoveryId = recoveryIdOf(clusterId);
     const recovery = this.own ?? (this.pending?.id === recoveryId ? this.pending : null);
@@ -101,16 +104,17 @@ export class RecoveryState {
   }
 
   /**
-   * Call this before the node announces the cluster's identity.
-   * @returns the write that must end before the node writes its log, or null if none is needed
+   * Determines which recovery, if any, this node must wait for, and records it in the marker file. Call this before the node
+   * announces the cluster's identity.
+   * @returns the marker file's write, which must end before the node writes its log, or null if none is needed
    */
   enter(clusterId: string | null, linked: Linked, hasLog: boolean): Promise<void> | null {
     // The node that ran `recover` needs no marker file. Its snapshot serves as one, so deleting the snapshot ends the recovery in
     // one step.
     if (this.own !== null) return null;
     const marked = this.pending;
-    // If this node has a log of this cluster and no marker file, it has seen the recovery end. Ignore peers that still announce
-    // it.
+    // A node that has a write-ahead log of this cluster but no "recovering" marker file has already seen the recovery end, so it
+    // ignores peers that still announce the recovery.
     const known = [marked, ...(hasLog ? [] : recoveriesAmong(null, linked))];
     this.pending = known.find((each) => each !== null && each.id === recoveryIdOf(clusterId)) ?? null;
     return this.pending === marked ? null : this.mark(this.pending);

@@ -7,9 +7,15 @@ import type { Log } from "./log.ts";
 import { isAlone } from "./node-options.ts";
 import type { Settings } from "./settings.ts";
 
-/** Node.js takes about 20 descriptors. The rest is for the log, its compaction, DNS lookups and metrics. */
+/**
+ * The file descriptors reserved for the node's own use. Node.js takes about 20, and the rest are for the write-ahead log, its
+ * compaction, DNS lookups and metrics.
+ */
 const OWN_MAX = 48;
-/** Two nodes that call each other at once have two connections for a moment, so this suffices for 32 peers. */
+/**
+ * The file descriptors reserved for peer connections. This suffices for 32 peers, because two nodes that connect to each other
+ * simultaneously have two connections for a moment.
+ */
 const PEER_LINKS_MAX = 64;
 /** A node with a very low limit still serves a few clients. */
 const CLIENTS_MIN = 8;

@@ -12,7 +12,10 @@ export type GenerationLookup = (group: string) => Promise<NamedGeneration>;
 /** The generation of keys that belong to no namespace. */
 export const NO_GROUP: NamedGeneration = { version: "", name: "" };
 
-/** Returns a function that reads each group's current generation once, and caches it. */
+/**
+ * Returns a function that reads the current generation of a namespace or tag once, and caches it. The generation changes when the
+ * namespace is cleared or the tag is deleted.
+ */
 export function createGenerationLookup(generations: Generations, deadlineMs: number): GenerationLookup {
   const known = new Map<string, Promise<NamedGeneration>>();
   return (group) => {
@@ -58,7 +61,7 @@ export function entryOf(
   held: CacheRecord,
   generationOf: GenerationLookup,
 ): Promise<SnapshotEntry | null> {
-  // Reading the time makes the TTL clock notice if the wall clock was set back.
+  // The result is unused: reading the TTL clock makes it notice whether the wall clock was set back, which `asSetNow` relies on.
   node.ttl.nowMs();
   return valueEntryOf(node, node.ttl.asSetNow(held), generationOf);
 }

@@ -186,7 +186,8 @@ class QuestionEndpoint {
           const reply = await rpc.ask(node, { type: "policy", ...message });
           // Any other response means that the two nodes had different configurations, so the question is sent again.
           if (reply.type === "policy-reply") return answerIn(node, topic, reply.body);
-          // A lagging node may need some time to learn the current configuration.
+          // After the first few attempts, wait before retrying, because a lagging node may need time to learn the current
+          // configuration.
           if (attempt >= ATTEMPTS_AT_ONCE) await pause(inBackground(clock), context, timing.retryMs);
         }
       });

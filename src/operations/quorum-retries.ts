@@ -61,14 +61,14 @@ export class QuorumRetries {
       )
         quorumCall.endsWithFlush = context;
     }
-    // Replicas ignore requests until they know the new configuration, so retry soon.
+    // When the membership changes, retry soon, because replicas ignore requests until they know the new configuration.
     const retrySoon = (): void => operation.retries?.startAnew();
     quorumCall.whenMoved = retrySoon;
     const { monoMs } = this.options.clock.now();
     quorumCall.hasWaited = operation.untilMonoMs - monoMs >= operation.deadlineMs / 2;
     if (this.isLate(operation, monoMs)) {
       if (monoMs < operation.untilMonoMs) endTooOld(operation);
-      // The call is never started, because the operation is about to time out.
+      // Return the call without starting it, because the operation is about to time out.
       return quorumCall;
     }
     quorumCall.start();

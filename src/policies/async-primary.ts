@@ -65,7 +65,7 @@ export const asyncPrimary: Policy = {
       "converge; with a write-ahead log it may crash as well, even all at once, if it is back before it is suspected and its " +
       "disk keeps what it synced",
     lossMax: 0.02,
-    // Health checks move the primary twice: away from the unresponsive node, and later back to it.
+    // Recovery waits for health checks, which move the primary role twice: away from the unresponsive node, and later back to it.
     recoveryMs: ({ timing, health }) => (1 + health.healthyAfter) * timing.healthMs,
     ownersLost: () => 0,
     needs: "primary",
@@ -150,7 +150,8 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
       const answer = await forwarder.write(operation, "touch", null, ttl.endMs(operation, ttlMs));
       return answer.outcome === "done";
     },
-    // Primaries of earlier releases cannot shorten a TTL with a touch, so use compare-and-set.
+    // Implement `expire` with compare-and-set, because a primary that runs an earlier release cannot shorten a TTL through a
+    // `touch` request.
     expire: createTouches(ttl, (operation, endOf) => forwarder.retime(operation, endOf)).expire,
     async compareAndSet(operation, expected, value, ttlMs) {
       const answer = await forwarder.write(operation, "swap", value, ttl.endMs(operation, ttlMs), expected);
@@ -195,7 +196,8 @@ class Forwarder {
       }
       hooks.sometimes("expired-read");
       if (!ttl.isServable(record, askedMs)) return null;
-      // The value expired during the read. It may have been replaced before that, so reporting a miss could be wrong.
+      // The value expired during the read. A newer write may have replaced it before it expired, so read again instead of
+      // reporting a miss.
       hooks.sometimes("read-again");
     }
   }

@@ -37,7 +37,8 @@ export const chain: Policy = {
       "a key takes no writes while one of its replicas is down, cut off or catching up; nothing is lost while a majority " +
       "of them keeps its data; removing a member that is cut off needs monotonic clocks whose rates are right within 20 %",
     lossMax: 0.01,
-    // A returning replica has lost its lease, and its latest lease request may just have failed.
+    // Recovery can take one retry interval: a replica that comes back has lost its lease, and its latest lease request may just
+    // have failed.
     recoveryMs: ({ timing }) => timing.retryMs,
     // Reads need a lease, and a member that has accepted a membership change grants none until the change is decided.
     waitsForUndecidedChange: true,
@@ -47,8 +48,8 @@ export const chain: Policy = {
   background: ["expiry", "health", "statistics", "repair"],
   ...STANDARD_FEATURES,
   heapBytesPerKey: 160,
-  // All replicas store a write. But near copies and key listings hold no lease, so they must consult a majority instead of one
-  // replica.
+  // All replicas store each write, but only a majority is declared here. Locally cached copies and key listings hold no read
+  // lease, so they must consult a majority instead of one replica.
   acknowledgedBy: majorityOf,
   create(kit) {
     const leases = createLeases(kit);

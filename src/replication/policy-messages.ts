@@ -15,7 +15,7 @@ import type { QuorumCallHost } from "./quorum/quorum-call.ts";
  * clock.
  */
 export interface PolicyMessage {
-  /** Names the step of the protocol. The node itself uses `barrier`, `question` and those of `load-turns.ts`. */
+  /** The message's type within the policy's protocol. The node itself uses `barrier`, `question` and the types in `load-turns.ts`. */
   readonly kind: string;
   readonly key?: string | undefined;
   readonly body?: Json | undefined;

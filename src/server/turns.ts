@@ -21,7 +21,7 @@ export class Turns {
   private readonly atOnce: Replica["atOnce"];
   private readonly waiting = new Set<TurnParticipant>();
   private isScheduled = false;
-  /** When the last command of this turn ended. Null between turns. */
+  /** When the most recent command in this turn of the event loop ended. Null between turns. */
   private last: Instant | null = null;
   private untilMs = 0;
 

@@ -106,7 +106,7 @@ export function createSystemClock(options: SystemClockOptions = {}): Clock {
   function nowInOneGo(): Instant {
     if (moment === null) {
       moment = now();
-      // The cached instant lasts until the pending promise jobs have run.
+      // Discard the memoized time once the pending promise jobs have run.
       time.afterPromises(forget);
     }
     return moment;

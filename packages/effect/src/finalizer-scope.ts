@@ -63,7 +63,7 @@ export class FinalizerScope {
 
   /** Closes the scope. Returns false if a finalizer is asynchronous; then use `whenClosed` to wait. */
   closeNow(cause: Cause): boolean {
-    // An explicit `close` may still be in progress.
+    // The scope has ended already. Return false if `close` was called explicitly, because that call may still be in progress.
     if (this.endedWith !== undefined) return this.closing === undefined;
     this.endedWith = cause;
     return this.runAll(cause);

@@ -82,7 +82,8 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     listen?.(cache);
     return performerFor(cache);
   };
-  // Tell the run that a node without a log has lost its memory in a restart, since the node itself may never detect that.
+  // A node without a write-ahead log loses its data when it restarts, which ends some of the policy's guarantees. Report that
+  // here, since the node itself may never detect it.
   if (!incarnation.isKept && machine.incarnation > 1 && policy.promisesUntil?.["memory-lost"] !== undefined) {
     machine.hooks.sometimes("memory-lost");
   }
@@ -92,7 +93,8 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
       (joined = await join(machine, options, plan, journal ? metered(journal.disk) : undefined));
     return {
       ...lateNode(machine, plan, contents, performerOf, start),
-      // Allow the whole run for the handover. A node whose keys nobody takes over is then still up when the run ends.
+      // Give the handover as much time as the whole run, so that a leaving node whose keys nobody takes over is still up when the
+      // run ends.
       leave: () => joined?.leave({ limitMs: Math.ceil(plan.phases.endMs) }) ?? null,
     };
   }
@@ -102,7 +104,8 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     const hasLostOnlyDisk =
       plan.cluster.machines.length === 1 && (machine.disk.number > 1 || hasRotted(plan, machine));
     const performerAfter = (cache: Cache) => {
-      // If `requireAll` finds a missing record, the node keeps running, and the run violates `no-unhandled-rejection`.
+      // The promise is deliberately not awaited. If `requireAll` finds a record missing, the node keeps running, and the
+      // rejection fails the run through the invariant `no-unhandled-rejection`.
       if (!hasLostOnlyDisk) void unmetered((nowMs: number) => requireAll(cache, nowMs))(incarnation.nowMs());
       void journal.folder?.requireOwn();
       return performerOf(cache);

@@ -43,7 +43,8 @@ export async function calibrateCpu(
   options: CalibrateOptions,
 ): Promise<Calibrated> {
   const { pace = 1, conditions = CONDITIONS, signal, onProgress } = options;
-  // The error is measured on throughput ratios, which requires at least two policies.
+  // Add a second policy if only one was named, because the prediction error is measured on the throughput ratios between
+  // policies.
   const policies =
     named.length > 1 ? named : [...named, named.includes(REFERENCE_POLICY) ? "abd" : REFERENCE_POLICY];
   const keepsJournal = (policy: string): boolean =>

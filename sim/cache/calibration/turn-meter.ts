@@ -170,7 +170,7 @@ export class TurnMeter {
         amounts.set(place, (amounts.get(place) ?? 0) + amount);
         continue;
       }
-      // The variance of a turn's time grows with its work.
+      // Give turns with more events less weight, because the variance of a turn's CPU time grows with its work.
       yield { amounts, us: amount, weight: 1 / events };
       amounts = new Map();
       events = 0;

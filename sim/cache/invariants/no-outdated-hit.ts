@@ -4,7 +4,10 @@ import { regular } from "../../engine/check/invariants/regular.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import { hasFault } from "../adapter/uses.ts";
 
-/** The part of `regular` that still holds after data loss, where any read may miss. Exceeding the fault budget does not waive it. */
+/**
+ * The invariant `regular` without its check of misses, since any read may miss after data loss. It applies even if the run
+ * exceeds its fault budget.
+ */
 export const noOutdatedHit = defineInvariant({
   name: "no-outdated-hit",
   summary:
@@ -17,7 +20,7 @@ export const noOutdatedHit = defineInvariant({
     const reads = history.filter(
       ({ kind, result, callUs }) => kind === "get" && result === "ok" && callUs >= fromUs,
     );
-    // The bit rot fault may have changed nothing, for example because it named a file that does not exist.
+    // Exempt all reads if the `bit-rot` fault flipped no bits, for example because it named a file that does not exist.
     const hasMissed = hasFault(plan, "bit-rot") && disks?.bitsFlipped === 0 && disks.bytesWritten > 0;
     return countOperations(reads, () => hasMissed);
   },

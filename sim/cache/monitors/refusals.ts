@@ -8,8 +8,8 @@ import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
 export interface RefusalWatch {
   began(operation: string, key: string): void;
   /**
-   * Called when a transaction fails. It is rejected as a whole, so it needs capacity for every key that it writes and for its log
-   * entry.
+   * Called when a transaction fails. A transaction is rejected as a whole unless there is capacity for every key that it writes
+   * and for its log entry.
    */
   transactionFailed(operations: readonly string[], keys: readonly string[], tookMs: number): void;
   changed(): void;

@@ -6,7 +6,7 @@ import type { CacheRun } from "./cache-run.ts";
 export type Stop = () => void;
 
 export interface Registration {
-  /** The listener, or the topic of an `onAsk` handler. */
+  /** Identifies repeated registrations of the same listener: the listener function itself, or the topic of an `onAsk` handler. */
   readonly identity: unknown;
   register(cache: Cache): Stop;
   onCrash?(): void;
@@ -30,7 +30,8 @@ export class NodeListeners {
   keep(registration: Registration, stop: Stop): Stop {
     const { cluster } = this.run;
     const firstCache = cluster.lastCacheOn(this.machine);
-    // A script that registers a listener again after a restart must not get every event twice.
+    // Remove the same listener's registrations from before the node restarted, so that a script that registers it again does not
+    // get every event twice.
     for (const [other, entry] of this.kept)
       if (other.identity === registration.identity && entry.firstCache !== firstCache) this.remove(other);
     this.kept.set(registration, { firstCache, stop });

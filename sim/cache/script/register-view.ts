@@ -73,7 +73,10 @@ export function addRegisterView(operations: readonly Mutable<ScriptOperation>[],
   }
 }
 
-/** Whether the operation returned a result to the script that the register model cannot check. */
+/**
+ * Whether the operation returned a result to the script that cannot be checked by modelling the key as a simple read/write
+ * register.
+ */
 export function isBeyondRegister({ client, kind, result, commands = [] }: Operation): boolean {
   const hasResult = commands.some(
     (each) => each.type === "exists" || each.type === "list" || foundBy(each) !== undefined,

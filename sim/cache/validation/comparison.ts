@@ -66,7 +66,10 @@ export interface Comparison {
   readonly what: string;
   readonly published: number;
   readonly ours: number;
-  /** The interval in which the published number must lie if both are right. It is a single point for a deterministic result. */
+  /**
+   * The interval in which the published number must lie if it agrees with our result. It is a single point if our result is
+   * deterministic.
+   */
   readonly interval: Interval;
   /** The source of the simulated number: the cache itself or its placement, or a separate simulation. */
   readonly by: "cache" | "simulation";

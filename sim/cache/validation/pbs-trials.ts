@@ -67,7 +67,7 @@ function planOf(
   trials: readonly number[],
   waitMs: (trial: number) => number,
 ): Plan {
-  // Bound the run's length, because even idle machines keep doing some work.
+  // End the run soon after its last trial, because even idle simulated machines cost CPU time.
   const endMs = Math.ceil(
     TRIAL_MS * (trials.length + FEW) + trials.reduce((sum, trial) => sum + waitMs(trial), 0),
   );

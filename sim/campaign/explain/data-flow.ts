@@ -13,7 +13,7 @@ import { ownerOf } from "../../engine/trace/causality.ts";
 export interface DataFlow {
   /** The replica changes made while the operations ran, and each replica's last changes before they began. */
   readonly changes: readonly ReplicaChange[];
-  /** The indexes of the events that produced those changes or the responses, and of their causes. */
+  /** The indexes of the events that produced `changes` or the operations' responses, and of the events that caused those. */
   readonly causes: ReadonlySet<number>;
   /** The messages that the responses depended on, such as a quorum's acknowledgements or the votes for a leader. */
   readonly inputs: ReadonlySet<number>;
@@ -136,8 +136,8 @@ function originOf(
   { event, isSilent, machine, activity, timeUs }: ReplicaChange,
 ): TraceEvent[] {
   if (isSilent) {
-    // A change without a trace event is deferred work, such as a node's message to itself. Find the earlier event at the same
-    // instant.
+    // A change without a trace event comes from deferred work, such as a node's message to itself. Attribute it to the latest
+    // event of the same machine and activity at the same instant.
     for (let index = event; events[index]?.timeUs === timeUs; index--) {
       if (events[index]?.machine === machine && events[index]?.activity === activity)
         return nearestCauses(events, index);
@@ -147,7 +147,10 @@ function originOf(
   return nearestCauses(events, event);
 }
 
-/** An event and its causes, latest first, back to a client's call, a boot or a timer. */
+/**
+ * An event and its chain of causes, latest first. The chain ends at a client's call, a boot or a timer, or after `HOPS_MAX`
+ * messages.
+ */
 export function nearestCauses(events: readonly TraceEvent[], index: number): TraceEvent[] {
   const chain: TraceEvent[] = [];
   let hops = 0;

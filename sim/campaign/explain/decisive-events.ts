@@ -202,7 +202,7 @@ function rarestChanges(changes: readonly ReplicaChange[], afterEvent: number): D
     .map(({ event, isSilent }) => ({ event, isSilent }));
 }
 
-/** The first message that changed a node's state after its crash shows what the node recovered, and from which peer. */
+/** Finds the first message that changed a node's state after its crash. It shows what the node recovered, and from which peer. */
 function recoveryAfter(crash: TraceEvent | undefined, received: readonly ReplicaChange[]): DecisiveEvent[] {
   const change = received.find(({ machine, event }) => machine === crash?.machine && event > crash.index);
   return change === undefined ? [] : [{ event: change.event }];

@@ -15,9 +15,15 @@ export interface UntriedFault {
 export interface SimulationCoverage {
   /** A phrase such as "31 of 33 single faults". */
   readonly summary: string;
-  /** How many single faults made their call fail, lose its response or be late as intended, in a run that passed. */
+  /**
+   * How many of the faults, injected one per run, had their intended effect in a run that passed: the call failed, lost its
+   * response or was late.
+   */
   readonly covered: number;
-  /** The number of single faults: three for each call and query, and one for each timer, whether or not they could be set up. */
+  /**
+   * The number of faults to try, one per run: three for each call and query, and one for each timer. It includes those that could
+   * not be injected.
+   */
   readonly total: number;
   readonly untried: readonly UntriedFault[];
 }
@@ -49,15 +55,18 @@ export function coverageOf(total: number, untried: readonly UntriedFault[]): Sim
 }
 
 /**
- * Removes the untested cases for which the scenario has no suitable fault. The user chose that scenario, so they must not fail a
- * test.
+ * Removes from `untried` the outcomes that no fault of the scenario can cause. The user chose the scenario, so these gaps must
+ * not fail a test.
  */
 export function withinScenario(coverage: SimulationCoverage): SimulationCoverage {
   const untried = coverage.untried.filter(({ outcome, reason }) => reason !== NO_SUCH_FAULT[outcome]);
   return { ...coverage, untried };
 }
 
-/** One warning for each reason. Each completes the sentence "simulate() did not check". */
+/**
+ * Returns one warning for each reason why faults were not tried. Each warning completes the sentence "simulate() did not check
+ * ...".
+ */
 export function coverageWarnings({ total, untried }: SimulationCoverage): string[] {
   return Array.from(
     groupBy(untried, ({ reason }) => reason),

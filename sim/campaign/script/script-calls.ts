@@ -9,7 +9,10 @@ export type { Settled };
 /** Reports the progress of a call, so that a fault can hit it at the right moment. */
 export interface CallProgress {
   readonly tracked: TrackedCall;
-  /** The call has taken effect. @returns whether a fault may begin in the next event, which the response must wait for */
+  /**
+   * Reports that the call has taken effect.
+   * @returns true if a fault may begin in the next event, in which case the response must be delayed until then
+   */
   readonly beforeResponse: () => boolean;
   /** @param isRejected whether the call is known to have had no effect */
   readonly ended: (settled: Settled, isRejected?: boolean) => void;

@@ -39,7 +39,7 @@ export async function shrinkFaults<Api>(
       };
       return true;
     } catch {
-      // A run that throws does not count as the same failure. Stop only if the test was aborted.
+      // A run that throws does not count as reproducing the failure. Ignore the error, unless the test was aborted.
       runner.setup.options.signal?.throwIfAborted();
       return false;
     }

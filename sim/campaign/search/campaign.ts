@@ -41,7 +41,7 @@ export interface CampaignOptions {
    * share the time.
    */
   readonly failuresMax?: number | undefined;
-  /** Where the baseline report already fails. Failures there do not count towards `failuresMax`. */
+  /** Identifies the failures that the baseline report already has. They do not count towards `failuresMax`. */
   readonly known?: ReadonlySet<string> | undefined;
   /** Ends the campaign after this much wall-clock time, shared by all jobs, but only once at least one run has finished. */
   readonly timeBudgetMs?: number | undefined;
@@ -353,7 +353,10 @@ interface Stopper {
   /** Stops the campaign. Only the first call's reason is recorded. */
   stop(reason: StoppedBy): void;
   readonly reason: StoppedBy | null;
-  /** Resolves some time after the campaign was stopped, because a worker may be too busy to notice. */
+  /**
+   * Resolves `STOP_TIMEOUT_MS` after the campaign was stopped. It limits the wait for workers that are too busy to notice the
+   * stop.
+   */
   readonly isOverdue: Promise<void>;
 }
 

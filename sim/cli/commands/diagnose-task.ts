@@ -52,7 +52,8 @@ export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<
   const shown = withoutSecrets(replayed);
   const all = [...shown.outcome.violations, ...warningsOf(shown.outcome.record)];
   const named = all.filter(isMeant);
-  // For a trial, accept a finding with any name. Its plan has only one, and the name depends on the machine file's `checks`.
+  // For a plan that runs a targeted test (`trials`), fall back to a finding of any name. Such a plan has only one, and its name
+  // depends on the `checks` setting in the services' configuration file.
   const violation =
     named.find(({ summary }) => summary === meant.summary) ?? named[0] ?? (plan.trials && all[0]);
   if (violation === undefined) return null;

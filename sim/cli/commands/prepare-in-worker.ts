@@ -21,11 +21,14 @@ export interface PreparationFlags {
 
 export interface SurveyLimits {
   /**
-   * Whether other scenarios run afterwards. If so, trying out the service's requests may use only part of the time, or is
-   * abandoned.
+   * Whether other scenarios run afterwards. If so, the initial survey that tries each of the service's requests gets only part of
+   * the time budget, or is abandoned.
    */
   readonly isBesideOthers: boolean;
-  /** Whether some requests may be left untried to finish in time, which changes the numbering of the request pairs. */
+  /**
+   * Whether the initial survey of the service's requests may skip some of them to finish in time. Skipping changes the numbering
+   * of the request pairs that are tested for races.
+   */
   readonly mayCut: boolean;
 }
 
@@ -42,9 +45,15 @@ export interface Preparer {
   ): Promise<Pick<Prepared, "unchanged"> & { readonly failed?: FailedSurvey }>;
 }
 
-/** The fraction of the remaining time for trying out the service's requests, when other scenarios follow. */
+/**
+ * The fraction of the remaining time budget for the initial survey that tries each of the service's requests, when other
+ * scenarios follow.
+ */
 const SURVEY_SHARE = 0.75;
-/** The time allowed for measuring a service's first start, in run limits: two fresh starts, one restart, and loading the code. */
+/**
+ * The time allowed for measuring a service's first start, as a multiple of the time limit of one run. It covers two fresh starts,
+ * one restart, and loading the code.
+ */
 const STARTS_PER_LIMIT = 4;
 
 const STEPS: Readonly<Record<PrepareTask["step"], string>> = {

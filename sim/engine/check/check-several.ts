@@ -97,7 +97,7 @@ export function checkWorkload(
 ): CheckedRecording {
   const checked = inBothOrders(history.operations, remarks, (operations) => {
     const findings = createFindings(workload);
-    // If reads have no key, the whole history is one object, and the key of an add is only a label.
+    // If any operation has no key, check the whole history as one object. The keys of the other operations are then only labels.
     const objects = operations.every(({ key }) => key !== null)
       ? byObject(operations).values()
       : [operations];

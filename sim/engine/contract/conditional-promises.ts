@@ -2,9 +2,8 @@ import type { Excuse } from "./invariant.ts";
 import type { SubjectGuarantees } from "./system.ts";
 
 /**
- * Finds the probe that ended a conditional guarantee in this run, such as the probe for a failover. A violation of that guarantee
- * is then a measurement. In runs where the probe did not fire, it is a failure.
- *
+ * Finds the probe (an event that the system reports, such as a failover) that ended a conditional guarantee in this run. A
+ * violation of that guarantee is then only counted, and does not fail the run as it otherwise would.
  * @param reached the probes that fired
  * @returns a function that gives the probe for an invariant, or undefined if its guarantee holds or never existed
  */
@@ -31,7 +30,10 @@ export function excusesOf(
   });
 }
 
-/** When a conditional guarantee ended: the first time that one of its probes fired, or Infinity if none did. */
+/**
+ * Returns when the system stopped guaranteeing `invariant`: the first time that it reported an event (a probe) which ends that
+ * guarantee, or Infinity if it reported none.
+ */
 export function promiseEndUs(
   { promisesUntil = {} }: SubjectGuarantees,
   excuses: readonly Excuse[],
@@ -41,7 +43,7 @@ export function promiseEndUs(
   return Math.min(...ending.map(({ atUs }) => atUs));
 }
 
-/** The invariants that a subject guarantees only until some probe fires. */
+/** The invariants that the system under test guarantees only until it reports a certain event (a probe), such as a failover. */
 export function promisedUntil({ promisesUntil = {} }: SubjectGuarantees): readonly string[] {
   return Object.values(promisesUntil).flatMap((conditional) => conditional ?? []);
 }

@@ -22,7 +22,10 @@ export interface ReplicaEntry {
   readonly fingerprint: string;
   /** The stored value; null for a tombstone. */
   readonly value: string | null;
-  /** Set if `value` only describes the record, so that the write and its expiry are unknown. */
+  /**
+   * Set if `value` is only a description of the record rather than the written value, so that checks cannot tell which write it
+   * came from or when it expires.
+   */
   readonly isOpaque?: true | undefined;
   /** Set if the record is about to expire, so that a machine whose clock is slightly ahead may have removed it already. */
   readonly isEnding?: true | undefined;
@@ -36,7 +39,10 @@ export interface MachineEnd {
   readonly isUp: boolean;
   readonly bootedAtUs: number;
   readonly replicas: readonly ReplicaEntry[];
-  /** The resource gauges at rest: see `SystemNode.leftovers`. Omitted if the system reports none, or was not at rest. */
+  /**
+   * The resources that the node still held once it was idle: see `SystemNode.leftovers`. Omitted if the system reports none, or
+   * was not idle.
+   */
   readonly leftovers?: readonly Gauge[] | undefined;
   /** See `SystemNode.isFull`. */
   readonly isFull?: boolean | undefined;
@@ -48,7 +54,7 @@ export interface MachineEnd {
 export interface SettledMachine {
   readonly machine: string;
   readonly replicas: readonly ReplicaEntry[] | null;
-  /** The resource gauges at rest, as in `MachineEnd`. */
+  /** The resources that the node still held once it was idle, as in `MachineEnd`. */
   readonly leftovers?: readonly Gauge[] | undefined;
   readonly isFull?: boolean | undefined;
 }
@@ -95,7 +101,10 @@ export interface FinalDatabase {
   readonly query: (request: unknown) => unknown;
 }
 
-/** A probe whose firing ended conditional guarantees: see `endedPromises`. */
+/**
+ * An event that the system reported (a probe), such as a failover, and that ended the guarantees which hold only until then: see
+ * `endedPromises`.
+ */
 export interface Excuse {
   readonly probe: string;
   readonly atUs: number;
@@ -137,7 +146,7 @@ export interface Recovery {
   readonly longCalls?: Readonly<Record<string, number>>;
 }
 
-/** The liveness requirements that a run of a plan with `progress` placed on the system. */
+/** The liveness requirements that the system had to meet in a run. Only plans with a `progress` setting have them. */
 export interface Progress {
   /** The ids of the operations that had to succeed. For a retried operation, this is its last attempt. */
   readonly demanded: ReadonlySet<string>;
@@ -155,7 +164,10 @@ export interface RunRecord extends Partial<ProgramReports> {
    */
   readonly plan: Plan;
   readonly history: History;
-  /** The application's requests and origin queries, if the plan has an application. `history` then has its calls to the system. */
+  /**
+   * The requests that the simulated application served and its queries to the origin database, if the plan has an application.
+   * `history` then holds the application's calls to the system under test.
+   */
   readonly origin?: OriginRecord | undefined;
   readonly progress?: Progress | undefined;
   /** False if all operations act on a single object, so that their keys are meaningless. */
@@ -191,15 +203,15 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly machines: readonly MachineEnd[];
   /** The machines' state before the final reads, if the driver inspected it. */
   readonly settled?: readonly SettledMachine[];
-  /** The machines that must store `key`, or null if the subject has no fixed replicas. */
+  /** The machines that must store `key`, or null if the system under test does not assign keys to fixed replicas. */
   readonly owners: (key: string) => readonly string[] | null;
   /** How many of a key's owners may be unreachable while operations on the other machines still succeed. Default: 0. */
   readonly ownersLost?: number | undefined;
   /** How the system measures deadlines. Omitted if each deadline counts from its call. */
   readonly recovery?: Recovery | undefined;
-  /** @deprecated The failover time that the subject declares. No check reads it. */
+  /** @deprecated The failover time that the system under test declares. No check reads it. */
   readonly failoverMs?: number | undefined;
-  /** The round trips per operation, if the subject declares them. */
+  /** The round trips per operation, if the system under test declares them. */
   readonly roundTrips?: RoundTrips | undefined;
   readonly rejections: readonly Rejection[];
   /** The decoded calls between programs. Set only for services with `recordsCalls`. */
@@ -215,7 +227,10 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly pairs?: readonly Opaque<"result", { isUntested?: boolean; goneCall?: string }>[];
   /** The program steps at which `aimed` faults were injected. Omitted if there were none. */
   readonly hits?: readonly Hit[];
-  /** The steps that programs took during the fault phase. Set only if the plan has an aimed fault. */
+  /**
+   * The kinds of steps that programs took during the fault phase. Set only if the plan has an `aimed` fault, which is injected at
+   * such a step.
+   */
   readonly steps?: readonly StepKind[];
   /**
    * The planned faults that did not happen, because their step, crash point or process never occurred, or the fault budget
@@ -271,25 +286,37 @@ export interface Violation {
    * operations.
    */
   readonly cause?: string | undefined;
-  /** The request, pair of requests or job that a trial tested. */
+  /** For a trial (a targeted test of a service): the request, pair of requests or job that it tested. */
   readonly route?: string | undefined;
-  /** For a trial: the `cause` under which older baselines and plans saved this violation, when findings were identified by route. */
+  /**
+   * For a trial (a targeted test of a service's request or job): the `cause` that older baselines and plans saved for this
+   * violation. They identified findings by route.
+   */
   readonly formerCause?: string | undefined;
   /** The line of the user's code that is nearest to the bug. */
   readonly source?: { readonly file: string; readonly line: number } | undefined;
-  /** For a trial: the source lines around `source`, without secrets. */
+  /** For a trial (a targeted test of a service's request or job): the source lines around `source`, without secrets. */
   readonly code?: CodeExcerpt | undefined;
-  /** For a trial: the damage that the bug did to the service or its users. */
+  /** For a trial (a targeted test of a service's request or job): the damage that the bug did to the service or its users. */
   readonly damage?: Opaque<"damage", string> | undefined;
-  /** For a trial: an observed effect of the bug. If it is set, it determines the severity instead of `damage`. */
+  /**
+   * For a trial (a targeted test of a service's request or job): an observed effect of the bug. If it is set, it determines the
+   * severity instead of `damage`.
+   */
   readonly impact?: Opaque<"impact", string> | undefined;
-  /** For a trial: the name of the detection rule that was violated, as it appears in the manual. */
+  /**
+   * For a trial (a targeted test of a service's request or job): the name of the detection rule that was violated, as it appears
+   * in the manual.
+   */
   readonly rule?: string | undefined;
-  /** For a trial: the extra data that is needed, besides the seed, to rebuild its plan. */
+  /** For a trial (a targeted test of a service's request or job): the data that is needed, besides the seed, to rebuild its plan. */
   readonly suspect?: Opaque<"suspect", object> | undefined;
   /** The uncaught error, or the last output of the program that exited. */
   readonly error?: string | undefined;
-  /** In a service report: true if the run has an earlier violation, so that the command to reproduce this one must name it. */
+  /**
+   * In a report on services: true if another violation came earlier in the same run. The command that reproduces this violation
+   * must then name it explicitly.
+   */
   readonly isLater?: boolean | undefined;
   /** Further facts a reader needs, one sentence each. */
   readonly notes: readonly string[];
@@ -307,11 +334,14 @@ export interface Evidence {
   /** The number of operations that were exempt from the check, for a reason such as eviction or an exceeded fault budget. */
   readonly waived: number;
   /**
-   * A fixed message that says why the check could not see its data, and what to do. If that happens in every run, the verdict is
-   * untested.
+   * A fixed message that says why the check lacked the data that it needs, and what to do. If every run sets it, the invariant is
+   * reported as untested.
    */
   readonly blindSpot?: string | undefined;
-  /** Set if a search gave up, for the reason in `blindSpot`. A single such run makes the verdict untested. */
+  /**
+   * Set if the check gave up its search, for the reason in `blindSpot`. One run with this flag is enough to report the invariant
+   * as untested.
+   */
   readonly isUndecided?: true | undefined;
   /**
    * Set if the check needs the system to report or declare something. If the user requested the check and no such data exists, it
@@ -327,11 +357,11 @@ export interface Invariant {
   readonly name: string;
   /** One line for `cache-sim list`. */
   readonly summary: string;
-  /** True if a violation is a failure even if the subject does not guarantee this invariant. */
+  /** True if a violation is a failure even if the system under test does not guarantee this invariant. */
   readonly isUnconditional?: boolean;
   /** True if the invariant can be guaranteed only while clocks are as accurate as the plan says. */
   readonly dependsOnClocks?: boolean;
-  /** True if it must hold even after more replicas have lost their data than the fault budget allows. */
+  /** True if the invariant must hold even after more replicas have lost their data than the fault budget allows. */
   readonly holdsAfterDataLoss?: boolean;
   /** True if the invariant can be guaranteed only while the network delivers enough retransmissions. */
   readonly dependsOnDelivery?: boolean;

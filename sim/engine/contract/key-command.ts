@@ -27,7 +27,7 @@ export type KeyCommand =
       readonly value: string;
       readonly ttl: Ttl;
       readonly isSet?: boolean;
-      /** The value that was found instead of the expected version. */
+      /** The value that the key held, if its version was not the expected one. */
       readonly found?: string | null;
       /** The version of the value that was written or found. */
       readonly version?: string | null;

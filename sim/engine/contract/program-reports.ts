@@ -2,7 +2,7 @@
 
 export type AssertionKind = "always" | "sometimes" | "reachable" | "unreachable";
 
-/** The function of `cache-sim/assert` that the program has called. The stack trace begins below it. */
+/** The `cache-sim/assert` function that the program called. The reported stack trace starts at its caller. */
 export type Callee = (...args: never[]) => void;
 
 /**

@@ -13,7 +13,7 @@ import { finalize, fold, mixInt, mixString } from "./mix.ts";
 export interface Cause {
   readonly label: string;
   readonly hash: number;
-  /** Returns 0, 1, 2, ... for successive calls with the same `place` (a counter id) within this cause. */
+  /** Returns 0, 1, 2, ... on successive calls. Each cause has a separate counter for each value of `place`. */
   nextOrdinal(place: number): number;
   /**
    * Returns the cause for the work that a timer starts, if the timer was set under this cause. `place` identifies the timer's

@@ -16,7 +16,7 @@ export interface Leak {
   readonly what: string;
   /** The caller, as `file:line:column`. */
   readonly where: string;
-  /** The machine whose code was running. */
+  /** The simulated machine whose code used the nondeterministic API. */
   readonly machine: string | null;
 }
 
@@ -44,17 +44,23 @@ export class NondeterminismError extends Error {
   }
 }
 
-/** The maximum number of leaks recorded, so that a loop that reads the clock cannot fill the memory or take forever. */
+/**
+ * The maximum number of recorded uses of nondeterministic APIs, so that a loop that reads the real clock cannot fill the memory
+ * or take forever.
+ */
 export const LEAKS_MAX = 20;
 
-/** Engaging the tripwire takes 0.2 ms, or almost nothing if the guards are already held (see `holdGuards`). */
+/**
+ * Creates a detector that throws when simulated code uses real time, randomness or I/O. Enabling it takes 0.2 ms, or almost
+ * nothing if those APIs are already intercepted (see `holdGuards`).
+ */
 export function createTripwire(whoRuns: () => string | null): Tripwire {
   const leaks: Leak[] = [];
   let letGo: (() => void) | null = null;
 
   function trip(what: string, isModule: boolean): void {
     if (leaks.length >= LEAKS_MAX) throw new NondeterminismError(leaks.slice(-1));
-    // Disable the alarm while capturing the stack, because source map support may read files.
+    // Suspend the detection of real I/O while capturing the stack, because source map support may read files.
     setAlarm(null);
     const caller = findCaller();
     setAlarm(trip);

@@ -16,7 +16,7 @@ export function overridesOf({ strategy, monitors }: ScenarioOverrides): {
   return { ...(strategy !== undefined && { strategy }), ...(monitors !== undefined && { monitors }) };
 }
 
-/** A row of a campaign: a scenario under a subject. It runs with every seed of the campaign. */
+/** One scenario combined with one policy or system under test. A campaign runs it with every seed, and reports it as one row. */
 export interface Job extends ScenarioOverrides {
   readonly scenario: Scenario;
   readonly policy: string;
@@ -78,8 +78,8 @@ export function isChecked(seed: number, seeds: SeedRange): boolean {
 }
 
 /**
- * Whether the built-in checks run for this seed if its plan has `aimed` faults. Such runs decode call kinds anyway, so the checks
- * cost only 10% more. They run for the first seeds of a campaign.
+ * Whether the built-in checks run for this seed if its plan has `aimed` faults (faults injected at a chosen program step). They
+ * do for a campaign's first seeds: such runs decode the programs' calls anyway, so the checks add only 10% to the cost.
  */
 export const isCheckedIfAimed = (seed: number, seeds: SeedRange): boolean =>
   seed - seeds.first < CHECKED.allUpTo;

@@ -54,7 +54,8 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
       ...(kind === "power-loss" && outside.length > 0 && { spared: outside }),
       // Give programs a grace period, as a deployment does. It is shorter than Docker's ten seconds, because runs are short.
       ...("grace" in specShape && { grace: spec.grace ?? GRACE_MS }),
-      // Services are killed far more often than their hosts fail, and power cuts have faults of their own.
+      // By default a fault kills only the process, because that is far more common than a host failure. Power cuts are a separate
+      // kind of fault.
       ...("stops" in specShape && { stops: spec.stops ?? "process" }),
       // A restarted machine keeps its disk, unless the system declares that it survives disk loss.
       ...("disk" in specShape && !losesDisks && { disk: "kept" }),
@@ -84,13 +85,14 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
         })),
       }),
     },
-    // Programs have no crash points in their code, and their cluster has no discovery.
+    // Omit the faults that do not apply to a user's programs: their code has no crash points, and their cluster has no node
+    // discovery.
     faults: scenario.faults
       .filter(({ kind }) => kind !== "crash-point" && kindOfFault({ kind }).needsDiscovery !== true)
       .map(placedFault),
     changes: [],
-    // Allow one machine at a time to lose its disk, if the system survives disk loss. Otherwise a budget of 0 removes those
-    // faults.
+    // If the system survives disk loss, allow one machine at a time to lose its disk. Otherwise set the limit to 0, which removes
+    // the faults that lose a disk.
     budget: { ...scenario.budget, forgetting: losesDisks ? Math.min(1, scenario.budget.forgetting) : 0 },
   };
 }

@@ -22,7 +22,10 @@ export function isOfPolicyFile({
   return isSubjectFile(subjectBaseName(policy)) && (system === undefined || !isSubjectFile(system));
 }
 
-/** In runs longer than this, a timer with a period of a few milliseconds takes most of the CPU time. */
+/**
+ * Runs longer than this get a longer retry interval, because a timer that fires every few milliseconds would take most of their
+ * CPU time.
+ */
 const LONG_RUN_MS = 3_600_000;
 /** The retry interval of a long run is set so that the timer fires this many times. */
 const RETRIES_PER_LONG_RUN = 5000;
@@ -49,8 +52,8 @@ function unsupportedIn(fault: FaultSpec, { cluster }: Scenario, policy: Declarat
 }
 
 /**
- * Adapts a shipped scenario to a user's policy. Scenarios of the set `protocol` drop unsupported faults, so every policy can run
- * them.
+ * Adapts a built-in scenario to a user's policy. Scenarios tagged `protocol` drop the faults that the policy does not support, so
+ * every policy can run them.
  */
 export function scenarioForPolicy(scenario: Scenario, policy: Declarations): Scenario {
   if (scenario.isShipped !== true) return scenario;

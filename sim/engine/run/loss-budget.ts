@@ -2,7 +2,7 @@ import type { Plan } from "../contract/plan.ts";
 import type { SubjectGuarantees } from "../contract/system.ts";
 
 /**
- * The `endedBy` of a delivery-dependent guarantee that was waived because the network loses more messages than the policy
+ * The value of a violation's `endedBy` field if the guarantee was waived because the network loses more messages than the policy
  * tolerates.
  */
 export const LOSSY_NETWORK = "lossy-network";

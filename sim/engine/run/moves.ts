@@ -40,8 +40,8 @@ export function createMover(
   }
 
   /**
-   * Whether the machine is a standby: it was replaced, and the cluster has no vacancy. It never becomes ready, and has no data to
-   * hand over.
+   * Whether the machine is a standby: another machine has replaced it as a member, and the cluster needs no further member. A
+   * standby never becomes ready, and has no data to hand over.
    */
   function standsBy(machine: string): boolean {
     const latest = latestMembers(

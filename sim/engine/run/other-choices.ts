@@ -2,7 +2,10 @@ import { hasRule, type Plan } from "../contract/plan.ts";
 import { type Chooser, createSeededChooser, mildestChooser, type Site } from "../kernel/choices.ts";
 import { strategicChooser } from "../plan/strategy.ts";
 
-/** Whether a choice is a program's own random number, which always comes from the seed because it has no mildest outcome. */
+/**
+ * Whether a choice is a random number that a simulated program asked for. Such numbers come from the seed even if the plan asks
+ * for the least disruptive choices, because no random number is less disruptive than another.
+ */
 export function isAlwaysSeeded(plan: Plan, { label }: Site): boolean {
   return label.startsWith("random/") && hasRule(plan, "seeded-randomness");
 }

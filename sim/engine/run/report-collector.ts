@@ -12,7 +12,10 @@ export class ReportCollector {
   private readonly logs: LogLine[] = [];
   private logBytes = 0;
 
-  /** @returns false for a note that would only clutter the trace */
+  /**
+   * Collects a machine's note if it is an assertion, a fact or program output.
+   * @returns whether the note is worth recording in the trace
+   */
   note(origin: ReportOrigin, { type, data }: SystemNote): boolean {
     if (type === "assertion") {
       const { kind, status, message } = data as Assertion;
@@ -37,8 +40,8 @@ export class ReportCollector {
 }
 
 /**
- * Throws when an invariant reads truncated logs, on which it must not pass. If no invariant reads them, a run may print any
- * amount.
+ * Throws when an invariant reads logs that exceeded the size limit, because it must not pass on incomplete logs. If no invariant
+ * reads the logs, a run may print any amount.
  */
 function refuseLogs(): never {
   throw new RangeError(

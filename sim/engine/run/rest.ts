@@ -6,7 +6,10 @@ import { parseSubject, promisesOf } from "../contract/subject-text.ts";
 import { runUntil } from "./run-until.ts";
 import type { Simulation } from "./simulation.ts";
 
-/** Each machine's resource gauges: from the first moment at which it held no leftovers, or else from the last check. */
+/**
+ * Each machine's resource usage, sampled at the first moment when every gauge was within its limit for an idle node, or else at
+ * the last check.
+ */
 export type Leftovers = ReadonlyMap<string, readonly Gauge[]>;
 
 /**
@@ -53,8 +56,8 @@ export interface Rest {
 }
 
 /**
- * Runs until all guaranteed at-rest invariants hold, or for `limitUs`. No operation may be in progress.
- *
+ * Runs the idle system until all invariants that it guarantees for the idle state hold, but for at most `limitUs`. No operation
+ * may be in progress.
  * @param recordOf builds the record that the run would have if it ended now
  */
 export async function runToRest(

@@ -3,7 +3,10 @@ import { without } from "../kernel/collections.ts";
 import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
 
-/** Removes membership changes, detours and faults. It first tries to remove all faults of a kind at once. */
+/**
+ * Shrinks a plan by removing membership changes, detours (forced rare code paths) and faults. It first tries to remove all faults
+ * of a kind at once.
+ */
 export async function removeFaults(attempts: Attempts): Promise<void> {
   const { detours, changes = [] } = attempts.plan;
   await minimize(changes, (kept) => attempts.attempt(withChanges(attempts.plan, kept)));
@@ -26,7 +29,10 @@ export async function removeFaults(attempts: Attempts): Promise<void> {
 
 export type PlanChange = NonNullable<Plan["changes"]>[number];
 
-/** Replaces the faults of a plan. Drops `swarm`, which only describes the drawn faults and would no longer be true. */
+/**
+ * Replaces the faults of a plan. Also drops the plan's `swarm` field, which only describes the original faults and would no
+ * longer be true.
+ */
 export function withFaults(plan: Plan, faults: readonly Plan["faults"][number][]): Plan {
   return { ...without(plan, "swarm"), faults: [...faults] };
 }

@@ -48,7 +48,10 @@ export function secrecyOf(name: string, outer: Secrecy = SECRECY.never): Secrecy
   return Math.min(Math.max(least, outer), most) as Secrecy;
 }
 
-/** Memoizes the secrecy bounds of each name, because a system's messages repeat the same few names. */
+/**
+ * Memoizes the lowest and highest secrecy level that a value can have under each field name, because a system's messages repeat
+ * the same few names.
+ */
 const bounds = new Map<string, readonly [least: Secrecy, most: Secrecy]>();
 const NAMES_MAX = 1000;
 
@@ -98,7 +101,10 @@ export function isRandom(value: string): boolean {
 const SETTING =
   /^(?:v?\d+(?:\.\d+)+(?::\d+)?|\d{1,9} ?[a-z]{1,7}|\.{0,2}\/\S*|(?:\w+:\/\/)?(?:[\w-]+|[\d.]+):\d+[\w/-]*|\w+:\/\/[\w-]+[\w/-]*)$/;
 
-/** Whether a value is plainly a setting, such as a port. Any other value from a file that git ignores is secret. */
+/**
+ * Whether a value is clearly ordinary configuration, such as a port. In a git-ignored file, every other value is treated as
+ * secret.
+ */
 export function isSetting(name: string, value: string): boolean {
   if (isSecret(name, value)) return false;
   if (name === "TZ" || isCommon(value) || NO_SECRET.test(value)) return true;

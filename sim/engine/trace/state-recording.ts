@@ -11,7 +11,7 @@ import { countWhile } from "../kernel/collections.ts";
  * immutable states, and only if they have changed.
  */
 export interface StateRecording extends TraceSink {
-  /** Pass this to `run` as `states`. */
+  /** Pass this function to `run` as its `states` option. */
   readonly watch: (look: StateOf) => void;
   /** Reads the last states. Call it when the run has ended. */
   finish(): void;

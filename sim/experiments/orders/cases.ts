@@ -68,7 +68,8 @@ export function casesOf(
     throw new TooManyRows(`${count} of ${kinds.length} kinds of operations make ${rows} rows`);
   const audit = first.operations.filter(({ atMs }) => atMs >= first.phases.settleMs);
   const { durability, supports } = declarationsOf(systemOf(registry, first), subject);
-  // A user's system may rely on its disks, so its crashes keep them.
+  // Crashes must keep the disk if the policy does not support disk loss, or if the system is a user's own, which may rely on its
+  // disks.
   const needsDisk = isSubjectFile(first.system) || supports?.diskLoss === false;
   const hasDisk =
     (needsDisk || first.cluster.durability === "journal") && durability?.includes("journal") !== false;
@@ -94,7 +95,10 @@ export function casesOf(
   );
 }
 
-/** Draws plans until each client has called each kind of operation, and keeps the first of each. */
+/**
+ * Draws plans until each client has called each kind of operation. Keeps the first operation for each combination of client and
+ * kind.
+ */
 function drawOperations(registry: Registry, subject: string, scenario: Scenario) {
   const systems = registry.systems.map((each) => ({
     ...each,

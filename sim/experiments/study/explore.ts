@@ -28,7 +28,7 @@ export interface StudyReport {
   readonly conditions: readonly string[];
   readonly measures: readonly string[];
   readonly sweeps?: readonly Sweep[];
-  /** The composition of a year from normal operation and incidents. Set only in a study with frequencies. */
+  /** How often incidents interrupt normal operation in a year. Set only if the study specifies such frequencies. */
   readonly years?: readonly Year[];
   readonly safeLoad?: SafeLoadOptions;
   /** The result rows, ordered by condition and then by candidate. */
@@ -55,7 +55,7 @@ export interface ExploreOptions {
   readonly pool: WorkerThreads<CellTask, CellResult>;
   /** Called from time to time with the number of finished runs, and of those planned so far. */
   readonly onProgress?: ((done: number, planned: number) => void) | undefined;
-  /** Like `onProgress`, for the safe-load searches that follow the runs. */
+  /** Like `onProgress`, for the searches for the highest safe load, which follow the runs. */
   readonly onSearchProgress?: SearchContext["onProgress"];
   /** Ends the study with the seeds that every policy has finished. */
   readonly signal?: AbortSignal | undefined;
@@ -116,7 +116,10 @@ function emptyCells({ conditions }: Study, candidates: readonly StudyCandidate[]
   );
 }
 
-/** Adds runs to the cells. After an interruption, it adds only the seeds that all cells have finished. */
+/**
+ * Runs the seeds `first` to `last` for each cell (one candidate under one condition), and adds the runs to it. If interrupted, it
+ * adds only the seeds that all cells have finished.
+ */
 type SeedRunner = (cells: readonly StudyCell[], first: number, last: number) => Promise<StudyCell[]>;
 
 function createSeedRunner(study: Study, { pool, onProgress, signal }: ExploreOptions): SeedRunner {
@@ -205,7 +208,7 @@ async function withSafeLoads(
 function seedGroups(first: number, last: number): [number, number][] {
   const groups: [number, number][] = [];
   for (let seed = first; seed <= last;) {
-    // The first seeds form tasks of their own, so that a study that is stopped early has a result.
+    // Give each of the first seeds a task of its own, so that a study that is stopped early still has a result.
     const end = Math.min(last, seed <= SEEDS_MIN ? seed : seed + SEEDS_PER_TASK - 1);
     groups.push([seed, end]);
     seed = end + 1;
@@ -226,7 +229,7 @@ function precisionOf(study: Study, rows: readonly StudyRow[], wanted: number): R
       const { unit } = measureByName(study.measures[index] as string) as Measure;
       const least = unit === "share" ? SHARE_MIN : unit === "per thousand" ? SHARE_MIN * 1000 : 0;
       const size = Math.max(Math.abs(value), least);
-      // An interval whose upper end is "failed" gets a half-width of 100% of its value.
+      // If failures leave the confidence interval without an upper bound, count its half-width as 100% of the value.
       const half = high === Infinity ? 1 : (high - low) / 2 / (size === 0 ? 1 : size);
       if (half <= reached) continue;
       reached = half;

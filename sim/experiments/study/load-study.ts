@@ -222,7 +222,7 @@ function checkMeasure(path: Path, name: string, conditions: readonly StudyCondit
   ];
 }
 
-/** Why a measure has no value under any condition. Null if it has one under some. */
+/** Explains why `measure` cannot be measured under any of the study's conditions. Returns null if it can be under at least one. */
 function whyNowhere(measure: string, conditions: readonly StudyCondition[]): string | null {
   const whys = [...scenariosOf({ conditions }).values()].map((scenario) =>
     whyUnmeasurable(measure, scenario),

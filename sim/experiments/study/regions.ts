@@ -16,7 +16,7 @@ export interface RegionLatency {
   readonly region: string;
   readonly readMs: number | null;
   readonly writeMs: number | null;
-  /** The medians that fall among failed operations. Left out if there are none. */
+  /** The medians that have no value because most of the operations failed. Omitted if there are none. */
   readonly failed?: readonly ("readMs" | "writeMs")[];
 }
 

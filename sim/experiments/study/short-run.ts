@@ -1,4 +1,7 @@
-/** Detects figures that a longer run would make worse. Such a figure can show that a bound is missed, but not that it is met. */
+/**
+ * Detects measurements that would be worse if the run were longer. Such a measurement can prove that a required bound is missed,
+ * but not that it is met.
+ */
 import { windowOf } from "../../engine/check/measures/origin.ts";
 import { recoveryPeriods } from "../../engine/check/measures/triggers.ts";
 import {
@@ -40,7 +43,10 @@ interface Counts {
 
 /** A count within this many standard deviations of its expected value is attributed to chance. */
 const DEVIATIONS = 3;
-/** The growth from the middle third to the last at which a queue counts as growing. Steady growth from empty gives a ratio of 5/3. */
+/**
+ * A queue counts as growing if it increases by this factor from the middle third of the observed period to the last third. Steady
+ * growth from empty gives a factor of 5/3.
+ */
 const GROWTH_MIN = 1.2;
 
 export function endingOf(outcome: Outcome): RunTail {
@@ -122,8 +128,8 @@ function isQueueGrowing(origin: NonNullable<Scenario["origin"]>, endings: readon
 }
 
 /**
- * Whether the measurement window ends before the values loaded during the warm-up expire. They would all expire at about the same
- * time.
+ * Whether the measurement window ends before the values loaded during the warm-up expire. The measurement would then miss the
+ * moment at which they all expire at about the same time.
  */
 function hidesExpiry({ application, workload }: Scenario, endings: readonly RunTail[]): boolean {
   const { ttl = 0, warm = false, reads } = application ?? {};
@@ -132,8 +138,8 @@ function hidesExpiry({ application, workload }: Scenario, endings: readonly RunT
 }
 
 /**
- * Detects an elevated failure rate at the end of an incident's runs. That may still count as recovered, but would distort a
- * yearly figure.
+ * Detects whether more requests than usual still fail at the end of the runs that simulate an incident. The system may count as
+ * recovered even so, but extrapolating those runs to a year would give a wrong figure.
  */
 export function lastingFailuresOf(
   incident: readonly RunTail[],

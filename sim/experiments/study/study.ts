@@ -157,7 +157,10 @@ export interface StudyCondition {
   readonly scenarios: ReadonlyMap<string, Scenario>;
 }
 
-/** The composition of a year: a condition without faults or rate changes, and the incidents that interrupt it. */
+/**
+ * Describes a typical year: the study condition for normal operation, without faults or rate changes, and how often each incident
+ * condition occurs.
+ */
 export interface Year {
   readonly normal: string;
   readonly incidents: readonly { readonly condition: string; readonly perYear: number }[];
@@ -175,7 +178,7 @@ export interface Study {
   readonly seeds: number;
   /** The number of fresh seeds for confirming the winner. Default: as many as the study ran. */
   readonly confirmSeeds?: number | undefined;
-  /** The composition of a year from normal operation and incidents. Set only in a study with frequencies. */
+  /** How often incidents interrupt normal operation in a year. Set only if the study specifies such frequencies. */
   readonly years?: readonly Year[];
   readonly precision: number | null;
   readonly cost: string;

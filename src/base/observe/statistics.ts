@@ -7,7 +7,7 @@ export type RejectedFrameKind = WireErrorKind | "unknown-node" | "former-life";
 export interface DiskCounts {
   /** Appends to the write-ahead log that were rejected because the disk was full. */
   readonly refused: number;
-  /** Writes, syncs and rewrites that failed for another reason. */
+  /** Writes, syncs and rewrites of the log that failed for a reason other than a full disk. */
   readonly failures: number;
   /** How often the log was rewritten, because it had grown or after a failure. */
   readonly rewrites: number;

@@ -8,7 +8,10 @@ import { possiblyPresent } from "./evicted-keys.ts";
 import { jsonBytesOf, type KeyPage } from "./held-keys.ts";
 import type { Survey } from "./survey.ts";
 
-/** An offset that is added to a cursor if the listing uses the key order of earlier releases, because a node runs such a release. */
+/**
+ * A cursor has this offset added if the listing uses the key order of earlier releases. That order is used when some node runs
+ * such a release.
+ */
 const EARLIER_ORDER = 4_294_967_296;
 /** The maximum size of one key's version in a response. */
 const VERSION_BYTES = 256;

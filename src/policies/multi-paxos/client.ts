@@ -92,8 +92,8 @@ export class Client implements TransactionHost {
       const change = decide(record, this.versionAt(counter + 1));
       const { next, result } = change;
       if (latest === guess && (next === null || !store.fits({ key: operation.key, value: next.value }))) {
-        // So far the result is based on this node's own record, which only a write would verify. There is no write, so read the
-        // leader's record.
+        // The result is based on this node's local record, which may be stale. Only a write would make the leader verify it, and
+        // nothing is written here. So fetch the leader's record and decide again.
         latest = await this.submit(operation, this.commandOf("reserve", operation));
       } else if (next !== null) {
         requireFit(store, operation, next.value);
@@ -190,7 +190,10 @@ export class Client implements TransactionHost {
     });
   }
 
-  /** Other nodes may still serve a value that is expired or evicted here, if their clock is behind or they have not evicted it. */
+  /**
+   * Whether the record's value has expired or was evicted on this node. Other nodes may still serve it, if their clock is behind
+   * or they have not evicted it.
+   */
   private isExpiredOrEvicted(record: CacheRecord | null): boolean {
     const { store, ttl } = this.kit;
     if (record === null) return false;
@@ -206,8 +209,8 @@ export class Client implements TransactionHost {
   private guessFromLocalRecord({ key, kind }: Operation): Result | null {
     if (!this.kit.membership.mayHold(key)) return null;
     const record = this.localRecord(key);
-    // A lock's token must exceed the counters of garbage-collected records. Only a confirmed leader knows such a counter, so do
-    // not guess locally.
+    // Do not guess for an update of a key without a local record. The update may take a lock, whose fencing token must exceed the
+    // version counters of garbage-collected records, and only a confirmed leader knows such a counter.
     if (record === null && kind === "update") return null;
     return { outcome: "holds", record, counter: record?.version.counter ?? 0 };
   }

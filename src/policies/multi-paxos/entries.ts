@@ -31,12 +31,15 @@ type EntryRow = readonly [
 type EntryContent = readonly [epoch: number, sinceMs: number, rows: readonly EntryRow[]];
 
 /**
- * The number of epochs in one membership change. A transaction entry older than this may have been superseded in groups that no
- * longer exist.
+ * The number of epochs that one membership change takes. A transaction entry from more epochs ago may have been superseded in
+ * replica groups that no longer exist.
  */
 const CHANGE_EPOCHS = 2;
 
-/** Whether transaction entries are possible: all keys must be in one group, and expiry times must mean the same on every node. */
+/**
+ * Whether a transaction can be stored as one log entry. That requires that all keys have the same replicas, and that expiry times
+ * mean the same on every node.
+ */
 export function hasLog({ membership, ttl }: PolicyKit): boolean {
   return membership.commonOwners !== null && !ttl.isRestated;
 }
@@ -69,7 +72,10 @@ export function entryOf(
   };
 }
 
-/** The value comes from a peer. A malformed one counts as an entry without records, on every replica alike. */
+/**
+ * Parses a transaction entry's value, which may come from a peer. Every replica treats a malformed value as an entry without
+ * records.
+ */
 function readContent(value: string): EntryContent {
   try {
     const [epoch, sinceMs, rows] = JSON.parse(value) as Json[];
@@ -107,11 +113,14 @@ export function tailOf({ store }: PolicyKit): { entry: CacheRecord | null; last:
 interface LargeEntry {
   readonly position: number;
   readonly keys: number;
-  /** Whether this node has stored all of its records too. */
+  /** Whether this node has stored all the records that the entry contains, and not only the entry itself. */
   readonly isApplied: boolean;
 }
 
-/** The entry at the end of this node's log, if it is so large that a new leader should avoid repeating it. O(keys). */
+/**
+ * The transaction entry at the end of this node's log, if it is so large that a new leader should avoid replicating it again.
+ * O(keys).
+ */
 export function largeEntryOf(kit: PolicyKit): LargeEntry | null {
   const { entry, last } = tailOf(kit);
   if (entry === null || entry.value === null || entry.version.counter < last) return null;
@@ -145,7 +154,7 @@ export function unfinishedRecords(kit: PolicyKit, votes: ReadonlyMap<string, Ele
   let { entry, last } = tailOf(kit);
   for (const [node, { body, record }] of votes) {
     if (node === kit.self) continue;
-    // A voter of an earlier release does not report its last position, and may hold later writes.
+    // A voter that runs an earlier release does not report its last log position. It may hold later writes, so assume `Infinity`.
     last = Math.max(last, isCount(body["last"]) ? body["last"] : Infinity);
     if (record !== null && (entry === null || isNewer(record, entry))) entry = record;
   }

@@ -19,7 +19,10 @@ import { isTerm, startOf } from "./terms.ts";
 /** A number is the term of a replica or record that supersedes this leader. */
 export type StepDownReason = number | "no-quorum" | "cannot-store" | "term-exhausted";
 
-/** A leader relies on this share of a lease. That is safe while the rate of each clock is wrong by 10 % at most. */
+/**
+ * A leader treats its lease as valid for only this fraction of its duration. That is safe as long as each clock's rate is off by
+ * at most 10%.
+ */
 const LEASE_SHARE = 0.8;
 /** How long a leader waits for any response before it steps down, in units of `retryMs`. */
 const SILENCE_MAX = 4;
@@ -78,7 +81,8 @@ export class Log {
   append(record: CacheRecord, done: (() => void) | null = null): void {
     const { store, isDurable } = this.group.kit;
     const position = record.version.counter;
-    // Raft's Leader Append-Only property. It is not checked for a term beyond the safe integers, which a peer's record can cause.
+    // Check Raft's Leader Append-Only property: positions must be consecutive. Skip the check if the term is outside the safe
+    // integer range, which a record from a peer can cause.
     if (position !== this.lastPosition + 1 && isTerm(this.term))
       return failInvariant(
         this.group,
@@ -119,7 +123,7 @@ export class Log {
     const { self, clock } = this.group.kit;
     const { ok, term } = body;
     if (from === self) return;
-    // A follower sends its own term only to reject the leader's (§3.3).
+    // A response contains a term only if the follower rejects this leader's term (Raft dissertation, §3.3).
     if (isTerm(term)) return this.onFailure(term);
     this.lastResponseMs = clock.now().monoMs;
     if (ok === true) this.successor = from;
@@ -156,12 +160,13 @@ export class Log {
   abandonWrites(): void {
     this.isAbandoned = true;
     this.writes.close();
-    // Followers can commit a write without the leader, whose store then has an outdated record.
+    // Followers can commit a write before the leader has stored it. In that case keep the unstored records, because the leader's
+    // store is outdated.
     if (this.unstoredBatches.some((position) => position <= this.commitIndex)) return;
     for (const { key } of this.unstored.values()) this.unstored.delete(key);
   }
 
-  // Contents
+  // Reading the log's contents
 
   /** This node's newest record of the key, committed or not. */
   latest(key: string): CacheRecord | null {
@@ -193,7 +198,7 @@ export class Log {
     return this.unstored.size;
   }
 
-  // Leadership
+  // Confirming that this node is still the leader
 
   /** ReadIndex (§6.4): calls back when it is certain that this node was still the leader at the time of the call. */
   confirmLeadership(done: () => void): void {
@@ -207,7 +212,8 @@ export class Log {
     if (replicas.nodes.length === 1) return true;
     if (leaseMs === 0) return false;
     const { monoMs, wallMs } = kit.clock.now();
-    // The monotonic clock may stop while the machine sleeps.
+    // Use the larger of the monotonic and the wall clock's elapsed times, because the monotonic clock may stop while the machine
+    // sleeps.
     const elapsedMs = Math.max(monoMs - this.leaseStart.monoMs, wallMs - this.leaseStart.wallMs);
     const usedShare = elapsedMs / (LEASE_SHARE * leaseMs);
     if (usedShare > 0.5) this.sendHeartbeat();
@@ -233,7 +239,8 @@ export class Log {
 
   tick(nowMs: number): void {
     const silentMs = nowMs - Math.max(this.writes.oldestMs(), this.lastResponseMs);
-    // Followers whose disks are slow still respond to heartbeats.
+    // If writes go unacknowledged for long, send a heartbeat. Followers with slow disks still respond to it, which shows that
+    // they are alive.
     if (silentMs > this.silenceMsMax / 2) this.sendHeartbeat();
     this.writes.tick(nowMs);
     this.heartbeats.tick(nowMs);

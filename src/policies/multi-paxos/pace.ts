@@ -10,7 +10,7 @@ import { isLarge, slowdownOf } from "../transaction.ts";
 type Work = number | string;
 
 export class Pace {
-  /** When the timeouts last began to be stretched. */
+  /** When the most recent period began in which timeouts are extended for a large transaction. */
   sinceMs = -Infinity;
   private readonly clock: Clock;
   private readonly stepMs: number;
@@ -31,7 +31,10 @@ export class Pace {
     this.open.set(work, { factor, untilMs: monoMs + factor * this.stepMs });
   }
 
-  /** Ends the work. Timeouts stay stretched for one more ordinary step, for the commands that waited behind it. */
+  /**
+   * Marks the work as finished. Timeouts stay extended for another `stepMs`, so that the commands that were queued behind it do
+   * not time out.
+   */
   end(work: Work): void {
     const found = this.open.get(work);
     if (found !== undefined) found.untilMs = Math.min(found.untilMs, this.clock.now().monoMs + this.stepMs);

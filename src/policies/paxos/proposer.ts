@@ -84,7 +84,8 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
     });
     await quorumCall.ended;
     assertQuorum(kit, operation, quorumCall, needed);
-    // Cap the sample, since a longer wait means that a message was lost or the membership changed.
+    // Cap the measured latency at the retry interval, since a longer wait means that a message was lost or the membership
+    // changed.
     answerMs = Math.min(clock.now().monoMs - startMs, timing.retryMs);
     return quorumCall;
   }

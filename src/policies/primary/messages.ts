@@ -12,7 +12,10 @@ export interface Ask {
   readonly number: number;
   readonly oldestOpen: number;
   readonly attempt: number;
-  /** The incarnation of the primary that should execute the request. A later incarnation cannot know whether it was executed. */
+  /**
+   * The incarnation of the primary that should execute the request. After a restart, the primary cannot know whether it has
+   * executed the request already.
+   */
   readonly life: number;
   /**
    * For a compare-and-set (`swap`) or for storing a loaded value (`fill`): the version that the key must have, or null if it must
@@ -23,8 +26,8 @@ export interface Ask {
 
 export type PrimaryReply =
   /**
-   * The request succeeded. For a write, `version` is the new version. A get returns the primary's record or, without one, its
-   * highest forgotten counter.
+   * The request succeeded. For a write, `version` is the new version. A get returns the primary's record or, if there is none,
+   * the highest version counter that the primary has garbage collected (`forgotten`).
    */
   | { readonly outcome: "done"; readonly version: string | null; readonly forgotten?: number }
   /** A conditional write did not find the expected version, or a TTL change found no value. */

@@ -13,7 +13,10 @@ export interface RequestLedger<Outcome> {
    * - `refused`: it was redirected earlier, and may have been executed elsewhere.
    */
   look(from: string, incarnation: number, request: NumberedRequest): "fresh" | "over" | "refused" | Outcome;
-  /** Records an outcome, unless the operation has ended. A later incarnation of the sender reuses the same numbers. */
+  /**
+   * Records a request's outcome, unless its operation has ended. `incarnation` is needed because the sender reuses its request
+   * numbers after a restart.
+   */
   note(from: string, incarnation: number, number: number, outcome: Outcome): void;
   /** Records that this node will execute neither this attempt nor a delayed earlier attempt of the same operation. */
   refuse(from: string, request: NumberedRequest): void;

@@ -95,7 +95,7 @@ export class Takeover implements PendingCall {
   }
 
   onReset(): void {
-    // The peer may be back soon, and the next tick retries.
+    // Ignore the connection reset: the peer may be back soon, and the request is resent at the next tick.
   }
 
   private send(): void {

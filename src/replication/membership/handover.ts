@@ -33,8 +33,8 @@ export interface Handover {
 
 export interface HandoverWatch {
   /**
-   * Whether these roll call responses show enough members with complete data to finish a change. A change that began without them
-   * would block all nodes, because the missing records could not be copied.
+   * Whether the members' reported statuses show that enough of them have complete data to finish a membership change. A change
+   * that began without them would block all nodes, because the missing records could not be copied.
    */
   readonly canBegin: (standings: Standings) => boolean;
   /** Whether a change can complete without the records of these members. */
@@ -83,7 +83,7 @@ export function createHandover(
     });
   }
 
-  /** Returns how many members can be left out while every key keeps `needed` replicas. */
+  /** Returns how many members may be unavailable while every key still has `needed` available replicas. */
   function spareOf(needed: number, suspects: number): number {
     const spare = replication - needed;
     return isBestEffort ? Math.min(Math.max(spare, suspects), replication - majority) : spare;
@@ -94,7 +94,7 @@ export function createHandover(
     return nodes.filter((id) => known.get(id)?.isSuspected === true).length;
   }
 
-  /** Returns how many members it takes to include `needed` replicas of every key. */
+  /** Returns the smallest number such that any set of that many members includes `needed` replicas of every key. */
   function membersFor(needed: number): number {
     const members = membership.configuration.members.map(({ id }) => id);
     return members.length - spareOf(needed, suspectsAmong(members));

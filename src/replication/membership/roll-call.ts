@@ -20,9 +20,10 @@ export function isRollCall({ upTo }: { readonly upTo: string | null }): boolean 
 
 /**
  * Requests the status of other members until each has responded or is known to be down. Silence never counts as a response. The
- * request is a pull of no keys, which nodes of every release understand.
+ * request is a `pull` for an empty key range, which nodes of every release understand.
  *
- * Members that were declared over are not called. Instead, a response counts only if its sender knows of those declarations.
+ * The incarnations in `over` were declared dead, and are not asked. Instead, a response counts only if its sender also knows that
+ * they are dead.
  */
 export class RollCall implements PendingCall {
   isOver = false;

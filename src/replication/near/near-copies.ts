@@ -50,7 +50,10 @@ export interface NearCopies {
   stop(): void;
 }
 
-/** Statistics of a node's near copies. Their hits count towards the hit rate, but not `hits`, since they are not operations. */
+/**
+ * Statistics of a node's near copies (locally cached values). Reads served from them count towards the node's hit rate, but not
+ * towards its general `hits` counter, since they start no operation.
+ */
 export interface NearReport {
   readonly copies: number;
   readonly hits: number;
@@ -74,7 +77,7 @@ export interface NearCopiesParts {
   readonly hooks: Pick<Hooks, "sizes" | "holds">;
 }
 
-/** A machine sleep longer than this is detected. */
+/** A suspension of the machine is detected if it lasts longer than this. */
 const SLEEP_MS_MAX = 10;
 
 /** The memory overhead of a copy, in addition to that of a record. */
@@ -100,8 +103,8 @@ class NearCopyTable implements NearCopies {
   private copyBytes = 0;
   private watchBytes = 0;
   /**
-   * For each slot, the cached time until which its copy may be served. It is recomputed once it has passed. This array and
-   * `sharedHits` are dense, because they are all that most reads touch.
+   * For each copy, by slot index, the cached time until which it may be served. The time is recomputed once it has passed. This
+   * and `sharedHits` are compact arrays, because most reads access nothing else.
    */
   private servedUntilMs: Float64Array;
   private readonly sharedHits: (Hit<unknown> | null)[] = [];
@@ -141,7 +144,7 @@ class NearCopyTable implements NearCopies {
   peek(key: string): { readonly version: Version; readonly untilMs: number } | undefined {
     const copy = this.copies.peek(key);
     if (copy === undefined) return undefined;
-    // Reads trust the cached time until it has passed, so report the later of the cached and the recomputed time.
+    // Reads use the cached time limit until it has passed, so report the later of the cached limit and the recomputed one.
     const knownMs = this.servedUntilMs[this.copies.slotOf(key) as number] ?? 0;
     return { version: copy.version, untilMs: Math.max(knownMs, this.findServedUntil(copy)) };
   }
@@ -280,7 +283,7 @@ class NearCopyTable implements NearCopies {
     this.watchBytes -= bytesOfCopy(key, watch.copy);
   }
 
-  /** Returns when a copy expires or stops being backed by enough replicas, whichever is earlier. */
+  /** Returns when a locally cached copy expires or when too few of its replicas' leases remain valid, whichever is earlier. */
   private findServedUntil({ deadlineMs, backing, isReplicaHere }: NearCopy): number {
     const ends = isReplicaHere ? [Number.POSITIVE_INFINITY] : [];
     for (const { channel, epoch } of backing) if (channel.epoch === epoch) ends.push(channel.validUntilMs);

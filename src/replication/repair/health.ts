@@ -114,7 +114,10 @@ class PingRound implements PendingCall {
     if (this.openPlaceOf(peer) !== undefined) this.failures.set(peer, error);
   }
 
-  /** Returns the peer's index, or undefined if its result is already known or it joined after the round began. */
+  /**
+   * Returns the peer's index in this round of pings. Returns undefined if the peer's result is already known, or if it joined
+   * after the round began.
+   */
   private openPlaceOf(peer: string): number | undefined {
     const place = this.peers.get(peer);
     const isOpen = place !== undefined && this.latencies[place] === undefined && !this.failures.has(peer);

@@ -65,7 +65,8 @@ export class Capacity {
     // With eviction, tombstones may use at most half of the heap budget, or they would displace all values.
     if (this.evicts) return held === undefined && this.tombstoneBytesOf(records) >= this.heapBytesMax / 2;
     if (records.bytes >= this.bytesMax || this.heapBytesIn(records) >= this.heapBytesMax) return true;
-    // Setting a deleted key again may not use the reserve, or alternating deletes and sets would exhaust it.
+    // The store also counts as full for a deleted key once it holds the maximum number of values. Otherwise alternating deletes
+    // and sets would exhaust the spare capacity that is reserved for deletions.
     return held?.value === null && records.valueCount >= this.keysMax;
   }
 
@@ -78,7 +79,8 @@ export class Capacity {
   forEntry(records: RecordMap, { keys, bytes }: Growth, entry: Growth): EntryCapacity {
     if (keys > 0 && records.size + keys > this.keysMax) return "full";
     if (!this.evicts) return bytes > 0 && records.bytes + bytes > this.bytesMax ? "full" : "enough";
-    // The transaction entry is briefly stored alongside its records, and must not evict them.
+    // A transaction's log entry is briefly stored alongside the records that it writes, so the store must hold both without
+    // evicting those records.
     const bytesMax = Math.min(this.bytesMax, this.heapBytesMax / 2);
     return 4 * entry.bytes <= bytesMax && entry.keys < this.recordsMax ? "enough" : "small";
   }

@@ -20,14 +20,17 @@ export const HEAP_BYTES = Math.min(
 /** The additional heap that each auxiliary store may use: near copies, pending near copies, hints, and writes queued for replicas. */
 export const COPIES_HEAP_BYTES = HEAP_BYTES / 16;
 
-/** The size limit for long values that are kept as patch bases, once for peers and once for the log. Most are in the store anyway. */
+/**
+ * The total length of the long values that are kept so that later writes can be encoded as differences from them. The limit
+ * applies separately to peer messages and to the log. Most of these values are in the store anyway.
+ */
 export const LONG_VALUES_CHARACTERS = HEAP_BYTES / 64;
 
 function oldGenerationBytes(): number {
   const limit = getHeapStatistics().heap_size_limit;
   const flags = [process.env["NODE_OPTIONS"], ...process.execArgv].join(" ");
   const given = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]) * MIB;
-  // A worker thread may have a lower heap limit than the flag specifies.
+  // Use `--max-old-space-size` only if it is below the actual heap limit, which can be lower in a worker thread.
   return given > 0 && given < limit ? given : less(limit, YOUNG_BYTES_MAX);
 }
 

@@ -91,7 +91,8 @@ class RelativeCodec implements Codec {
   decode(bytes: Uint8Array): Message {
     const { codec, sender, times } = this;
     const frame = withoutStamp(bytes);
-    // The frame has no timestamp marker. Decode it first, so that a corrupted marker is reported as corruption.
+    // If the frame has no timestamp marker, decode it before `readStamp` rejects it, so that a corrupted marker is reported as
+    // corruption.
     if (frame === bytes) codec.decode(frame);
     const stamp = readStamp(bytes);
     const message = codec.decode(frame);

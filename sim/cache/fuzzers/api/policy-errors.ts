@@ -62,7 +62,7 @@ export function checkPolicyExceptions(pick: RandomInt): Promise<string | null> {
         const run = () => call.run({ part: cache, key: KEY, version, options: undefined });
         const { value, error } = await account(cache, `${what} the call`, run);
         const failure = error ?? (value as { error?: unknown } | undefined)?.error;
-        // A write with tags starts with a read, so the policy throws before anything is written.
+        // A write with tags starts with a read. The injected error already occurs in that read, so nothing is written.
         const isWritten = fault.when === "after" && call.next !== undefined && !call.next?.tags.length;
         const expected = { code: isWritten ? "indeterminate" : "policy-failed", cause: fault.thrown };
         mustBe(has(failure, expected), `${what} the call ended with`, failure ?? value, expected);

@@ -109,7 +109,7 @@ export async function callWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
     const endWatch = watchTimers(clock);
     if (state === "gone") for (const other of ["b", "c"]) network.leave(other);
     else network.cut(["a"], ["b", "c"]);
-    // The network reports departed nodes immediately, so 1 ms is enough.
+    // Let the node learn which peers have left. The in-memory network reports that immediately, so 1 ms is enough.
     await clock.sleep(ms(1));
     const sinceMs = clock.now().monoMs;
     const ending = Object.entries(calls).map(async ([name, call]) => {
@@ -119,7 +119,8 @@ export async function callWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
     await clock.sleep(ms(BACK_MS));
     if (areBack) network.heal();
     const ends = await Promise.all(ending);
-    // If the machine paused, let the timer watchdog run first so that it detects the pause.
+    // A pause of the simulated machine would invalidate the timings. Sleep briefly, so that `watchTimers` can detect one before
+    // the results are checked.
     await clock.sleep(ms(1));
     if (!endWatch()) return;
     for (const { name, error, tookMs } of ends) {

@@ -38,7 +38,8 @@ const partOf = (cache: Cache, isNamed: boolean): KeyedOperations =>
 export async function tryAllCalls(fuzzCall: FuzzCall): Promise<void> {
   const pick = createPick(fuzzCall.id);
   const policies = Object.keys(ABILITIES);
-  // Choose `naive` at least half of the time, because campaigns of correct policies never run it otherwise.
+  // Choose the first policy, `naive`, at least half of the time, because campaigns that test the correct policies would otherwise
+  // never run it.
   const place = pick(2) * pick(policies.length);
   const [policy, isNamed] = [policies[place], pick(2) === 0];
   await withOwnCluster(fuzzCall, { policy }, async ({ caches }) => {

@@ -42,7 +42,7 @@ export class FakeDisk implements Disk {
   /** The number of appends and replacements so far. */
   changeCount = 0;
   syncCount = 0;
-  /** The kind of call whose failure has made later syncs ineffective, or null. */
+  /** Set once a write or a file replacement has failed, after which syncs no longer make data durable. Null until then. */
   private doubt: "write" | "replacement" | null = null;
   private replacementCount = 0;
   private readonly syncTime: () => Promise<void>;

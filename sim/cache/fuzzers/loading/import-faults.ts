@@ -24,7 +24,7 @@ const BRIEF_MS = 300;
 interface Scene extends TimedCluster {
   readonly pick: RandomInt;
   readonly policy: string;
-  /** Runs `work` on a new single-node cache that shares the cluster's files. */
+  /** Runs `work` on a new single-node cache that uses the same simulated file system as the cluster. */
   readonly alone: (work: (cache: Cache) => Promise<unknown>) => Promise<unknown>;
 }
 
@@ -101,7 +101,7 @@ async function importBesideWrites({ pick, caches, pass }: Scene): Promise<void> 
 
 async function importAfterForgetting({ pick, policy, caches, within }: Scene): Promise<void> {
   await within(4 * TIMING.graceMs, () => !caches.some((cache) => hasRecord(cache, KEY)));
-  // Under `async-primary`, only a replica knows that it has purged a tombstone.
+  // Under `async-primary`, always import on a member, because only a replica knows that it has purged a tombstone.
   const node = policy === "async-primary" || pick(3) === 0 ? oneOf(pick, WITH_GUEST.members) : GUEST;
   const { stored, error } = await named(caches, node).importFrom(FILE);
   const what = `the owners had time to forget a deletion, and an import on ${node} gave the count and error`;

@@ -94,7 +94,10 @@ export function checkSlowExport(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Two single-node clusters do the same clear, and so assign the same versions. The second must not import the first one's values. */
+/**
+ * Two separate single-node clusters clear the same namespace or tag, and so assign the same versions. Even so, the second must
+ * not import the values that the first exports.
+ */
 export function checkIdenticalClears(pick: RandomInt): Promise<string | null> {
   const { clock, pass, drive } = createVirtualTime();
   const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };

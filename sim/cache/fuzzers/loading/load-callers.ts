@@ -79,8 +79,8 @@ async function crowd(
 }
 
 /**
- * Whether the node may start another load. It may if the previous load failed or its value expired, or if an older load stored
- * its result after the previous one began.
+ * Whether the node may start another load. It may if the most recent load has failed or its value has expired, or if an older
+ * load stored its result after the most recent one began.
  */
 function isNeeded(nowMs: number, earlier: readonly Load[], ttlMs: number): boolean {
   const last = earlier.at(-1);

@@ -75,7 +75,10 @@ export async function tryLoad(pick: RandomInt, time: VirtualTime, step: LoadStep
 
 const loadMsOf = ({ tookMs }: DrawnLoad): number => Math.min(tookMs, LOAD_MS);
 
-/** @param load null if the call must not load */
+/**
+ * Checks the events, counters and duration that were recorded for a call.
+ * @param load the expected load, or null if the call must not run the loader
+ */
 function requireTraces(seen: WatchedLoad, status: Status, load: DrawnLoad | null, what: string): void {
   const [events, counted] = [[] as string[], [...LOOKED[status]]];
   if (load?.failure === null) {

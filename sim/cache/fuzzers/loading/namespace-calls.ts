@@ -30,7 +30,7 @@ export const LOADS: Calls = {
   getOrLoadMany: (part, key, options) => load(1, part, key, () => undefined, { ...options }),
 };
 
-/** Write calls, each of which stores the number 1 under an empty key. */
+/** Write calls, each of which stores the number 1 under a key that has no value yet. */
 const SETS: Calls = {
   set: (part, key, options) => part.set(key, 1, TTL_MS, options),
   "set with a tag": (part, key, options) => part.set(key, 1, TTL_MS, { ...options, tags: [key] }),

@@ -12,7 +12,10 @@ const CLUSTERS = [
   { nodes: ["a", "b", "c", "d"], waitMs: 30_000 },
 ];
 const KEY_COUNT = 6;
-/** Nodes notice that a wait has ended only at their next retry, and the second node then has to catch up from the first. */
+/**
+ * How much longer than `waitMs` the restarted nodes may take to vote again. They notice the end of the wait only at their next
+ * retry, and the second node then has to catch up from the first.
+ */
 const LATE_MS = 4000;
 
 export function checkForgottenKeys(pick: RandomInt): Promise<string | null> {
@@ -25,7 +28,8 @@ export function checkForgottenKeys(pick: RandomInt): Promise<string | null> {
     const kept = shuffled(pick, caches);
     const crashed = kept.splice(0, 2);
     const isOfBoth = (key: string): boolean => crashed.every((cache) => hasRecord(cache, key));
-    // Add keys until both crashing nodes share one. Otherwise they would have no reason to wait.
+    // Add keys until one is stored on both nodes that will crash. Otherwise no key would be lost, and the nodes would not have to
+    // wait after their restart.
     while (!keys.some(isOfBoth)) {
       const key = `more ${keys.length}`;
       keys.push(key);

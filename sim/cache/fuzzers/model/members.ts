@@ -12,9 +12,8 @@ import { TIMING } from "./world.ts";
 type Change = Readonly<Partial<Record<"add" | "drain" | "remove", readonly string[]>>>;
 
 /**
- * Changes the membership. Clients keep running meanwhile, unless a primary could lose their writes or a takeover could fill a
- * node.
- *
+ * Changes the membership while clients use the cache. The clients are left out if the policy has a primary, which could lose
+ * their writes, or if capacity is so tight that the moved keys could fill a node.
  * @param fault runs at a random step of the change
  */
 async function changeMembers(
@@ -46,7 +45,7 @@ export async function move(session: Session, draw: Draw): Promise<string | null>
   async function fault(): Promise<void> {
     const kind = draw.pick("fault", ["none", "none", "cut", "restart"] as const);
     if (kind === "none" || world.replication < 3) return;
-    // Never choose the drained node, because the change would wait for it.
+    // Never inject the fault on the node that is being drained, because the membership change would wait for it.
     const node = draw.pick(
       "victim",
       members.slice(1).filter((member) => !drain.includes(member)),

@@ -133,7 +133,8 @@ function change({ pick, log, changes, sizes }: Story): string {
     ] as const);
     changes.push([key, `${counter}.a@1`, `a@1#${counter}`, typeof now?.value === "string"]);
     if (log.isFollowed) log.note(before, now);
-    // These two changes are invisible to applications, so the change feed must not report them.
+    // Rewriting a record with the same content and removing a stub are invisible to applications, so the change feed must not
+    // report them.
     if (log.isFollowed) log.note(record, again);
     if (log.isFollowed) log.note(stub, undefined);
   }

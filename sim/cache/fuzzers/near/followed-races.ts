@@ -9,7 +9,10 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 /** A change feed subscriber must be notified within this time. */
 const NOTIFICATION_MS = 500;
 
-/** The subscriber must be notified of the second value too. */
+/**
+ * Two nodes write competing values to one key. A change feed subscriber must also be notified when the second value replaces the
+ * first.
+ */
 export function checkChangeFeedConflicts(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = { policy: oneOf(pick, [...POLICIES, "abd"]), connect: gate.connect };

@@ -90,7 +90,7 @@ function copy({ pick, world, client, keys }: Story): string {
   return `copy version ${found?.record.version.counter}`;
 }
 
-/** Drops the reader's copy, as happens when the reader starts a write. */
+/** Drops the reading node's locally cached copy of a key, as happens when that node starts a write. */
 function drop({ pick, world, client, keys }: Story): string {
   const key = oneOf(pick, keys);
   world.near.drop(key);

@@ -6,7 +6,7 @@ import { KEY, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** The log reserves promises one second ahead, so try pauses on both sides of that. */
+/** The write-ahead log records Paxos promises one second in advance, so test pauses both shorter and longer than one second. */
 const PAUSES_MS = [10, 500, 1500];
 
 /** Two nodes increment a key, and each reaches only the restarting replica. The lower ballot's accept request arrives first. */

@@ -9,7 +9,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 /** Enough time for nodes to log their votes, which they do in batches about once a second. */
 const NOTED_MS = 2500;
 
-/** After all nodes restart, the first read must not need to write. */
+/** Checks that Paxos votes survive a restart of all nodes, so that the first read afterwards needs no write. */
 export function checkKeptVotes(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const options = {

@@ -11,7 +11,7 @@ const TIMING = { retryMs: 20, retryMsMax: 80, repairMs: 100, healthMs: 250, dead
 /** Enough time for the replicas to delete keys that too few of them remember. */
 const GIVEN_UP_MS = 2000;
 
-/** Changes that each return whether they found an existing value. */
+/** Operations that modify the key. Each returns whether it found an existing value. */
 const CHANGES: readonly ((cache: Cache, version: string | null) => Promise<boolean>)[] = [
   async (cache) => (await cache.increment(KEY)) !== 1,
   (cache) => cache.touch(KEY, FOREVER_MS),

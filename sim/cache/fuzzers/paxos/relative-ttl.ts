@@ -1,6 +1,6 @@
 /**
- * With relative TTLs, a change that keeps its TTL must get the latest expiry that the replica knows for that value, and never
- * another value's expiry.
+ * With relative TTLs, a write that keeps the key's TTL must get the latest expiry time that the replica knows for the value it
+ * replaces, and never the expiry time of another value.
  */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import type { Version } from "../../../../src/base/version.ts";
@@ -18,7 +18,7 @@ interface Value {
   readonly trueEndMs: number;
   /** Recent proposals, newest first. Each has its own version, and the version whose expiry it inherits (`endOf`). */
   proposals: readonly (readonly [version: Version, endOf: Version])[];
-  /** The expiry that the replica assigned most recently. */
+  /** The expiry time that the replica most recently assigned to this value. */
   bestMs: number;
 }
 

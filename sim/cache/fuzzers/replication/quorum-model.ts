@@ -31,7 +31,10 @@ export class QuorumModel {
     return this.silent().filter((node) => !this.asked.has(node));
   }
 
-  /** Discards replies from earlier incarnations, and ends the call if the rest decide it. Returns the nodes that must reply again. */
+  /**
+   * Discards the replies of nodes that have restarted since, and ends the quorum call if the remaining replies decide its
+   * outcome. Returns the nodes that must reply again.
+   */
   settle(node: AskingNode): string[] {
     const outdated = [...this.counted].filter(
       ([from, { reply }]) => reply.incarnation < node.incarnationOf(from),

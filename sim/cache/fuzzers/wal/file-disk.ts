@@ -28,7 +28,7 @@ interface Call {
 interface Expected {
   /** The expected file contents, or null if a failure has left them unspecified. */
   text: string | null;
-  /** After a crash, the file must start with one of these. */
+  /** After a crash, the file's contents must start with one of these strings. */
   safe: string[];
 }
 

@@ -119,7 +119,7 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
     const loader = () => clock.sleep(ms(LOAD_MS)).then(() => "here");
     const options = { ...waitingFor(left), negativeTtlMs: LONG_MS };
     let loadedTwice = 0;
-    // On a single node, both callers share one load.
+    // Test the key whose value is not cached only with several nodes, because on a single node both callers share one load.
     const keys = cache.members().members.length === 1 ? CIRCLE : [...CIRCLE, NOT_KEPT];
     for (const key of keys) {
       const [own, other] = await Promise.all([
@@ -142,7 +142,8 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
     const namespace = `${API_NAMESPACE} loaded slowly for ${id}`;
     if ((await timeQuickLoad(apiCall, namespace, LOAD_MS)) < HELD_UP_MS || left().deadlineMs < 2 * LONG_MS)
       return;
-    // Measure again, because one slow message may have caused the delay. A load that really waits is slow both times.
+    // Measure again, because one slow message may have caused the delay. If the load is really blocked by the other key, it is
+    // slow both times.
     const tookMs = await timeQuickLoad(apiCall, `${namespace}, again`, LONG_MS - HELD_UP_MS);
     apiCall.internalCheck(
       tookMs < HELD_UP_MS,

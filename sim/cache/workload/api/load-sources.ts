@@ -38,7 +38,8 @@ const FAILING: readonly Call[] = [
       options,
     ),
   (part, key, options) => part.getOrLoad(key, () => () => key, options),
-  // Fail if the cache is unavailable, because the load would then store nothing and never evaluate the TTL.
+  // Use `whenUnavailable: "fail"`, because otherwise an unavailable cache would let the load succeed without evaluating the
+  // invalid TTL.
   (part, key, options) =>
     part.getOrLoad(key, () => key, { ...options, ttlMs: () => -1, whenUnavailable: "fail" }),
   async (part, key, options) => {
@@ -72,7 +73,8 @@ async function failOnce(apiCall: ApiCall): Promise<void> {
 /** While a source fails, the cache must serve the stale value and back off from the source. */
 async function failWhileStale(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, number, isRegular, isUndisturbed, left } = apiCall;
-  // A policy without guarantees may have lost the old value.
+  // Skip this check under faults, or if the policy has no consistency guarantees, because the cache may then lose the stale
+  // value.
   if (!isUndisturbed || !isRegular) return;
   const part = cache.namespace(API_NAMESPACE);
   const key = `stale ${id}`;
@@ -94,7 +96,7 @@ async function failWhileStale(apiCall: ApiCall): Promise<void> {
       `a source failed while its last value was stale, and the answer was "${status}"`,
     );
   }
-  // The last load runs in the background, and its failure is not counted yet.
+  // Wait briefly, because the last load runs in the background and its failure has not been counted yet.
   if (calls > 1) await clock.sleep(ms(1));
   // A node remembers only a limited number of failures, so other clients' failures may displace this one.
   const isAlone = failures() - before === calls;
@@ -171,7 +173,10 @@ export const SOURCES: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
     must(value === undefined, `there was no value to load, but the answer is "${value}"`);
   },
 
-  /** After a failed load, the cache must back off from the source, unless another failure displaces this one, and then retry. */
+  /**
+   * After a failed load, the cache must stop querying the source for a while, and then retry. It may retry early if other
+   * failures have pushed this one out of its limited list of failures.
+   */
   async function failing(apiCall) {
     const { cache, clock, id, number, left } = apiCall;
     await failOnce(apiCall);
@@ -275,7 +280,8 @@ export async function loadWhenCutOff(apiCall: ApiCall): Promise<void> {
     return id;
   };
   const part = number % 2 === 0 ? cache.namespace(API_NAMESPACE) : cache;
-  // Tag only namespaced keys. The final audit reads all other keys in the format in which clients write them.
+  // Add tags only to namespaced keys. The run's final reads expect all other keys to be stored in the plain format that clients
+  // write.
   const tags = number % 4 === 0 ? { tags: [`alone ${id}`] } : {};
   const loading = endOf(load(number, part, `alone ${id}`, loader, { ...tags, ...left() }));
   for (let waitedMs = 0; waitedMs < SOON_MS; waitedMs += LOOK_MS) {

@@ -37,7 +37,10 @@ export function listedWarnings({
 export const warningTitle = ({ name, policy, seedCount }: ListedWarning): string =>
   `Warning: ${name} under ${subjectName(policy)}, in ${counted(seedCount, "run")}`;
 
-/** Lists the first warning of each check and variant before the rest, since one hanging call can cause many warnings. */
+/**
+ * Orders the warnings so that the first one for each combination of check and policy comes before the rest, since one hanging
+ * call can cause many warnings.
+ */
 export function shownWarnings(document: CampaignDocument): ListedWarning[] {
   const alike = groupBy(listedWarnings(document), ({ name, policy }) => `${name} ${policy}`);
   const lists = [...alike.values()];

@@ -118,7 +118,10 @@ export function renderFailures(
   ];
 }
 
-/** Lists a finding's other fingerprints. A user's new policy often has several bugs that violate the same guarantee. */
+/**
+ * Lists the failures that violate the same guarantee as this finding, but with a different kind of counterexample. A user's new
+ * policy often has several bugs that violate the same guarantee.
+ */
 function otherCounterexamples({ finding, findings }: FindingGroup): FindingGroup[] {
   if (finding.kind !== "violation" || !isOfPolicyFile(finding)) return [];
   return groupFingerprints(findings.filter(({ name }) => name === finding.name))
@@ -210,7 +213,7 @@ export function campaignSummary(
     ...(keptPlans.length > 0 ? [`${counted(keptPlans.length, "kept plan")} failed`] : []),
   ];
   const why = missing ?? (report.stoppedBy === null ? null : STOPPED[report.stoppedBy]);
-  // A shard has no rows if there are more shards than seeds.
+  // The report can be empty, because a shard gets no seeds if there are more shards than seeds.
   const passed =
     rows.length === 0 && why === null
       ? style.notable("NOTHING RUN")

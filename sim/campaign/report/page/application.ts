@@ -162,9 +162,13 @@ class RunPage {
     if (story !== null) this.lookAtStory(story);
   }
 
-  /** Zooms to the story's calls, from first to last. Faults are ignored, because they may have started much earlier. */
+  /**
+   * Zooms to the calls that explain a violation, from first to last. Faults are ignored, because they may have started much
+   * earlier.
+   */
   private lookAtStory({ steps, call }: PageStory): void {
-    // Show only the operation that the fault hit, because a trial's retry comes minutes later.
+    // Show only the operation that the fault hit, because a targeted test retries it minutes later, which would make the time
+    // range too wide.
     const { operation } = steps.find(({ mark }) => mark !== "") ?? {};
     const shownSteps = steps.filter((step) => operation === undefined || step.operation === operation);
     const timesUs = shownSteps.flatMap((step) => {

@@ -26,10 +26,13 @@ export class Timeline {
   private readonly run: RunModel;
   private readonly state: () => TimelineState;
   private readonly onSelect: Select;
-  /** Whether the event-order axis is available. It is not for Node.js programs, whose calls happen between events. */
+  /**
+   * Whether the horizontal axis can show event order instead of time. It cannot for runs of Node.js programs, whose calls happen
+   * between events.
+   */
   private readonly hasOrder: boolean;
   private axis: Axis;
-  /** The axis that the user has picked, or null while it is chosen automatically. */
+  /** The kind of horizontal axis (time or event order) that the user has picked, or null while it is chosen automatically. */
   private chosenKind: Axis["kind"] | null = null;
   private focus: ReadonlySet<number> = new Set();
   private layout: Layout;

@@ -15,7 +15,7 @@ export interface ExtraRuns {
   readonly replayed: DocumentRow[];
   /** The runs of both commits with the same additional seeds. */
   readonly added: { readonly now: DocumentRow[]; readonly before: DocumentRow[] };
-  /** Why the base could not run a job, by `jobName`. */
+  /** For each job that the base commit could not run, the reason. Keyed by `jobName`. */
   readonly obstacles: Map<string, string>;
 }
 
@@ -37,13 +37,16 @@ export interface SamplePair {
 }
 
 export interface JobSamples extends SamplePair {
-  /** All failures of the base, including those outside its sample. */
+  /** All known failures of the base commit, including those in runs that are not part of the sample `before`. */
   readonly baseFailures: readonly Finding[];
-  /** Samples of the change and its base that are unbiased and equal in size, and so can be summed across scenarios. */
+  /** Unbiased, equally sized samples of runs from the changed commit and from its base commit. They can be summed across scenarios. */
   readonly balanced: readonly SamplePair[];
-  /** Whether the base commit ran, so that a larger budget would give more runs. */
+  /**
+   * Whether the base commit was actually run, rather than only read from a stored report. If so, a larger time budget would give
+   * more runs.
+   */
   readonly isExperiment: boolean;
-  /** The parts of the samples in which both sides ran exactly the same seeds. */
+  /** The parts of the samples in which the changed commit and its base commit ran exactly the same seeds. */
   readonly matched: readonly SamplePair[];
 }
 
@@ -69,7 +72,10 @@ export function samplesOf(
     wasStrict === isStrict &&
     baseline?.campaign.seeds.first === seeds.first &&
     baseline.campaign.seeds.last === seeds.last;
-  /** Pairs a row with the base commit's row from the same round. It is found by its seed count, which differs for every round. */
+  /**
+   * Pairs a report row with the base commit's row from the same round of runs. The seed count identifies the round, since it
+   * differs for every round.
+   */
   const match = (now: DocumentRow, candidates: readonly DocumentRow[]): SamplePair[] => {
     const before = candidates.find(
       ({ isComplete, tally }) => isComplete && tally.seedCount === now.tally.seedCount,
@@ -82,12 +88,14 @@ export function samplesOf(
     document.rows.map((row) => {
       const ofReports = { now: sampleOf([row], isStrict), before: sampleOf(stored(row), wasStrict) };
       const added = { now: sampleOf(addedNow(row), isStrict), before: sampleOf(addedBefore(row), isStrict) };
-      // Use either the experiment's runs or the baseline's, because they may have the same seeds, which must not count twice.
+      // If the base commit was run again, use those runs instead of the stored baseline report's. The two may have the same
+      // seeds, which must not count twice.
       const before =
         repeated(row).length > 0
           ? sampleOf([...repeated(row), ...addedBefore(row)], isStrict)
           : ofReports.before;
-      // For the seeds that the base has just run, its result replaces that of a baseline, which may be outdated.
+      // For the seeds that were just run on the base commit, use those results instead of the stored baseline report's, which may
+      // be outdated.
       const wasRepeated = ({ seed }: Finding): boolean =>
         repeated(row).some(
           ({ isComplete, tally }) =>

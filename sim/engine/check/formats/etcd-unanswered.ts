@@ -1,10 +1,13 @@
 import { countEach, groupBy } from "../../kernel/collections.ts";
 import type { EtcdChange, EtcdOperation, EtcdRequest, EtcdResponse } from "./etcd-request.ts";
 
-/** Requests without a response are matched to unexplained revisions only if there are at most this many such revisions per request. */
+/**
+ * Requests without a response are matched to the revisions that no completed request created, but only if there are at most this
+ * many of those revisions per request.
+ */
 const FREE_RATIO_MAX = 2;
 
-/** Limits the total size of the `within` lists of all requests. */
+/** The limit on the total number of candidate revisions (the `within` lists) over all requests without a response. */
 const TESTS_MAX = 10_000_000;
 const UNREAD = "a value that nobody read";
 

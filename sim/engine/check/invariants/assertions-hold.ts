@@ -1,7 +1,10 @@
 import { time } from "../../text/time-text.ts";
 import { defineInvariant } from "../counterexample.ts";
 
-/** One violation for each assertion, at its first failure. The message is not quoted, since fingerprints drop quoted text. */
+/**
+ * Reports one violation for each failed assertion, at its first failure. The summary has no quotes around the assertion's
+ * message, because quoted text is ignored when failures are grouped.
+ */
 export const assertionsHold = defineInvariant({
   name: "assertions-hold",
   isUnconditional: true,

@@ -17,7 +17,7 @@ export const noResurrection = defineInvariant({
   name: "no-resurrection",
   evidence: countingReads("afterDelete"),
   summary: "Once a delete is acknowledged, no get returns a value that was written before that delete.",
-  // A tombstone is dropped after its grace period, which each machine measures by its own clock.
+  // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own clock.
   dependsOnClocks: true,
   check: ({ history }) =>
     checkKeys(history, (operations, key) => {

@@ -48,7 +48,8 @@ export function stalenessNotes(
   if ("condition" in measured || measured.mostBehind === null) return [];
   const { deltaUs, mostBehind } = measured;
   return [
-    // Without timestamps the staleness would be a number of events, which means little to the reader.
+    // Report how stale the reads are in time only if the history has timestamps. Otherwise the figure would be a count of events,
+    // which means little to the reader.
     ...(hasTimes
       ? [`These operations would be linearizable if every read had been called ${time(deltaUs)} earlier.`]
       : []),
@@ -99,7 +100,8 @@ export function withEvidence(
       if (call.f === "read") return canonicalText(call.output) === value;
       return call.f === "cas" && canonicalText(pairOf(call.input, recorded.line)[0]) === value;
     });
-    // Prefer a successful witness. An indeterminate one needs its own witness, which this loop adds when it reaches it.
+    // Prefer a successful operation as evidence that the value was seen. One with an unknown outcome needs evidence of its own,
+    // which a later iteration adds.
     const witness = witnesses.find(({ recorded }) => recorded.result === "ok") ?? witnesses[0];
     if (witness !== undefined) shown.add(witness.recorded);
   }

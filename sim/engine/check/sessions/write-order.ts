@@ -88,7 +88,7 @@ export const monotonicWrites = defineInvariant({
   name: "monotonic-writes",
   evidence: countingReads("finalAfterRewrite"),
   summary: "Once the system has settled, no key holds a value that its own writer later overwrote.",
-  // A tombstone is dropped after its grace period, which each machine measures by its own clock.
+  // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own clock.
   dependsOnClocks: true,
   check: (run) =>
     findReversedWrites(
@@ -108,7 +108,7 @@ export const writesFollowReads = defineInvariant({
   name: "writes-follow-reads",
   evidence: countingReads("finalAfterReadAndWrite"),
   summary: "Once the system has settled, no key holds a value that a client read and then overwrote.",
-  // A tombstone is dropped after its grace period, which each machine measures by its own clock.
+  // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own clock.
   dependsOnClocks: true,
   check: (run) =>
     findReversedWrites(

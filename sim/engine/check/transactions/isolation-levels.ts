@@ -139,7 +139,10 @@ export function weakest(names: readonly string[]): string[] {
   return outermost(names, isAsStrong);
 }
 
-/** Keeps the extreme levels under a partial order. Of two equivalent levels, the later one is kept. */
+/**
+ * Keeps only the strongest or only the weakest of the named levels, depending on the comparison `isBeyond`. Of two equivalent
+ * levels, the later one is kept.
+ */
 function outermost(
   names: readonly string[],
   isBeyond: (level: IsolationLevel, other: IsolationLevel) => boolean,

@@ -21,8 +21,8 @@ export interface BankFlaw {
 }
 
 /**
- * A wrong total is caused by a lost update or a fractured read. So it violates only the isolation levels that forbid both
- * anomalies.
+ * Whether an isolation level rules out a wrong total. Either a lost update or a fractured read can cause one, so the level must
+ * forbid both.
  */
 const isConsistent: BankFlaw["breaks"] = ({ forbids }) =>
   forbids.includes("lost-update") && forbids.includes("fractured-read");
@@ -90,8 +90,8 @@ function roundingOf(amounts: readonly Data[]): number {
 }
 
 /**
- * Finds balances that no subset of the committed transfers can produce, even with lost updates. With many transfers almost any
- * balance is possible, and only the search for an order finds more.
+ * Finds balances that no subset of the committed transfers can produce, even with lost updates. With many transfers, some subset
+ * produces almost any balance, so further errors are found only by the separate search for a valid order of transactions.
  */
 export function findUncommittedBalances({ accounts, initial, reads, transfers, scale }: Bank): BankFlaw[] {
   const [first] = reads;
@@ -109,8 +109,8 @@ export function findUncommittedBalances({ accounts, initial, reads, transfers, s
     if (base === null) continue;
     const changeOf = ({ to, amount }: BankTransfer): bigint =>
       (scale.unitsOf(amount) as bigint) * (to === account ? 1n : -1n);
-    // Without initial balances, the first read is the baseline. It may include a transfer that another read lacks, so try both
-    // signs.
+    // If the initial balances are unknown, the first read serves as the baseline. It may include a transfer that another read
+    // lacks, so each transfer may be either added or subtracted.
     const sumsOf = (some: readonly BankTransfer[]) =>
       subsetSums(some.map(changeOf).flatMap((change) => (initial === null ? [change, -change] : [change])));
     const isCommitted = sumsOf(own.filter(({ operation }) => operation.result !== "fail"));

@@ -96,7 +96,10 @@ function checkFinal(read: RecordedOperation, { scale, initial, adds }: Counter, 
   }
 }
 
-/** Checks that each read is within the range of the adds that had begun, since a stale read may miss any of them. */
+/**
+ * Checks that each read lies between the lowest and highest sums that the adds begun before its end can produce. A stale read may
+ * miss any of those adds.
+ */
 function checkBounds(
   reads: readonly RecordedOperation[],
   { scale, initial, adds }: Counter,

@@ -89,7 +89,10 @@ function readJson(given: string, file: string, kind: FileKind): Read {
   return { problems: [{ file, position: positionAt(text, offset), path: pathText(path), message }] };
 }
 
-/** Removes comments, which editors allow in JSON, after whole values. Everything else keeps its position. */
+/**
+ * Replaces comments, which some editors allow in JSON, with spaces, so that all other text keeps its position. A comment is
+ * recognized only between tokens.
+ */
 function withoutComments(text: string): string {
   return text.replaceAll(STRING_OR_COMMENT, (part) =>
     part.startsWith('"') ? part : part.replaceAll(/[^\n]/g, " "),

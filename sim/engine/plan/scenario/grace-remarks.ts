@@ -13,7 +13,8 @@ interface GracefulRestart extends FaultSpec {
  * faults still happen, and services keep their disks, so the same scenario suits them.
  */
 export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario): string[] {
-  // With `worlds: small`, each seed draws its own machines and budget, so nothing can be said in advance.
+  // With `worlds: small`, each seed draws its own machines and fault budget, so it is not known in advance which faults are
+  // dropped.
   if (worlds === "small") return [];
   const { forgetting, catchUpMs } = budget;
   return faults.flatMap((spec, index) => {
@@ -35,8 +36,8 @@ export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario
 }
 
 /**
- * Whether a fault is a rolling restart that loses disks and has a grace period. One with `when` is excluded, as it is budgeted
- * during the run.
+ * Whether a fault is a rolling restart that loses disks and has a grace period. Faults with a `when` trigger are excluded,
+ * because they are checked against the fault budget only during the run.
  */
 function isForgetfulWithGrace(spec: FaultSpec): spec is GracefulRestart {
   const { kind, count, when, grace, disk } = spec as FaultSpec & { grace?: number; disk?: string };

@@ -7,7 +7,7 @@ import type { ValuesOf } from "../../world/faults/fault-kind.ts";
 import { scenarioLatency } from "./scenario-latency.ts";
 import { type RegionalNetwork, scenarioRegions } from "./scenario-regions.ts";
 
-/** The network as a scenario writes it. */
+/** The schema of the network settings in a scenario file. */
 
 const LOSS = "Probability that a message is lost, at any time.";
 const DUPLICATE = "Probability that a message arrives twice.";

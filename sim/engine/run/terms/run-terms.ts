@@ -50,7 +50,7 @@ class Term {
   private readonly progress: SharedTermState;
   private readonly onEnd: () => void;
   private readonly stages: Readonly<Record<"whole" | "election" | "interruption", TermStage>>;
-  /** The fault as the report shows it, with its real times. */
+  /** A copy of the fault for the report, updated with the times at which it actually started and ended. */
   private readonly actual: TermFault;
   private messageCount = 0;
   private countedFrom = "the term began";
@@ -126,7 +126,7 @@ class Term {
       election.send([operation], progress.leaders.roles(fault), (_, hasSucceeded) => {
         if (check()) return;
         if (hasSucceeded) this.lead("available");
-        // Retry only the audit read, because other operations are not safe to repeat.
+        // Retry only the workload's audit operation, which is a read. Other operations are not safe to repeat.
         else if (first.f === this.simulation.system.workload.audit) probe(first, attempt + 1);
       });
     };
@@ -210,11 +210,13 @@ class Term {
     stages.election.close();
     const moment = `${messageCount} message${messageCount === 1 ? "" : "s"} after ${this.countedFrom}`;
     this.progress.moment = moment;
-    // A term that waits for syncs pauses only briefly, so that the next term begins before those syncs end.
+    // If the fault waits for disk syncs (`syncing`), interrupt the network only briefly, so that the next term begins before
+    // those syncs end.
     const pauseMs = fault.syncing === undefined ? INTERRUPTION_MS : SYNC_START_MS;
     const untilUs = Math.round(Math.min(fault.endMs, this.nowMs + pauseMs) * 1000);
     actual.endMs = untilUs / 1000;
-    // Crash no machine if the term has reached its time limit, because the run may end there and leave the machine down.
+    // Crash no machine if this `term` fault has reached its time limit, because the run may end at that time and leave the
+    // machine down.
     const victims = actual.endMs < fault.endMs ? this.chooseVictims(untilUs) : [];
     world.network.impose(this, { matches: () => true, isBlocked: true });
     if (victims.length > 0) this.note(`${moment}, ${victims.join(" and ")} lost power`);
@@ -234,7 +236,10 @@ class Term {
     });
   }
 
-  /** A disk that is slow in the next term too stays slow, so that a sync can last from one term into the next. */
+  /**
+   * Restores the speed of the disks that this term slowed down. A disk that the next term also slows stays slow, so that a sync
+   * can last from one term into the next.
+   */
   private liftSlowDisks(victims: readonly string[]): void {
     const { simulation, fault, actual, progress } = this;
     const [next] = progress.remaining;

@@ -26,7 +26,7 @@ export interface MachineObserver {
   /** Sends SIGTERM to the program of a machine. Returns false if the machine runs none. */
   terminate?(machine: string): boolean;
   processes(machine: string): readonly string[];
-  /** All background processes of the system, on any machine and under any subject. */
+  /** The names of all background processes that the system can have, on any machine and with any policy or variant. */
   readonly allProcesses: readonly string[];
   /** Makes a background process fail. */
   kill(machine: string, process: string): void;
@@ -104,7 +104,7 @@ export interface MachineOptions {
    * through all incarnations.
    */
   readonly uptimeUs: number | null;
-  /** When the machine's clock freezes; see `createMachineTimers`. */
+  /** The time from which the machine's clock stands still; see `createMachineTimers`. */
   readonly stillFromUs: number;
   readonly wallStartMs?: number | undefined;
   readonly release: string;
@@ -419,7 +419,7 @@ class SimulatedMachine implements Machine {
 }
 
 /**
- * An offset that numbers a machine's random numbers separately from the network choices of the same cause, so that neither shifts
- * the other.
+ * Added to the counter id for a machine's random numbers, so that they are numbered separately from the network's random choices
+ * with the same cause. An extra random number then does not change those choices, and vice versa.
  */
 const RANDOM_PLACES = 0x10000000;

@@ -10,8 +10,8 @@ export class SharedCores {
   run(readyUs: number, us: number): number {
     if (us === 0) return readyUs;
     const { freeAtUs } = this;
-    // Among the free cores, take the one that became free last. Bookings may come out of order, so this leaves the others for
-    // work that is ready sooner.
+    // Among the free cores, take the one that became free last. Calls may not come in order of `readyUs`, so this leaves the
+    // other cores for work that can start sooner.
     const free = freeAtUs.filter((atUs) => atUs <= readyUs);
     const core = freeAtUs.indexOf(free.length > 0 ? Math.max(...free) : Math.min(...freeAtUs));
     return (freeAtUs[core] = Math.max(readyUs, freeAtUs[core] as number) + us);

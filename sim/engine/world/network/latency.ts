@@ -83,7 +83,7 @@ function tableQuantile(
     const fromMs = delaysMs[low] as number;
     const toMs = delaysMs[high] as number;
     const share = (quantile - from) / ((quantiles[high] as number) - from);
-    // Rounding may give more than the upper end.
+    // Clamp the result, because floating-point rounding could make it exceed `toMs`.
     return Math.min(toMs, fromMs + share * (toMs - fromMs));
   };
 }

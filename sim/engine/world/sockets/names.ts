@@ -31,7 +31,10 @@ const ADDRESS = /^\d+\.\d+\.\d+\.\d+$/;
  * has moved.
  */
 const ADDED_FROM = 200;
-/** An offset that numbers a cause's DNS lookups separately from its other random choices, so that neither shifts the other. */
+/**
+ * Added to the counter id for DNS lookups, so that they are numbered separately from other random choices with the same cause. An
+ * extra lookup then does not change those choices, and vice versa.
+ */
 const LOOKUPS = 0x18000000;
 
 /** Simulates DNS: the addresses of machines, and the names that resolve to them. A lookup takes time and may fail. */

@@ -148,7 +148,7 @@ function metText({ bound, measure, condition, estimate }: JudgedBound): string {
   return `"${bound}" is met: at worst ${measured(measure, worst.value)} (${condition}). It fails in 0 of ${counted(runCount, "run")}, so in at most ${percent(unseenOf(runCount))} of all runs.`;
 }
 
-/** Describes the met bounds of an older report, which has no verdict for each bound. */
+/** Describes the bounds that were met, for reports in the older format, which stores no verdict for each bound. */
 function unseenTexts({ unseen }: BoundVerdict): string[] {
   return unseen.map(
     ({ bound, measure, atMost }) => `"${bound}" is met: none seen, at most ${measured(measure, atMost)}.`,
