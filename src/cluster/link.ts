@@ -38,7 +38,10 @@ export class Link {
   private readonly waitingBytesMax: number;
   /** For each long message that was sent: the monotonic time of sending, and the number of the ping that followed it. */
   private readonly sent = new WeakMap<Uint8Array, { readonly atMs: number; readonly ping: number }>();
-  /** For each message sent while a long message was arriving: the number of the first ping after it. */
+  /**
+   * For each message that was sent while a long message was arriving, the sequence number of the first ping that was sent after
+   * it.
+   */
   private readonly asked = new WeakMap<Uint8Array, number>();
   private pings = 0;
   private pongs = 0;

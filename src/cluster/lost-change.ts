@@ -13,7 +13,7 @@ const PATIENCE_MS = 15_000;
 /** Creates a check that must be called periodically. */
 export function createLostChange(options: MemberChangesOptions): () => void {
   const { clock, self, terms, cache, neighbours, onProblem } = options;
-  // Up to this many empty replicas of a key can still catch up from its other replicas.
+  // How many of a key's replicas may be empty while they can still catch up from the remaining ones.
   const spare = terms.replication - neededOf(terms.replication);
   let sinceMs: number | null = null;
 

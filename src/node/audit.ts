@@ -49,7 +49,7 @@ export function createEmit(
     try {
       journal?.append(event);
     } catch {
-      // The operation may have taken effect already, so a full journal must not make it fail.
+      // Only count the error. The operation may have taken effect already, so a full journal must not make it fail.
       state.swap(countJournalError);
     }
     subscriptions.emit(event);

@@ -42,18 +42,24 @@ export type RecordListener = (before: CacheRecord | undefined, after: CacheRecor
 
 /** Late bindings for the parts that are called by a part created before them. `createNode` binds them all. */
 export class Cycles {
-  /** RPC passes requests to handlers, which send delayed responses and invalidations through RPC. */
+  /** Bound late because RPC passes requests to handlers, which themselves use RPC to send delayed responses and invalidations. */
   readonly rpc = new Late<Rpc>("RPC endpoint");
-  /** If the wall clock is set back, the TTL clock must also correct the records that are waiting for the disk. */
+  /**
+   * Bound late because the TTL clock is created first, but must correct the records that are waiting for the disk if the wall
+   * clock is set back.
+   */
   readonly writeAhead = new Late<WriteAhead | null>("write-ahead log", null);
-  /** The store notifies listeners, which read the store. */
+  /** Bound late because the store notifies listeners, which themselves read the store. */
   readonly onRecordChange = new Late<RecordListener>("store listener");
-  /** A part that detects a broken invariant stops all parts. */
+  /** Bound late because any component that detects a broken invariant must stop all components, including those created after it. */
   readonly stop = new Late<() => Promise<void>>("stop function");
-  /** The write-ahead log and catch-up consult the policy, which is built on both. */
+  /** Bound late because the write-ahead log and the catch-up process call the policy, which itself depends on both. */
   readonly policyNode = new Late<PolicyNode>("policy");
-  /** A request that needs this node's vote triggers the join protocol, which sends requests itself. */
+  /** Bound late because an incoming request that needs this node's vote triggers the join protocol, which itself sends requests. */
   readonly arrival = new Late<Arrival>("join protocol");
-  /** Messaging delivers requests to the policy and the other protocols, which are built on messaging. */
+  /**
+   * Bound late because the messaging layer delivers requests to the policy and the other protocols, which themselves depend on
+   * messaging.
+   */
   readonly dispatch = new Late<RequestDispatcher>("request dispatcher");
 }

@@ -28,8 +28,8 @@ export interface Knowledge {
   readonly state: Atom<CacheState>;
   readonly membership: Membership;
   /**
-   * Excludes absent nodes, so that tombstones can be dropped without them. It exists only under policies that can drop tombstones
-   * early.
+   * Shuts out absent nodes, so that tombstones can be dropped without waiting for those nodes. Undefined unless the policy can
+   * drop tombstones early.
    */
   readonly fence: Fence | undefined;
   readonly steps: Steps;

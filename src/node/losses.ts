@@ -81,7 +81,8 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     const leftMs = ttl.remainingMs(held);
     if (!isSameWrite(held, next)) return leftMs <= 0 ? "expired" : null;
     if (next.value !== null) return null;
-    // A tombstone with a different version was written by a peer that found the value gone.
+    // If the version is unchanged, this node dropped the value itself. Otherwise a peer found the value gone and wrote the
+    // tombstone.
     const isOwn = compareVersions(held.version, next.version) === 0;
     if (leftMs <= (isOwn ? 0 : SKEW_TOLERANCE_MS)) return "expired";
     return parts.eviction === "lru" ? "evicted" : null;
@@ -103,7 +104,7 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     const claim: Claim = { cause, named, record: { ...held, value: null }, attempts: 0 };
     if (!listener.onLoss(claim)) return;
     if (!isSameWrite(held, next)) {
-      // The announcement can only fail if the node is stopping.
+      // Ignore errors, because the announcement can only fail if the node is stopping.
       if (beganAfter(held)) announceIf(claim, async () => true).catch(() => {});
     } else if (!queue.isFull) {
       const evictedMs = membership.others.length === 0 ? 0 : EVICTION_DELAY_MS;
@@ -154,7 +155,10 @@ class ClaimQueue {
   private readonly node: CacheNode;
   private readonly clock: Clock;
   private readonly attempt: (claim: Claim) => Promise<void>;
-  /** The claims made in this turn of the event loop, grouped by their delay so that they can share timers. */
+  /**
+   * The checks (that a value is gone everywhere) that were queued in this turn of the event loop, grouped by their delay so that
+   * they can share timers.
+   */
   private readonly arrived = new Map<number, Claim[]>();
   private readonly timers = new Set<TimerHandle>();
   private readonly due: Claim[] = [];
@@ -226,7 +230,10 @@ class ClaimQueue {
     this.running--;
   }
 
-  /** Takes a pseudo-random claim from the backlog, so that replicas share the work instead of competing for the same key. */
+  /**
+   * Takes a pseudo-random one of the pending checks that a value is gone, so that replicas share the work instead of competing
+   * for the same key.
+   */
   private takeDue(): Claim | undefined {
     const last = this.due.pop();
     if (last === undefined || this.due.length === 0) return last;

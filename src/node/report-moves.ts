@@ -19,7 +19,7 @@ export function reportMoves(
       previous: previous?.map(({ id }) => id) ?? null,
       isMember: members.some(({ id }) => id === self),
     });
-    // The node now rejects requests from older epochs, and must still do so after a crash.
+    // Persist the new epoch, because the node must still reject requests from older epochs after a crash.
     log?.keepLife(() => {});
   });
 }

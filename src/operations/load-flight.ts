@@ -34,7 +34,10 @@ export type SeenVersion = Version | null | undefined;
 
 export interface ReadOutcome {
   readonly seenVersion: SeenVersion;
-  /** The read's `Operation.forgotten`: the highest version counter that the responding replicas have dropped. */
+  /**
+   * The highest version counter of any record that the responding replicas have garbage collected. It is copied from the read's
+   * `Operation.forgotten`.
+   */
   readonly forgotten: number;
   /** True if the read found a stale value, which is served only until it has been reloaded. */
   readonly isStale?: boolean;
@@ -99,7 +102,7 @@ export class Flights {
     const { state, policy, emit, clock } = node;
     const { number: flight, isOutdated } = next;
     const { key, staleMs } = request;
-    // Use at least 1 ms, so that the caller that starts a load gets its value even with a TTL of 0.
+    // Treat a TTL of 0 as 1 ms here, so that the caller that starts the load still receives the loaded value.
     const ownTtlMs = typeof request.ttlMs === "number" ? request.ttlMs || 1 : Number.POSITIVE_INFINITY;
     next.startMonoMs = clock.now().monoMs;
     next.overMonoMs = next.startMonoMs + ownTtlMs + staleMs;
@@ -128,7 +131,8 @@ export class Flights {
       limiter?.release(flight);
     }
     const { json, ttlMs } = given;
-    // A policy without the `fill` method does not report expiry times, so it cannot serve stale values.
+    // Keep the value beyond its TTL only if the policy has a `fill` method. Other policies do not report expiry times, so they
+    // cannot serve stale values.
     const spareMs = json === null || policy.fill === undefined ? 0 : staleMs;
     const endsStale = ttlMs === 0 && isStale;
     const lifetimeMs = endsStale ? STALE_END_MS : ttlMs === 0 ? 0 : ttlMs + spareMs;

@@ -127,7 +127,7 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
           await kit.gather(running, { targets: [grantorOf(key)], needed: 1, request }).ended;
         });
       } catch (error) {
-        // After a timeout, or if the replica is unreachable, load without a turn.
+        // After a timeout, or if the granting replica is unreachable, go ahead and load the key without its permission.
         if (!(error instanceof EffectTimeoutError || error instanceof CacheError)) throw error;
       }
     },

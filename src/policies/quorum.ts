@@ -86,7 +86,8 @@ export const quorum: Policy = {
       return Math.min(replication - Math.max(read, write), write - 1);
     },
   },
-  // A write that this replica has lost is on at least W - 1 of the N - 1 others, so any N - W + 1 of them include a copy.
+  // How many peers a replica must copy from to catch up. A write that it has lost is on at least W - 1 of the N - 1 other
+  // replicas, so any N - W + 1 of them include a copy.
   catchUpPeers: (replication, parameters) =>
     Math.min(replication - (parameters["write"] ?? majorityOf(replication)) + 1, replication - 1),
   // A new replica sees every write if it copies from all but W - 1 old replicas, and every new quorum must include such a
@@ -115,7 +116,10 @@ export const quorum: Policy = {
   create: createQuorum,
 };
 
-/** Checks Gifford's conditions. The second also ensures that an acknowledged write survives data loss on a minority. */
+/**
+ * Checks Gifford's quorum conditions, R + W > N and 2 W > N. The second also ensures that an acknowledged write survives if a
+ * minority of replicas lose their data.
+ */
 function hasQuorums({ read = 1, write = 1 }: PolicyParameters, replication: number): boolean {
   return read + write > replication && 2 * write > replication;
 }

@@ -32,14 +32,14 @@ export interface Operation {
   seen: Version | null;
   /** For a get that found a value: how much longer the value may be served. Null if the policy does not report it. */
   remainingMs: number | null;
-  /** When that value expires, on the same clock as `startedMs`. */
+  /** For a get that found a value: when the value expires, on the same clock as `startedMs`. */
   endMs?: number | undefined;
   /**
    * Set by a get that found no record, for the load that follows: the version counter up to which replicas have garbage collected
    * records (see `Revisions`). A policy with `fill` must set it, or an import may resurrect a deleted value.
    */
   forgotten: number;
-  /** True for a get whose miss leads to a load, which needs `forgotten`. */
+  /** True for a get that is followed by a load if it misses. That load needs the `forgotten` field to be set. */
   precedesLoad?: boolean | undefined;
   /** For a load: the epoch in which the loader was called. */
   loadedIn?: number;
@@ -62,8 +62,8 @@ export interface OrderedBatch {
 export type PendingOperation = Omit<Operation, "context"> & { context: RunContext | undefined };
 
 /**
- * Ends an operation that needs another request although it is older than a quarter of the grace period. It can never succeed, and
- * would block queued operations until they are too old as well.
+ * Makes an operation time out at once. This is for an operation that needs to send another request, but is older than a quarter
+ * of `timing.graceMs`. It can never succeed, and would block queued operations until they are too old as well.
  */
 export function endTooOld(operation: Operation): void {
   operation.isTooOld = true;

@@ -218,7 +218,8 @@ export class KeyQueues {
     if (!this.parts.canUpdate && kind === "write" && isUnconditional === true)
       return readThenWrite(keyed, key, (slot) => this.apply(batch, slot));
     if (batch.some((job) => job.kind === "write")) {
-      // The attempt that commits need not be the last one to run, so each attempt returns its own outcomes.
+      // The update callback may run several times, and the attempt that commits need not be the last. So each attempt returns its
+      // own job outcomes instead of storing them.
       return keyed.updateEntry(
         key,
         (entry) => {

@@ -1,7 +1,6 @@
 /**
- * The controlled clock as one would write it on a napkin: a plain list that is searched from end to end for
- * what comes next, no heaps, no sharing between the tracks. It tells the same events, so that the whole
- * behaviour compares as one log.
+ * A deliberately simple reference implementation of the controlled clock. It keeps all timers in a plain list, and scans it for
+ * the next one. It emits the same events as the real implementation, so that tests can compare the two event logs.
  */
 import type { ClockEvent } from "@phyxius/clock";
 

@@ -125,7 +125,8 @@ export function talliesOf(cache: Cache): Tally[] {
     const count = failuresByKind[kind] ?? 0;
     tallies.push({ name: `failures that are "${kind}"`, count, answers: { kinds: ASKED, counts } });
   }
-  // If a counter is absent, it counts as 0, so the audit log must have no such events.
+  // Each row pairs a counter with the audit log event that it counts. An absent counter is treated as 0, so its event must then
+  // not appear in the log.
   const counts: readonly [string, number | undefined, string][] = [
     ["loads", loading?.loads, "cache.load.completed"],
     ["shed loads", loading?.shed, "cache.load.shed"],
@@ -138,7 +139,10 @@ export function talliesOf(cache: Cache): Tally[] {
   return tallies;
 }
 
-/** Returns tallies without their comparison to client responses, for clients that make extra calls outside the history. */
+/**
+ * Returns the node's counters without the rules that compare them with client responses. Use this if clients make extra calls
+ * that the history does not record.
+ */
 export function talliesWithoutAnswers(cache: Cache): Tally[] {
   return talliesOf(cache).map(({ answers: _answers, ...tally }) => tally);
 }
@@ -248,7 +252,10 @@ export function countIn<Value>(
 /** A wall-clock time in 2001, earlier than any simulated machine's clock. */
 const EARLIEST_MS = 1e12;
 
-/** Counts peers whose health timestamps look monotonic. Operators must be shown wall-clock times, not the time since boot. */
+/**
+ * Counts peers whose health timestamps are so small that they must come from the monotonic clock. Operators must be shown
+ * wall-clock times, not the time since boot.
+ */
 function heardAtNoTime(cache: Cache): number {
   return countIn(
     cache.getStateSnapshot().nodes,
@@ -301,9 +308,11 @@ function diskFailuresIn({ disk }: Stats, { faults }: Pick<Plan, "faults">): numb
 export function isFull(cache: Cache, plan: Pick<Plan, "thresholds" | "protocol">): boolean {
   const { recordsMax, stubsMax = 0 } = plan.thresholds ?? {};
   if (recordsMax === undefined) return false;
-  // A full node has spare capacity for deletes. But the "groups" protocol deletes by writing a value, which cannot use it.
+  // A full node has spare capacity for tombstones. The "groups" protocol cannot use that capacity, because it deletes by writing
+  // a value.
   const share = refuses(plan) && plan.protocol !== "groups" ? RESERVE : 1;
-  // A full node's failed operations are excused, so count its records here instead of trusting its own count and limit.
+  // The checks allow operations to fail on a full node, so count the records here instead of trusting the count and limit that
+  // the node reports.
   return [...cache.getStateSnapshot().records.values()].length >= (recordsMax + stubsMax) * share;
 }
 
@@ -349,7 +358,8 @@ export function gaugesOf(cache: Cache, plan: Plan, hasTakenOver = false, stats =
   };
   const broken = { name: "failures of a disk that works", level: diskFailuresIn(stats, plan), max: 0 };
   const gauges = [...usage, unread, unexpected, longest, broken];
-  // The plan does not list an application's writes, so it gives no bound on lost writes.
+  // Skip the check of lost writes if there are no failover statistics, or if an application makes the writes. The plan does not
+  // list those, so their number has no known bound.
   if (failover === undefined || plan.application !== undefined) return gauges;
   // A node cannot lose more writes than clients have made.
   const max = planOperationCount(plan) * WRITES_PER_OPERATION_MAX;

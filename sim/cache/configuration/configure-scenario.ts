@@ -61,15 +61,16 @@ function withNodeOptions(
 ): ReturnType<ReturnType<Configurator>["complete"]> {
   // Ignore the configured audit log size, because the monitors depend on that log.
   const { journalEntriesMax: _audit, ...configured } = node.limits ?? {};
-  // Some limits must keep their defaults. Clients rely on the default maximum TTL. API operations rely on exact TTLs and default
-  // sizes.
+  // Some configured limits are ignored. Simulated clients rely on the default maximum TTL, and workloads with more than
+  // single-key operations also rely on exact TTLs and the default size limits.
   const isPlain = hasOnlySingleKeyOperations(scenario);
   const fixed: (keyof Limits)[] = isPlain ? ["ttlMsMax"] : ["ttlMsMax", "keyBytesMax", "valueBytesMax"];
   const capacity = reachableCapacity(scenario, node);
   const thresholds: Record<string, number> = { ...capacity };
   const limits: Record<string, number> = {};
   for (const [name, value] of Object.entries(configured)) {
-    // A plan cannot hold 0 or Infinity, which are valid only as defaults.
+    // Skip capacity limits and the limits that must keep their defaults. Also skip 0 and Infinity, which are valid only as
+    // defaults and cannot be stored in a plan.
     if (name in capacity || value === 0 || value === Infinity || fixed.includes(name as keyof Limits))
       continue;
     const isThreshold = name in THRESHOLDS && !CAPACITY.has(name) && value <= THRESHOLD_MAX;
@@ -114,7 +115,7 @@ function reachableCapacity(scenario: Scenario, { limits, eviction }: NodeOptions
   };
 }
 
-/** The operations that store nothing but one of the workload's keys. */
+/** The operations that store only under a single key of the workload, and create no other records. */
 const SINGLE_KEY: ReadonlySet<string> = new Set([
   "get",
   "set",
@@ -133,7 +134,10 @@ const FURTHER = { records: 50_000, bytes: 50_000_000 };
 /** An upper bound on the size of an unpadded value, including its quotes. */
 const VALUE_BYTES_MIN = 64;
 
-/** A generous estimate of one node's data. An underestimate is safe: an eviction would be reported as a lost write, not overlooked. */
+/**
+ * A generous estimate of how much data one node stores. An underestimate cannot hide a bug: an unexpected eviction would be
+ * reported as a lost write.
+ */
 function storageBoundOf({ workload, cluster, worlds, thresholds }: Scenario): typeof FURTHER {
   const { keys, valueLength, protocol = "redis", trace } = workload;
   // Count two records per key, since a load also stores a lease. Each machine writes one more key to prove that it makes

@@ -63,7 +63,10 @@ function checkPeer(
   thresholds: Thresholds,
   mayForget: boolean,
 ): Counterexample | null {
-  /** The possible views. There can be several if the machine may have forgotten the peer in between. */
+  /**
+   * The views of the peer's health that the machine may hold. There can be several if the machine may have forgotten the peer
+   * between two checks.
+   */
   let opinions: readonly Opinion[] = [AT_FIRST];
   for (const [index, note] of notes.entries()) {
     const right: Opinion[] = [];

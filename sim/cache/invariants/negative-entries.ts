@@ -28,7 +28,7 @@ function isNegativeRead({ result, commands }: Operation): boolean {
   return result === "ok" && commands?.some((each) => each.type === "read" && each.isNegative) === true;
 }
 
-/** The negative entries that an operation may have stored, with their latest expiry times. */
+/** The negative entries (cached "no value" results) that a load operation may have stored, each with its latest expiry time. */
 function entriesOf(load: Operation): { load: Operation; untilUs: number }[] {
   return (load.commands ?? []).flatMap((command) => {
     if (command.type !== "load" || (command.value !== null && command.ttl.minMs > 0)) return [];

@@ -6,8 +6,8 @@ import { isAtomicAcrossKeys } from "../adapter/atomic-policies.ts";
 /** Whether transactions are atomic across keys, which requires one replica group throughout and only nodes of this release. */
 export function promisesAtomicTransactions(plan: Plan, policies?: readonly string[]): boolean {
   const { cluster, changes = [], faults } = plan;
-  // The cluster may briefly grow if a node joins by itself before a drained one starts to leave. A removed node is already down
-  // by then.
+  // The cluster may briefly grow if a new node joins by itself before the node that is being drained starts to leave. Removed
+  // nodes do not add to the size, because they are already down by then.
   const mayGrow = changes
     .map(changeOf)
     .some(({ add, drain, remove }) => add.length > remove.length + (movesMachines(plan) ? 0 : drain.length));

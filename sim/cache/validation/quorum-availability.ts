@@ -28,7 +28,7 @@ export async function validateAvailability(system: System): Promise<Comparison[]
       const isAvailable = await canWrite(system, nodes, failed);
       if (!isAvailable) ours += probability(nodes, failed);
     }
-    // The published figures have three significant digits.
+    // Allow a difference of 0.5%, because the published figures have only three significant digits.
     const interval = { low: ours * 0.995, high: ours * 1.005 };
     const what = `no majority of ${nodes}, nodes failing with p = .01`;
     findings.push(judged({ table: "quorums", what, published, ours, interval, by: "cache" }));

@@ -28,7 +28,8 @@ export function replicaChanges(
   key: string | null,
 ): ReplicaChange[] {
   const known = new Map<string, { readonly snapshot: Snapshot | null; readonly copy: string | null }>();
-  // Report a missing copy after a restart only if the policy exposes its data, because otherwise every copy looks missing.
+  // Whether any snapshot shows a copy of the key. If none does, the policy may not expose its data, so a missing copy after a
+  // restart is not reported.
   const isKeyVisible =
     key !== null && transitions.some(({ snapshot }) => typeof snapshot?.copyOf?.(key) === "string");
   const changes: ReplicaChange[] = [];

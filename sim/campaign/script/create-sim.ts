@@ -173,7 +173,7 @@ function machineCommands(run: ScriptRun, target: ScriptTarget<unknown>): Machine
     async calm() {
       calls.requireOpen("sim.calm");
       scenarioFaults.calm();
-      // Always wait at least once, because with a machine file, faults end only when the script yields.
+      // Always wait at least once. If the script tests a user's services, faults end only while the script is waiting.
       await waitUntil("sim.calm()", (waitedMs) => waitedMs > 0 && scenarioFaults.isQuiet);
       await waitUntil(
         "sim.calm()",

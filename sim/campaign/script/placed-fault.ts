@@ -32,7 +32,10 @@ export interface PlacedFault {
   /** A kind of fault, `late` for a timer or the result of a query, or `provider-trouble` for the random failures of external providers. */
   readonly kind: string;
   readonly lastsMs?: number | undefined;
-  /** The other fields of the kind, as in a plan. A fault that has `startMs` and `endMs` keeps these times instead of following a call. */
+  /**
+   * The other fields of this kind of fault, as written in a plan. A fault that has `startMs` and `endMs` happens at those times
+   * instead of being timed relative to a call.
+   */
   readonly [field: string]: unknown;
 }
 

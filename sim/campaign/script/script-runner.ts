@@ -23,9 +23,9 @@ export interface FinishedRun {
   readonly calls: readonly TrackedCall[];
   /** The faults that have happened, as a list that replays them. */
   readonly happened: readonly PlacedFault[];
-  /** The faults of the request's list that have not happened. */
+  /** The faults that were requested for this run but did not happen. */
   readonly missed: readonly PlacedFault[];
-  /** The violations that the policy does not excuse. */
+  /** The violations that fail the test, which excludes those that are expected under the policy. */
   readonly violations: readonly Violation[];
   readonly hasFailed: boolean;
 }
@@ -42,7 +42,10 @@ export class ScriptRunner<Api = unknown> {
   hasMetFault = false;
   private readonly script: Script<Api>;
   private readonly unchecked: Set<string>;
-  /** The plan of the latest run with listed faults. It is cached because the next such run usually has the same seed. */
+  /**
+   * The plan of the latest run that was given an explicit list of faults. It is kept because the next run with such a list
+   * usually has the same seed.
+   */
   private listPlan: Plan | undefined;
 
   /** @param unchecked receives what the checks could not judge */
@@ -139,8 +142,8 @@ export class ScriptRunner<Api = unknown> {
   }
 
   /**
-   * Builds a run's plan. Listed faults replace the seed's faults, except those whose time the user chose, as the script may rely
-   * on them.
+   * Builds a run's plan. If the request lists faults, they replace those generated from the seed. Faults whose time the user
+   * chose are kept, because the script may rely on them.
    */
   private planFor({ seed, faults: list }: RunRequest): Plan {
     if (list === undefined) return this.setup.planFor(seed);
@@ -158,7 +161,11 @@ export class ScriptRunner<Api = unknown> {
   }
 }
 
-/** Replaces the moment `last-message` with a time. @param rehearsed the call in a run without this fault */
+/**
+ * Converts a fault that begins just before a call's last message (`last-message`) into one with a fixed delay from the start of
+ * the call.
+ * @param rehearsed the same call, as observed in a run without this fault
+ */
 export function withExactTime(placed: PlacedFault, rehearsed: TrackedCall | undefined): PlacedFault {
   if (placed.moment !== "last-message" || rehearsed?.end === undefined) return placed;
   const lastMessageUs = Math.max(0, rehearsed.end.atUs - rehearsed.startUs - LAST_MESSAGE_LEAD_US);

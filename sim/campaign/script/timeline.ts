@@ -58,12 +58,12 @@ export class Timeline {
       what: failure === null ? "the script returns" : "the script fails",
       at,
     });
-    // Keep the faults after the script's end only if the script passed. They can explain a failure of the final reads, but not
-    // its own.
+    // Show the faults that came after the script's end only if the script passed. They can explain a failure of the final reads,
+    // but not a failure of the script.
     if (failure === null) this.entries.push(...later);
   }
 
-  /** Whether a fault of the scenario was active in this period. */
+  /** Whether a fault that the scenario started, rather than the script, was active between the two times. */
   hasScenarioFault(fromUs: number, toUs: number): boolean {
     return this.entries.some(
       ({ kind, at, startUs, endUs = Infinity }) =>

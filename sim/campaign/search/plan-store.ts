@@ -9,7 +9,7 @@ import { planText } from "../../engine/plan/plan-text.ts";
 /** A folder of plans. Files are written atomically, and disk errors are thrown. */
 export interface PlanStore {
   readonly folder: string;
-  /** The paths of its plans, sorted by name. Empty if the folder does not exist. */
+  /** Returns the paths of the stored plans, sorted by name. Empty if the folder does not exist. */
   files(): string[];
   has(name: string): boolean;
   /** Saves a plan, and returns the path of its file. */
@@ -19,7 +19,10 @@ export interface PlanStore {
 
 const PLAN = /\.plan\.json$/i;
 
-/** The store for `--reports`, or for a hunt's folder. A new plan overwrites an existing one with the same name. */
+/**
+ * Stores plans in the `--reports` folder, or in the folder of a `hunt` command. A new plan overwrites an existing one with the
+ * same name.
+ */
 export function reportStore(folder: string): PlanStore {
   return {
     folder,

@@ -33,7 +33,8 @@ export const TRIAL_SCENARIOS = {
     warning: "race-warning",
     unconfirmed: "unconfirmed-race",
   },
-  // Scale-out comes before partial failures, so that faults are not blamed for bugs that also occur without them.
+  // Scale-out trials are listed before partial-failure trials, so that injected faults are not blamed for bugs that also occur
+  // without them.
   [SCALE_OUT]: {
     story: "The same requests go to one instance and to two, and clients must not notice a difference.",
     subject: "scale-out bugs",
@@ -73,9 +74,8 @@ export function scenarioOfTrials({ trials }: { readonly trials?: Trials | undefi
 }
 
 /**
- * Selects the system's invariants that a scenario checks. Ordinary scenarios skip the checks of trials. For compatibility, they
- * still check `no-duplicate-effects` if the machine file enables it without `all-or-none`.
- *
+ * Selects the system's invariants that a scenario checks. Ordinary scenarios skip the invariants that are meant for trials. For
+ * compatibility, they still check `no-duplicate-effects` if `names` includes it without `all-or-none`.
  * @param scenario the trial scenario's name, or null for an ordinary scenario
  */
 export function checkedIn(scenario: string | null, names: readonly string[]): string[] {
@@ -172,7 +172,7 @@ const jobSchema = z.strictObject({
   /** The name of the call with which each run of the job begins. */
   call: z.string(),
   periodMs: daysMs.min(1),
-  /** Virtual time advances by this much first, so that the rows are old enough for the job to process. */
+  /** Virtual time advances by this much before the trial, so that the database rows are old enough for the job to process. */
   ageMs: daysMs,
   runMs: holdMs,
   /** The calls at which to pause the job or the request while the other one runs. The job's own calls are marked `isLate`. */
@@ -188,7 +188,10 @@ const pairSchema = z.strictObject({
   reads: ids,
   /** How long the requests' background work continues after their responses. */
   settleMs: z.number().min(0).max(3_600_000),
-  /** Replaces `settleMs` for very slow background work. Other pairs do not wait this long, because their setup might expire. */
+  /**
+   * Replaces `settleMs` if this pair's background work is very slow. Other request pairs do not wait this long, because the data
+   * from their setup might expire.
+   */
   workMs: holdMs.optional(),
   /** Whether two users each act on their own data. Both requests go to one machine, and neither may see the other's data. */
   isPrivate: z.boolean().optional(),
@@ -197,8 +200,8 @@ const pairSchema = z.strictObject({
   /** Whether the first request is also tried alone, with slow calls and in a burst. */
   isTriedAlone: z.boolean().optional(),
   /**
-   * Whether to overlap a request that makes no calls at many time offsets rather than two. A fix may only have narrowed the race
-   * window.
+   * Whether to try many time offsets between the two requests, rather than only two, if one of them makes no outgoing calls. This
+   * detects a fix that has only narrowed the race window.
    */
   isThorough: z.boolean().optional(),
   /** Whether both requests are sent at the same moment, because neither has a step at which it could be paused. */
@@ -279,7 +282,10 @@ export type Damage = (typeof DAMAGES)[number];
 export const IMPACTS = ["wrong provider call", "wrong amount", "bypassed check", "temporary damage"] as const;
 export type Impact = (typeof IMPACTS)[number];
 
-/** The outcomes of the pairs that include one request. Races that the machine file accepts count as warned. */
+/**
+ * The outcomes of all request pairs that include one particular request. Races that the user's configuration accepts are counted
+ * in `warned`.
+ */
 export interface RaceCount extends Omit<FaultCount, "fault"> {
   /** The number of pairs for which no interleaving could be judged. */
   readonly untested: number;

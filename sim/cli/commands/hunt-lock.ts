@@ -12,7 +12,7 @@ import { hostname } from "node:os";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";
 
-/** Prevents two hunts from writing the same report. A lock left behind by a killed process is ignored. */
+/** Prevents two `hunt` commands from writing the same report. A lock left behind by a killed process is ignored. */
 export interface HuntLock {
   /** Marks the lock as still in use. Call this at least once a minute. */
   refresh(): void;
@@ -22,7 +22,7 @@ export interface HuntLock {
 /** A lock that has not been refreshed for this long is considered abandoned. */
 const STALE_MS = 300_000;
 
-/** Locks a hunt's folder. Throws a UsageError if another hunt holds the lock. */
+/** Locks the output folder of a `hunt` command. Throws a UsageError if another such command holds the lock. */
 export function lockHunt(file: string): HuntLock {
   throwIfLocked(file);
   const draft = `${file}.${process.pid}`;
@@ -42,7 +42,7 @@ export function lockHunt(file: string): HuntLock {
       try {
         utimesSync(file, new Date(), new Date());
       } catch {
-        // The lock file was deleted, presumably to start another hunt, so do not recreate it.
+        // The lock file was deleted, presumably to start another `hunt` command, so do not recreate it.
       }
     },
     release: () => rmSync(file, { force: true }),

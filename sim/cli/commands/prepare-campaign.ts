@@ -42,7 +42,7 @@ export interface JobFlags extends ScenarioOverrides {
 export interface UsualJobs {
   /** The policies for scenarios that list none. */
   readonly policies?: readonly string[];
-  /** When a hunt is resumed, the names of the scenarios that it started with. */
+  /** When a `hunt` command is resumed, the names of the scenarios that it originally started with. */
   readonly scenarios?: readonly string[] | undefined;
   /** Whether the command can run trial scenarios, such as `races` and `partial-failures`. */
   readonly hasTrials?: boolean;
@@ -51,7 +51,10 @@ export interface UsualJobs {
   /** The worker pool that will run the campaign. One of its workers also prepares a system of services. */
   readonly workers?: WorkerPool;
   readonly budget?: TimeBudget;
-  /** Whether request pairs must have the same numbers as in other commands. If so, no request may be skipped to save time. */
+  /**
+   * Whether the request pairs must be numbered the same in every invocation, for example in all shards. If so, no request may be
+   * skipped to save time.
+   */
   readonly needsAllPairs?: boolean;
 }
 
@@ -266,7 +269,10 @@ function whyTrialsOnly({ systems }: Registry, { policy }: FileJob): string | und
   return findSubject(systems, policy)?.system.trials?.onlyBecause;
 }
 
-/** Returns a preparer that has loaded the machine file, or null if the system is not defined by a machine file. */
+/**
+ * If `--system` names a file that defines services, returns a preparer that has loaded that file in a worker. Otherwise returns
+ * null.
+ */
 async function preparerOf(
   context: CliContext,
   flags: JobFlags & PreparationFlags,
@@ -288,7 +294,7 @@ export async function usualSets(subjects: readonly string[]): Promise<string[]> 
   return [SCENARIO_SETS.dense, ...(machines.replicas?.[0] === undefined ? [] : [SCENARIO_SETS.replicas])];
 }
 
-/** Whether a user's system runs this scenario when the command line names none. */
+/** Whether this scenario is run for a user's system when the command line names no scenarios. */
 function isDefault(
   { name, tags, isShipped }: Scenario,
   sets: readonly string[],
@@ -298,7 +304,10 @@ function isDefault(
   return scenarios?.includes(name) ?? sets.some((set) => tags.includes(set));
 }
 
-/** Whether the cache runs this scenario when the command line names none. A resumed hunt keeps its original scenarios. */
+/**
+ * Whether this scenario is run for the cache when the command line names no scenarios. A resumed `hunt` command keeps its
+ * original scenarios.
+ */
 function isDefaultForCache(
   { name, isShipped, workload }: Scenario,
   { monitors, tag = [] }: JobFlags,

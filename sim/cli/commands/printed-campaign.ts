@@ -26,7 +26,7 @@ export interface CampaignParts {
    * failures.
    */
   readonly hasServices: boolean;
-  /** Where the baseline report already fails, as returned by `knownIn`. */
+  /** The locations of the failures that the baseline report already has, as returned by `knownIn`. */
   readonly known: ReadonlySet<string>;
   readonly executor: WorkerPool;
   /** Returns the lines to print when a finished row has a failure. */

@@ -81,7 +81,10 @@ export function fileGiven(file: unknown): string {
   throw new RangeError(`expected the path of a file, got ${shown(file)}`);
 }
 
-/** Fills in the required lists that the caller omitted from `known`. Other omitted kinds of names are not validated. */
+/**
+ * Adds defaults for the lists of systems, policies and invariants if the caller omitted them from `known`. Any other list that is
+ * omitted stays absent, so names of that kind are not validated.
+ */
 function namesGiven(known: Partial<KnownNames> | undefined): KnownNames {
   if (known === undefined || known === null) return knownNames;
   const { systems, policies, invariants, planSchema, configure } = knownNames;

@@ -19,7 +19,10 @@ export interface Untested {
   readonly summary: string;
 }
 
-/** Whether the reason indicates a defect in the system or its description, instead of a choice of the scenario. */
+/**
+ * Whether the reason why a run tested nothing points to a defect in the system or its description, rather than to how the
+ * scenario was set up.
+ */
 export function isBroken(reason: string): boolean {
   return reason !== "skipped" && reason !== "policy-unused";
 }

@@ -70,7 +70,10 @@ export interface Operation extends RegisterView {
   readonly returnUs: number;
   /** When the system must have responded: the time of the call plus the deadline. */
   readonly deadlineUs: number;
-  /** Set in a measurement if the client's own machine was down. `callUs` and `returnUs` are then the times at `machine`. */
+  /**
+   * Set in a run that measures performance, if the client's own machine was down and it called another one. `callUs` and
+   * `returnUs` are then the times at the called `machine`.
+   */
   readonly remote?: {
     /** The client's own machine, which determines its location in the network. */
     readonly home: string;
@@ -78,7 +81,7 @@ export interface Operation extends RegisterView {
     /** When the response reached the client, or the client gave up. */
     readonly receivedUs: number;
   };
-  /** In a measurement, set if a getOrLoad had to wait for a loader, even for that of another client. */
+  /** In a run that measures performance, set if a getOrLoad had to wait for a loader, even another client's loader. */
   readonly isLoaded?: true;
   /** For background work that no client waits for: the id of the call that started it. */
   readonly startedBy?: string;

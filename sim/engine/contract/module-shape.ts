@@ -1,4 +1,4 @@
-/** Users' modules are checked when they are loaded, because they may not have been compiled against the types. */
+/** Schemas that validate the exports of users' modules at load time, because those modules may not have been type-checked. */
 import { z } from "zod";
 
 export const aFunction = z.custom((value) => typeof value === "function", "expected a function");

@@ -3,13 +3,13 @@
  * by every worker. A relative path starts from the folder in which the command was started.
  */
 
-/** Whether the name of a subject is a path. */
+/** Whether the name of a policy or system is a file path. */
 export function isSubjectFile(subject: string): boolean {
   return /[/\\]/.test(subject) || /\.[cm]?[jt]s(?:#[^/\\]*)?$/.test(subject);
 }
 
 /**
- * The path of a subject that is a file. For a variant of a system, `FILE#VARIANT`, this is the part before the
+ * The file path in the name of a user's policy or system. For a variant of a system, `FILE#VARIANT`, this is the part before the
  * `#`.
  */
 export function systemFileOf(subject: string): string {

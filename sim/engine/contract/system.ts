@@ -41,15 +41,24 @@ interface Messaging {
    * message, so it must be fast.
    */
   kindOf?(frame: Uint8Array): string | null;
-  /** The kind that the policy itself gave to a message, or null. Under the rule `message-kinds`, a message has both kinds. */
+  /**
+   * The message kind that the policy itself assigned to a frame, or null. If the plan has the rule `message-kinds`, the message
+   * has both this kind and the one from `kindOf`.
+   */
   readonly ownKindOf?: (frame: Uint8Array) => string | null;
-  /** Returns a function that names each message of one run for aimed faults, or gives null for a message that they ignore. */
+  /**
+   * Returns a function that names each message of one run, so that `aimed` faults can target messages by name. That function
+   * returns null for a message that such faults ignore.
+   */
   readonly createMessageNamer?: () => (from: string, to: string | null, frame: Uint8Array) => string | null;
   /** The work that a message causes, for calibrated CPU costs. Default: the kind from `kindOf`, without records. */
   workOf?(frame: Uint8Array): MessageWork;
-  /** Reads a frame as a request or response, for systems whose nodes have `recall`. Null if it cannot be read. */
+  /**
+   * Classifies a frame as a request or a response, or returns null if it cannot be decoded. This is used for systems whose nodes
+   * implement `recall`.
+   */
   exchangeOf?(frame: Uint8Array): MessageRole | null;
-  /** Describes the system's events. Without it, explanations show their data. */
+  /** Describes the system's events in words. Without this function, failure explanations show the raw data of the events. */
   readonly tell?: DescribeEvent;
   /**
    * Connects a machine to its peers, for plans with `transport: "connections"`. Without this function
@@ -73,8 +82,8 @@ interface FaultTargets {
    */
   readonly survives?: (loss: DataLoss, machine: string) => boolean;
   /**
-   * Whether all nodes implement `hasRecovered`. If so, faults that wait for a step happen as often as the system can survive.
-   * Otherwise they are spaced out by their maximum length when the plan is drawn.
+   * Whether all nodes implement `hasRecovered`. If so, faults that are triggered by a protocol step happen as often as the system
+   * can survive. Otherwise the plan generator spaces them out by their maximum duration.
    */
   readonly tellsRecovery?: boolean;
   /** Whether a run of this plan polls `SystemNode.status`, because one of its invariants reads the samples. */
@@ -97,7 +106,7 @@ interface Tuning {
   readonly countHits?: (run: RunRecord) => Pick<RunEvidence, "hits" | "unexplainedMisses">;
   /** Whether the system has expensive monitors, which it leaves out of a plan with `monitors: "basic"`. */
   readonly samplesMonitors?: boolean;
-  /** The parameters that the subject has in this plan. Default: those that `plan.policy` names. */
+  /** The parameters that the policy or variant has in this plan. Default: those that `plan.policy` names. */
   parametersOf?(plan: Plan): SubjectParameters;
   /** Chooses the `rules` for a newly drawn plan. Default: none. */
   readonly rulesOf?: (plan: Plan) => Plan["rules"];
@@ -108,11 +117,14 @@ interface Tuning {
 interface Checking {
   /** The invariants that can be checked. Default: those of the registry. */
   readonly invariants?: readonly Invariant[];
-  /** How `operations-end` counts the deadlines of a plan. Default: each from its call. */
+  /**
+   * Tells the `operations-end` invariant how to measure the deadlines of a plan's operations. By default, each deadline counts
+   * from the operation's call.
+   */
   recoveryOf?(plan: Plan): Recovery | undefined;
   /**
-   * The machines that a key's operations cannot succeed without, for a subject that declares `needs: "primary"`. Default: the
-   * first owner.
+   * The machines without which a key's operations cannot succeed, for a policy or variant that declares `needs: "primary"`.
+   * Default: the key's first replica.
    */
   readonly primaries?: (key: string, plan: Plan) => readonly string[];
 }
@@ -143,11 +155,14 @@ interface Loading {
   withReleases?: (builds: ReadonlyMap<string, LoadedRelease>, subject: string) => System;
   /** Notes for the user on how the system was loaded, such as files that were skipped. One line each. */
   readonly notes?: readonly string[];
-  /** Why the system would be tested less than its file demands, and what to do. It blocks campaigns, but not replays. */
+  /**
+   * Set if the system would be tested less thoroughly than its file demands. The text says why, and what to do. Campaigns then
+   * refuse to run, but replays do not.
+   */
   readonly shortfall?: string | undefined;
 }
 
-/** The capabilities of a system whose machines run whole programs. A run of plain nodes uses none of them. */
+/** The capabilities of a system whose machines run whole programs. Systems whose nodes are started by `boot` use none of them. */
 interface Hosting {
   /** The machines of the system, if a scenario cannot choose them. */
   readonly machines?: SystemMachines;
@@ -164,19 +179,25 @@ interface Hosting {
     checkInvariants: (record: RunRecord) => readonly Violation[],
     host?: Host,
   ) => { record: RunRecord; violations: readonly Violation[]; coverage?: RunCoverage };
-  /** Searches whose plans come from the requests that the system accepts, and not from a scenario file. */
+  /**
+   * Support for trials: targeted tests whose plans are built from the requests that the system accepts, and not from a scenario
+   * file.
+   */
   readonly trials?: Opaque<"search", { pairPlan(...pair: unknown[]): Plan }>;
   /** Called after two runs of one plan have differed. Names the cause if it lies outside of the code under test, as in a real server. */
   outsideDivergence?(): string | null;
 }
 
-/** Returns the plan and the system that will really run, such as a plan that waits for a slow start. It may run other plans. */
+/**
+ * Adapts a plan and its system before the run, for example by making the plan wait for programs that start slowly. It may run
+ * other plans to do so.
+ */
 export type FitPlan = (
   plan: Plan,
   options: { readonly system: System; readonly isAborted?: ((nowUs: number) => boolean) | undefined },
 ) => Promise<{ readonly plan: Plan; readonly system: System }>;
 
-/** A parameter of a subject: a whole number. */
+/** An integer parameter of a policy or variant. */
 export interface SubjectParameter {
   readonly name: string;
   /** A one-line description, for lists and error messages. */
@@ -188,10 +209,13 @@ export interface SubjectParameter {
   readonly usualFor: (replication: number) => number;
 }
 
-/** Values of a subject's parameters, by name. */
+/** The parameter values of a policy or variant, by name. */
 export type SubjectParameters = Readonly<Record<string, number>>;
 
-/** What a subject needs to make progress: one machine, a majority, the first replica of the key with a majority, or all machines. */
+/**
+ * What a policy or variant needs to make progress: one machine, a majority, the first replica of the key with a majority, or all
+ * machines.
+ */
 export const NEEDS = ["one", "majority", "primary", "all"] as const;
 export type Needs = (typeof NEEDS)[number];
 
@@ -199,17 +223,29 @@ export type Needs = (typeof NEEDS)[number];
 export interface SubjectGuarantees {
   readonly name: string;
   readonly summary: string;
-  /** The invariants that the subject guarantees. A violation of any other one is a measurement, not a failure. */
+  /**
+   * The invariants that the policy or variant guarantees. A violation of any other invariant is reported as a measurement, not as
+   * a failure.
+   */
   readonly promises: readonly string[];
-  /** Conditional guarantees: maps a probe to the invariants that the subject guarantees as long as that probe does not fire. */
+  /**
+   * Conditional guarantees. Each key names a probe (a hook that reports a rare event), and its value lists the invariants that
+   * hold as long as that probe has not fired.
+   */
   readonly promisesUntil?: Readonly<Partial<Record<string, readonly string[]>>>;
-  /** The faults that the subject tolerates. Beyond them its guarantees no longer hold. */
+  /** The faults that the policy or variant tolerates. With more faults than these, its guarantees no longer hold. */
   readonly faultBudget?: {
     /** The largest share of lost messages at which the guarantees that depend on delivery still hold. Default: any. */
     readonly lossMax?: number;
-    /** Which machines the subject needs to make progress. Default: all but `ownersLost`. */
+    /**
+     * Which machines the policy or variant needs to make progress. By default, it needs all replicas of a key except for as many
+     * as `ownersLost` returns.
+     */
     readonly needs?: Needs;
-    /** @deprecated No check reads it. A scenario bounds `failover-gap` with `expect`. */
+    /**
+     * @deprecated No check reads this field. To limit the failover time, bound the `failover-gap` measure in a scenario's
+     * `expect` list.
+     */
     readonly failoverMs?: number;
     /** How many replicas of a key may be out of reach while operations on the other machines still succeed. Default: 0. */
     readonly ownersLost?: (replication: number, parameters?: SubjectParameters) => number;
@@ -219,13 +255,13 @@ export interface SubjectGuarantees {
   readonly parameters?: readonly SubjectParameter[];
   /** Which clocks may decide that a value has expired. Default: only wall clocks (`absolute`). */
   readonly ttlModes?: readonly ("absolute" | "relative")[];
-  /** The hook points and kinds of messages that can occur under the subject. Default: all those of the system. */
+  /** The hook points and kinds of messages that can occur with this policy or variant. Default: all those of the system. */
   readonly reach?: readonly string[];
-  /** The kinds of the subject's own messages: see `System.ownKindOf`. Default: unknown. */
+  /** The message kinds that the policy or variant defines itself, as `System.ownKindOf` returns them. Default: unknown. */
   readonly messageKinds?: readonly string[] | undefined;
-  /** The optional features that the subject supports. Each defaults to true. */
+  /** The optional features that the policy or variant supports. Each defaults to true. */
   readonly supports?: Readonly<Partial<Record<"membershipChanges" | "diskLoss" | "clockFaults", boolean>>>;
-  /** Where the subject can keep its data. Default: in both places. */
+  /** Where the policy or variant can keep its data: in memory, or in a write-ahead log (`journal`). Default: both. */
   readonly durability?: readonly ("memory" | "journal")[];
   /** Computes the guarantees for non-default parameters, if they differ from `promises`. */
   readonly promisesOf?: (parameters: SubjectParameters, replication: number) => readonly string[];
@@ -245,7 +281,10 @@ export interface SystemHooks {
   readonly detours: HookPoints;
   readonly probes: HookPoints;
   readonly crashpoints: HookPoints;
-  /** The precondition of each hook point that has one: `changes` or `ttl` in the scenario, or a subject parameter that is above 0. */
+  /**
+   * Maps a hook point to what it needs in order to be reached: `changes` or `ttl` in the scenario, or the name of a policy or
+   * variant parameter that must be above 0.
+   */
   readonly needs?: Readonly<Partial<Record<string, string>>>;
 }
 
@@ -256,7 +295,10 @@ export interface SystemHooks {
 export interface SmallWorld {
   readonly timing: Readonly<Record<string, Range>>;
   readonly thresholds: Readonly<Record<string, Range>>;
-  /** Whether the system supports TTLs on monotonic clocks. If so, some seeds of a scenario with `worlds: small` use them. */
+  /**
+   * Whether the system can measure TTLs on monotonic clocks. If so, some runs of a scenario with `worlds: small` turn that mode
+   * on.
+   */
   readonly hasRelativeTtl?: boolean;
   /** Realistic names for machines and keys, which some seeds use in place of n1, s1 and k1. */
   readonly names?: { readonly machines: readonly string[]; readonly keys: readonly string[] };
@@ -264,7 +306,7 @@ export interface SmallWorld {
 
 /** A trace event whose data format only the system knows. */
 export interface SystemEvent {
-  /** A frame as `describeFrame` returns it, or a journal entry. */
+  /** Whether `data` is a message, in the form that `describeFrame` returns, or a journal entry. */
   readonly kind: "message" | "journal";
   readonly data: unknown;
 }
@@ -290,7 +332,10 @@ export interface SystemMachines {
   readonly clients: string;
   /** The machines of each program that has several instances. */
   readonly replicas?: readonly (readonly string[])[];
-  /** The machine that `scale-out` adds to the first service. Set only if no program has several instances. */
+  /**
+   * The machine that the `scale-out` scenario adds as a second instance of the first service. Set only if no program has several
+   * instances.
+   */
   readonly addedInstance?: string | undefined;
   /** The clock drift that shipped scenarios apply, in parts per million. Default: each scenario's own value. */
   readonly clockDriftPpm?: number | undefined;

@@ -41,7 +41,7 @@ export const mildestChooser: Chooser = { quantile: () => 0 };
 /** Reports which of the plan's overridden choices the run applied. */
 export interface HandSetChoices {
   readonly appliedCount: number;
-  /** The identities that the run never asked for, in the given order. */
+  /** The identities of the overridden choices that the run never made, in the order in which the plan lists them. */
   readonly notApplied: readonly string[];
 }
 

@@ -1,4 +1,7 @@
-/** Remembers the system and invariants of each outcome, which is plain data. They decide whether its violations are failures. */
+/**
+ * Remembers which system and invariants produced each run's outcome, since the outcome itself is plain data. They are needed to
+ * decide whether its violations are failures.
+ */
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { RunOptions } from "../run/run-options.ts";
@@ -6,7 +9,10 @@ import type { Registry } from "./registry.ts";
 
 type Subject = Pick<RunOptions, "system" | "invariants">;
 
-/** Keyed by the record, which a shallow copy of the outcome shares. */
+/**
+ * The system and invariants of each run. The key is the run's record rather than its outcome, because shallow copies of an
+ * outcome share the record.
+ */
 const subjects = new WeakMap<RunRecord, Subject>();
 
 export function noteSubject(outcome: Outcome, { system, invariants }: Subject): Outcome {

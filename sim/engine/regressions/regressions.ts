@@ -40,8 +40,8 @@ export function toRegression(
 const VARIATIONS = 100;
 
 /**
- * The fields that later runs need to distinguish a fixed bug from a missed one. Programs get no variations: a run takes about a
- * second.
+ * Returns the regression fields with which later runs tell a fixed bug from one that was merely not triggered. Plans that run
+ * whole programs get no `variations` (extra runs), because each run takes about a second.
  */
 export function retestFields(
   plan: Plan,
@@ -62,7 +62,7 @@ export interface RegressionResult {
   /** The result in words, to be printed after the regression's name. */
   readonly summary: string;
   readonly violation: Violation | null;
-  /** The choices that the plan sets and the run never made, because the code has changed since. */
+  /** The random choices that the plan overrides but the run never made, because the code has changed since the plan was saved. */
   readonly notApplied: readonly string[];
   readonly appliedCount: number;
   /** One phrase for each fault or operation of the plan that no longer takes place. */

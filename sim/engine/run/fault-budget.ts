@@ -59,7 +59,10 @@ export class FaultBudget {
       this.chargedUntilMs.set(id, Math.max(untilMs, this.chargedUntilMs.get(id) ?? -Infinity));
   }
 
-  /** The machines that have discarded their own data, because the other members had declared them dead. */
+  /**
+   * The machines that have discarded their own data to rejoin empty, because the other members had concluded that they were
+   * permanently dead.
+   */
   startingOver(): string[] {
     const { plan, nodeOf } = this.run;
     return plan.cluster.machines.filter((id) => nodeOf(id)?.isStartingOver?.() === true);
@@ -90,19 +93,24 @@ export class FaultBudget {
     if (this.faults === undefined || this.exceededAtMs !== undefined) return;
     const nowMs = this.run.nowMs();
     this.membersAtLastCrash = this.members() ?? undefined;
-    // Check for recoveries before charging this machine: once it is down, it can no longer report that it had caught up.
+    // Find out which machines still lack data before counting this crash. Once this machine is down, it can no longer report that
+    // it had caught up.
     const others = this.lacking().filter((id) => id !== machine && !this.isOutside(id));
     const destroysData = (fault: Fault): boolean =>
       fault.startMs <= nowMs && nowMs <= fault.endMs && this.victimsOf(fault).includes(machine);
     if (this.isOutside(machine) || (this.isDurable && !this.faults().some(destroysData))) return;
     this.charge([machine]);
-    // Exceeding the budget waives checks, so a running machine that never reports its recovery counts only for a limited time.
+    // Some checks are skipped once the fault budget is exceeded. So after a period without faults, stop counting running machines
+    // that have never reported their recovery.
     const isCalm = hasBeenCalm(this.faults(), nowMs);
     const counted = others.filter((id) => !isCalm || this.run.nodeOf(id) === undefined);
     if (counted.length >= minorityOf(this.run.plan.cluster.replication)) this.exceededAtMs = nowMs;
   }
 
-  /** Returns the plan with `overBudget` corrected to the time at which the counted crashes exceeded the budget, if they did. */
+  /**
+   * Returns the plan with `overBudget` corrected to the time at which the run's actual crashes exceeded the fault budget, if they
+   * did.
+   */
   settled(plan: Plan): Plan {
     if (this.faults === undefined) return plan;
     const { overBudget: { clocksFromMs } = {}, ...others } = plan;
@@ -120,9 +128,9 @@ export class FaultBudget {
 }
 
 /**
- * Whether the plan's `overBudget` may be too early, because it counts machines that are no longer members when they crash. Only
- * the run shows when a membership change is complete. With discovery the plan's estimate is kept, because the operator also
- * destroys machines, which no fault records.
+ * Whether the plan's `overBudget` time may be too early, because it counts machines that are no longer members when they crash.
+ * Only the run shows when a membership change is complete. If the nodes discover each other, the plan's estimate is kept, because
+ * the simulated operator then also destroys machines, which no fault records.
  */
 export function mayOverestimateLoss(plan: Plan): boolean {
   const isUsualBudget = plan.forgettingMax === undefined;

@@ -1,6 +1,7 @@
 /**
- * The last step of shrinking. The search leaves no slack: a plan may end 1 ms after the wrong read, and a fault may wait only 1 ms for
- * its step. This step lets the operations finish, and ties faults and operations to events, so that slower code still meets them.
+ * The last step of shrinking. Earlier steps leave no spare time: a plan may end 1 ms after the wrong read, and a fault may wait
+ * only 1 ms for its trigger. This step lets the operations finish, and ties faults and operations to events, so that the plan
+ * still reproduces the failure if the code gets slower.
  */
 import type { Operation } from "../contract/history.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
@@ -19,9 +20,9 @@ import { withTimeToFinish } from "./time-to-finish.ts";
 const PARTS_MAX = 100;
 
 /**
- * Anchors the plan to events, keeping each change only if the plan still fails in the same way.
- *
- * @param hasTime false to only let the operations finish, which takes one run at most
+ * Makes the plan's faults and operations wait for events instead of fixed times. Each change is kept only if the plan still fails
+ * in the same way.
+ * @param hasTime if false, the plan is only extended so that its operations can finish, which takes at most one run
  */
 export async function anchorToEvents(
   attempts: Attempts,
@@ -33,8 +34,8 @@ export async function anchorToEvents(
   if (!hasTime || operations.length + faults.length > PARTS_MAX || measurement !== undefined) return;
   for (const target of new Set(faults.filter(isLoss).map((fault) => fault.target)))
     await attempts.attempt(withLastingLoss(attempts.plan, target));
-  // Try each operation without its think time. A `term` fault skips an operation if the term moves on while the client is still
-  // waiting to send it.
+  // Try each operation without the client's pause before it. A `term` fault skips an operation if the leader's term moves to its
+  // next stage while the client is still pausing.
   for (const { id } of attempts.violation.operations) {
     const prompt = attempts.plan.operations.map((each) =>
       each.id === id && each.during ? without(each, "afterMs") : each,
@@ -74,7 +75,10 @@ function lastSuccess(history: readonly Operation[], untilUs: number): Operation 
     .sort((a, b) => b.returnUs - a.returnUs)[0];
 }
 
-/** If a crash follows a client response within this time, the failure probably needs it to precede a sync or a message. */
+/**
+ * A crash within this time after a response to a client is tied to that response, because the failure probably requires the crash
+ * to come before the next disk sync or message.
+ */
 const SOON_US = 20_000;
 
 /** Replaces each crash that comes just after a client response by a crash that is triggered by that response. */
@@ -106,8 +110,8 @@ function withPatientFaults({ plan, record }: Outcome, healMs: number): Plan {
     if (fault.kind !== "aimed" || hit === undefined || fault.persists || !isNamed(fault.target)) return fault;
     const lastsMs = Math.min(fault.lastsMs, wholeMicros(fault.endMs - hit.atUs / 1000));
     const patient = { ...fault, endMs: healMs, lastsMs };
-    // Count client responses from the start of the run, because their number, unlike that of messages, does not depend on the
-    // code's speed.
+    // If the trigger is a response to a client, count those responses from the start of the run. Their number does not depend on
+    // the code's speed, whereas the number of messages does.
     const results = steps.find(({ name }) => name === fault.target && name.endsWith(CLIENT_RESULT));
     if (results === undefined) return patient;
     return { ...patient, startMs: 0, number: results.timesUs.indexOf(hit.atUs) + hit.number };
@@ -126,8 +130,8 @@ function withPatientFaults({ plan, record }: Outcome, healMs: number): Plan {
 function withOperationsInOrder({ plan, record: { history } }: Outcome): Plan {
   const timedIds = new Set(plan.operations.flatMap(({ id, during }) => (during === undefined ? id : [])));
   const timed = history.filter(({ id }) => timedIds.has(id));
-  // Pauses between operations are kept only if all faults are triggered by steps. A fault at a fixed time does not move with
-  // slower code, so operations must then move as little as possible.
+  // Keep the pauses between operations only if every fault is triggered by a protocol step. A fault at a fixed time does not
+  // shift when the code gets slower, so the operations must then shift as little as possible.
   const keepsPauses = plan.faults.every(({ kind, when }) => kind === "aimed" || when !== undefined);
   const operations = plan.operations.map((operation): PlanOperation => {
     const { callUs = 0 } = timed.find(({ id }) => id === operation.id) ?? {};

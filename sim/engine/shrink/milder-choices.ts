@@ -7,7 +7,10 @@ import { type Registry, optionsFor } from "../registry/registry.ts";
 import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
 
-/** With more choices, finding the few that matter takes too long, and nobody would read the list. */
+/**
+ * The choices of a run are not minimized if there are more than this many. Finding the few that matter would take too long, and
+ * nobody would read the list.
+ */
 const CHOICES_MAX = 20_000;
 
 /**
@@ -71,7 +74,7 @@ export async function choicesOf(plan: Plan, registry: Registry): Promise<Explici
   return [...taken];
 }
 
-/** Round quantiles below the given one, in ascending order. */
+/** Returns the round numbers, such as 0.5 and 0.9, that are below `quantile`, in ascending order. */
 function roundQuantiles(quantile: number): number[] {
   const rounded = [0.5, 0.9, 0.95, 0.99, 0.999, ...[10, 100, 1000].map((n) => Math.floor(quantile * n) / n)];
   return [...new Set(rounded)].filter((each) => each < quantile).sort((a, b) => a - b);

@@ -49,7 +49,10 @@ function partCount({ operations, faults, changes = [], choices = {} }: Plan): nu
   return operations.length + faults.length + changes.length + Object.keys(choices).length;
 }
 
-/** Ends the fault phase one or four deadlines after its last event. Timers and polling make idle time as expensive as busy time. */
+/**
+ * Tries to end the fault phase soon after its last event, allowing first one and then four operation deadlines. This saves time,
+ * because timers and polling make idle periods as expensive to simulate as busy ones.
+ */
 async function healEarly(attempts: Attempts): Promise<void> {
   const { plan } = attempts;
   const lastMs = momentsOf(plan).findLast((ms) => ms < plan.phases.healMs) ?? 0;
@@ -67,7 +70,10 @@ function rankedBy<T>(items: readonly T[], rank: (item: T) => number): T[] {
   return items.toSorted((a, b) => rank(a) - rank(b));
 }
 
-/** The factor by which a part's distance from the counterexample grows if it is later, on another machine, or on another key. */
+/**
+ * Operations and faults are ranked by their distance in time from the counterexample. This factor increases the distance of those
+ * that come later, or concern another machine or key, since they are less likely to matter.
+ */
 const UNLIKELY = 4;
 
 /** The distance of a period from the nearest operation of the counterexample, or from time zero if that has no operations. */
@@ -167,7 +173,10 @@ async function keepNearFaults(attempts: Attempts): Promise<void> {
   await keepLikely(ranked, (kept) => attempts.attempt(withFaults(plan, among(plan.faults, kept))));
 }
 
-/** Only this many choices are considered. Finding others would take hundreds of runs, so the plan then keeps its seed. */
+/**
+ * The search considers only this many random choices. Finding others would take hundreds of runs, so if these are not enough, the
+ * plan keeps taking its choices from its seed.
+ */
 const CHOICES_MAX = 32;
 
 /**

@@ -4,8 +4,8 @@ import { isTerm } from "../world/faults/term.ts";
 
 /**
  * Extends the plan so that the last operation gets its whole deadline, even after waiting a whole deadline for the previous one.
- * Each leader term gets time for a stalled election plus one deadline. Returns the same plan if it is long enough, or has
- * `progress`.
+ * Each `term` fault gets time for a stalled election plus one deadline. Returns the plan unchanged if it is long enough, or has a
+ * `progress` field.
  */
 export function withTimeToFinish(plan: Plan): Plan {
   if (plan.progress !== undefined) return plan;

@@ -14,7 +14,10 @@ export class Secrets {
   /** Another set of secrets whose values are hidden too. */
   base: Secrets | undefined;
   readonly values = new Set<string>();
-  /** For each machine file, a function that replaces the row values of its copied databases with pseudonyms. */
+  /**
+   * For each file that defines simulated machines, a function that replaces values from the rows of its copied databases with
+   * pseudonyms.
+   */
   readonly pseudonymizers = new Map<string, (text: string) => string>();
   private readonly names = new Set<string>();
   private search = new SecretSearch();
@@ -60,7 +63,7 @@ export class Secrets {
     if (!this.areShown) mapLeaves(data, (text, name, secrecy) => void this.learn(text, name, secrecy));
   }
 
-  /** Notes the secrets in a text, and returns it without them and without those noted before. */
+  /** Registers the secrets found in a text, and returns the text with all known secrets hidden. */
   hide(text: string): string {
     return this.hideIn(text);
   }
@@ -175,7 +178,10 @@ function hidden(text: string, spans: readonly Span[]): string {
   return shown + text.slice(done);
 }
 
-/** Smaller numbers are hidden only next to a name such as `password`. */
+/**
+ * Numbers of at least this size may be secrets wherever they appear. Smaller numbers are hidden only in a field with a name such
+ * as `password`.
+ */
 const NUMBER_MIN = 1e9;
 
 /** Copies data, passing each string, key and large number through `change`. A result of undefined keeps the original. */

@@ -14,8 +14,8 @@ import { teeSinks } from "./recording.ts";
 import { createTraceHash } from "./trace-hash.ts";
 
 /**
- * Runs a plan twice and compares the runs. This finds causes of nondeterminism that the tripwire cannot
- * detect, such as a random function that was stored before the run, or a counter that outlives it.
+ * Runs a plan twice and compares the runs. This finds nondeterminism that the checks during a single run cannot detect, such as a
+ * reference to a random function that was saved before the run, or a counter that outlives the run.
  */
 
 /** How a run ended: with an outcome or with an error. */

@@ -48,7 +48,10 @@ export class CallRecording implements CallSink {
   }
 }
 
-/** A system of programs can load a `CallReporter`. The engine only passes it on to reports. */
+/**
+ * A system that may be able to load a `CallReporter`, as systems that run whole programs do. The engine does not use the
+ * reporter, and only passes it on to the report code.
+ */
 export type ReportingSystem<Reporter = object> = System & {
   readonly loadReporter?: (() => Promise<Reporter>) | undefined;
 };

@@ -25,7 +25,10 @@ export class SeenStates {
   private lows = new Int32Array(1024);
   private constraints = new Uint16Array(1024);
 
-  /** Returns false if the fingerprint was there already, with all of these constraints or more. */
+  /**
+   * Adds a fingerprint with the constraint mask `bits`. Returns false, and adds nothing, if it is already stored with a mask that
+   * includes all of those bits.
+   */
   add(high: number, anyLow: number, bits: number): boolean {
     const { highs, lows, constraints } = this;
     const low = anyLow === 0 ? 1 : anyLow;

@@ -87,7 +87,10 @@ function transitionAt({ state, inputs, chosen }: Place, transitions: Transitions
   return transitions.find(state.machines[input.to] as MachineState, input);
 }
 
-/** Names the steps of a path. Among equal inputs the oldest arrives first, so that disk requests and resets keep their order. */
+/**
+ * Names the steps of a path. If several identical inputs are in flight, the oldest is taken to arrive first, so that disk
+ * requests and resets keep their order.
+ */
 function namesOf(path: readonly Place[], transitions: Transitions): StepName[] {
   const underWay: { readonly input: MachineInput; readonly name: StepName }[] = [];
   return path.map((place, at) => {

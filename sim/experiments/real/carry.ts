@@ -4,7 +4,7 @@ import type { Socket } from "../../engine/world/sockets/port.ts";
 /** Runs a function as an event of the simulation, in reaction to something that happened in a real process. */
 export type RunAsEvent = (work: () => void) => void;
 
-/** Observes the bytes of one connection, as the machine of the process sees them. */
+/** Observes the bytes that a real process sends and receives on one connection. */
 export interface MessageTap {
   sent(bytes: Uint8Array): void;
   received(bytes: Uint8Array): void;

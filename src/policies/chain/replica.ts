@@ -142,7 +142,8 @@ class ChainReplica implements Replica {
     const { hooks, self, membership, store, rpc, messages } = this.kit;
     hooks.crashpoint(write.origin === self ? "after-own-store" : "before-confirm");
     const chain = chainOf(membership, key);
-    // A write visits every replica in order, so that only the tail acknowledges it, and only once all have stored it.
+    // Assert that this node is the next replica in the chain. A write must visit every replica in order, so that only the tail
+    // acknowledges it, once all have stored it.
     const isInOrder = this.kit.failStop.holds(
       chain[write.passed.length] === self,
       () =>

@@ -12,7 +12,7 @@ import { type RoundReply, type Body, failInvariant, type GroupKit, Round } from 
 
 export interface AppendsOwner {
   readonly header: () => Body;
-  /** Calls back if this node has stored the records. */
+  /** Stores the records on this node, and calls `done` only if that succeeds. */
   readonly persist: (records: readonly CacheRecord[], done: () => void) => void;
   readonly onResponse: (from: string, response: RoundReply) => void;
   readonly onCommit: (records: readonly CacheRecord[], round: Round) => void;
@@ -44,11 +44,14 @@ export class Appends {
     this.owner = owner;
   }
 
-  /** Calls back when a batch that is sent after this call has committed, and all before it. */
+  /**
+   * Adds the record, if any, to a batch that has not been sent yet. Calls `done` once that batch and all earlier ones have
+   * committed.
+   */
   add(record: CacheRecord | null, done: (() => void) | null): void {
     const characters = record === null ? 0 : charactersOf(record);
-    // Only an ordinary batch may exceed the size limit with its last record. A transaction entry may not, because it can take
-    // twice the bytes of its records.
+    // An ordinary batch needs only one free character, because its last record may exceed the size limit. A transaction entry
+    // needs space for the whole record, because it can take twice the bytes of its records.
     const needed = this.unsent.at(-1)?.entry === "none" ? 1 : characters;
     const batch = this.batchWithSpaceFor(this.isFillingEntry ? -Infinity : needed);
     if (done !== null) batch.waiting.push(done);
@@ -57,7 +60,7 @@ export class Appends {
     batch.characters += characters;
   }
 
-  /** Puts the records that the callback adds into one entry, which takes effect atomically. */
+  /** Puts all records that `add` appends into one entry of the replicated log, so that they take effect atomically. */
   inOneEntry(characters: number, entry: "new" | "repeated", add: () => void): void {
     const batch = this.batchWithSpaceFor(characters);
     if (batch.entry === "none") {
@@ -158,7 +161,8 @@ export class Appends {
         this.group.pace.end("entry");
       }
       this.owner.onCommit(first.batch.records, first.round);
-      // Empty the list of callbacks, because the round stays open for a while and would keep their commands in memory.
+      // `splice` empties the list of callbacks, because the batch stays referenced for a while and would otherwise keep their
+      // commands in memory.
       for (const done of first.batch.waiting.splice(0)) done();
     }
     this.schedule();

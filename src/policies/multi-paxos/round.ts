@@ -22,7 +22,10 @@ export interface GroupKit {
   readonly commits: Commits;
   /** How long after an append a follower refuses to elect another leader. 0 if leases are off. */
   readonly leaseMs: number;
-  /** The peers that take no entries, as far as this node knows: they run an earlier release, or the cluster is about to grow. */
+  /**
+   * The peers that, as far as this node knows, do not accept transaction entries in their log. Either they run an earlier
+   * release, or the cluster is about to grow.
+   */
   readonly withoutLog: Set<string>;
   /** The peers whose last response to this node said that their disk is full. */
   readonly fullDisks: Set<string>;

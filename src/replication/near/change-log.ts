@@ -29,7 +29,7 @@ export interface ChangeLog {
 
 /** The limit on key characters in each of the log's two segments. */
 const CHARACTERS_MAX = 4_000_000;
-/** A response may hold this many key characters, however low the value size limit is. */
+/** The keys in one response may always total this many characters, even if the limit on the size of values is lower. */
 const ANSWERED_CHARACTERS_MIN = 8192;
 /** An empty response is sent after this time, because a follower takes silence for a failure. */
 const HOLD_MS = 1000;

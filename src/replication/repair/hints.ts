@@ -10,15 +10,12 @@ import {
 } from "./background.ts";
 import { IN_FLIGHT } from "../../base/in-flight.ts";
 
-/**
- * A hint is a write that is kept for a replica that missed it. A reachable replica should accept at least one within this many
- * rounds.
- */
+/** A reachable replica should accept at least one hint (a write kept for a replica that missed it) within this many repair rounds. */
 const LONG_ROUNDS = 3;
 
 /** A value with more characters than this may take longer than one round to transfer. */
 const LONG_VALUE = 65_536;
-/** The slowest transfer rate at which a peer still counts as reachable. */
+/** The slowest transfer rate that is expected of a reachable peer. It determines how long a large hint may still be in transit. */
 const CHARACTERS_PER_MS_MIN = 16;
 
 export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
@@ -114,7 +111,7 @@ class HintRound implements PendingCall {
   }
 
   onReset(peer: string): void {
-    // The next round checks whether the peer is back.
+    // Treat the peer as unreachable for the rest of this round. The next round checks whether it is back.
     this.gone.add(peer);
   }
 

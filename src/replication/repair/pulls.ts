@@ -2,7 +2,7 @@ import { PullSession } from "./pull.ts";
 import { oldestOf } from "../../base/in-flight.ts";
 import type { PullHost } from "./pull-host.ts";
 
-/** Manages a node's pulls. There is at most one for each peer. */
+/** Manages a node's pulls, which are sessions that copy records from a peer. There is at most one for each peer. */
 export interface Pulls {
   /** Starts a pull if none is running, and resends its request if it has made no progress. */
   urge(peer: string): void;
@@ -11,7 +11,10 @@ export interface Pulls {
    * @param isAgain whether to resend the request of a running pull
    */
   begin(peer: string, isAgain: boolean): void;
-  /** Starts a new pull, and calls back once everything that the peer held at that time is stored. */
+  /**
+   * Starts copying the peer's records from the beginning, and calls `onEnd` once everything that the peer held at that time is
+   * stored on this node.
+   */
   beginAnew(peer: string, onEnd: () => void): void;
   /**
    * Resends stalled pulls, and ends those whose peer is gone. Call it periodically once the node has caught up, because nothing
@@ -32,7 +35,7 @@ export function createPulls(host: PullHost): Pulls {
   function start(peer: string): void {
     sessions.get(peer)?.end();
     const session = new PullSession(host, peer, () => {
-      // If a record could not be stored, the callers keep waiting and retry.
+      // Notify the waiting callers only if every record was stored. Otherwise they keep waiting, and retry.
       if (session.isWhole) {
         for (const onEnd of awaited.get(peer) ?? []) onEnd();
         awaited.delete(peer);
@@ -43,7 +46,7 @@ export function createPulls(host: PullHost): Pulls {
     session.send();
   }
 
-  /** Repeats the pulls from peers that have restarted since, without waiting for the next repair round. */
+  /** Copies records again from each peer that has restarted since they were last copied, without waiting for the next repair round. */
   function askAgain(): void {
     for (const peer of host.catchUp.outdated()) if (sessions.get(peer)?.isOver !== false) start(peer);
   }
@@ -54,7 +57,8 @@ export function createPulls(host: PullHost): Pulls {
       const session = sessions.get(peer);
       if (session === undefined || session.isOver || !session.isWhole) start(peer);
       else if (session.hasProgressed) session.hasProgressed = false;
-      // Resend rather than restart, because under load one page may take longer than two calls of `urge`.
+      // Resend the request rather than restart the pull, because under load one page may take longer than two intervals between
+      // calls of `urge`.
       else if (!session.isTakingOver) session.send();
     },
     beginAnew(peer, onEnd) {

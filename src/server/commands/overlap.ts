@@ -83,7 +83,8 @@ export function createOverlapOf(
     if (key !== null) {
       const cost = costOf(keysIn(key, words), words);
       if (key.kind === "write") return { kind: "write", cost, isBatched: true };
-      // Count the stored value's size, because a batch produces all its replies at once even if the client is not reading.
+      // Add the stored value's size to the command's cost, because a batch produces all its replies at once, even if the client
+      // is not reading them.
       const length = isAlone ? 0 : (host.replica?.lengthOf(keyOf(words[1] ?? "")) ?? 0);
       return { kind: "read", cost: cost + Math.floor(length / LENGTH_PER_KEY), isBatched: true };
     }
@@ -110,7 +111,7 @@ export function createOverlapOf(
     const { tracker, transaction, watched } = client;
     const { key, name, plain } = command;
     const isRead = key !== null && key.kind !== "write";
-    // The invalidation for a client's own write must come right after the reply.
+    // With client-side tracking on, a write must run alone, because its invalidation message must come right after its reply.
     if (tracker !== null && !isRead) return EXCLUSIVE;
     if (transaction !== null && plain?.isImmediate !== true) return LOCAL;
     if (key !== null) {

@@ -55,7 +55,10 @@ export class Tracking {
   private readonly listeners = new Set<Client>();
   /** The keys that the running command of each broadcast client has changed. */
   private readonly written = new Map<Client, Text[]>();
-  /** The clients that will soon be told to discard everything, each with whether to do so even if it has no tracked keys. */
+  /**
+   * The clients that will soon be told to discard everything that they have cached. The value is true if the client must be told
+   * even when it has no tracked keys.
+   */
   private readonly flushed = new Map<Client, boolean>();
   private following: Promise<() => void> | null = null;
   /** The changes not yet sent to the broadcast clients. */
@@ -139,7 +142,8 @@ export class Tracking {
     this.invalidateAll(client, false);
     this.invalidateEverybody(true);
     for (const { id } of cache.members().members) {
-      // Errors are ignored, because a node that misses this request still learns of the deleted keys.
+      // Tell the other nodes about the flush. Errors are ignored, because a node that misses this request still learns of the
+      // deleted keys.
       if (id !== cache.self) void cache.ask(id, FLUSHED, null).catch(() => {});
     }
   }

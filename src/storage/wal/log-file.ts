@@ -133,7 +133,7 @@ export class LogFile {
     return new DiskError(code, `${this.path}: ${reason}`, { cause: error });
   }
 
-  // Opening and closing.
+  // The following methods open and close the log file.
 
   async opened(): Promise<OpenFile> {
     if (this.file !== null) return this.file;
@@ -208,11 +208,11 @@ export class LogFile {
     return `${path} was ${change} while the node was running`;
   }
 
-  // Replacing the file.
+  // The following methods replace the log file.
 
   async replace(parts: Iterable<Uint8Array>): Promise<void> {
     if (this.wasChangedOutside) {
-      // The reserve and the lock may be gone too, so create both again.
+      // The lock and the file that reserves disk space may have been removed too, so create both again.
       this.wasChangedOutside = false;
       this.spare = new ReservedSpace(this.computer, join(this.folder, "spare"));
       const held = this.lock;
@@ -259,7 +259,7 @@ export class LogFile {
     await fresh.close();
     await this.computer.rm(this.freshPath, { force: true });
     await this.spare.restore();
-    // On a disk that filled up without a reserve, the last free bytes are saved for deletions.
+    // If the disk filled up before any space was reserved, reserve its last free bytes so that deletions can still be logged.
     await this.spare.growTo(BASE_BYTES);
     await this.spare.claim();
   }

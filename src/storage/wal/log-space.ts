@@ -8,7 +8,10 @@ export interface LiveSize {
 
 /** A log is compacted when it exceeds this many times its last compacted size, plus the slack. */
 const GROWTH_MAX = 2;
-/** When space is short, a compaction is worthwhile once the log has grown, or the live data has shrunk, by this share. */
+/**
+ * When disk space is short, a compaction is worthwhile once the log has grown, or the live data has shrunk, by this fraction of
+ * its size at the last compaction.
+ */
 const CHANGE_MIN = 1 / 16;
 /** The assumed size of an entry besides its key and value, until a rewrite of at least `recordsMin` records has measured it. */
 const OVERHEAD = { bytes: 64, recordsMin: 16 };
@@ -19,7 +22,10 @@ const OVERHEAD = { bytes: 64, recordsMin: 16 };
 const RESERVE = { factor: 1.25, growsAt: 1.125, smallBytes: 16_384 };
 /** After a compaction, pause this many times its duration, so that compactions on a full disk take about a tenth of the time. */
 const PAUSE_FACTOR = 10;
-/** The pause after a failure ends early when the live data has shrunk to this share. */
+/**
+ * After a failed compaction, the pause before the next attempt ends early if the live data shrinks below this fraction of its
+ * size at the failure.
+ */
 const PAUSE_ENDS_AT = 1 / 4;
 
 export class LogSpace {
@@ -30,8 +36,8 @@ export class LogSpace {
   private writtenBytes = 0;
   private overheadBytes = OVERHEAD.bytes;
   /**
-   * The estimated size of the live data at the last successful rewrite. The next two fields hold it for the last attempt and the
-   * last reservation.
+   * The estimated size of the live data at the last successful rewrite of the log. The next two fields hold the same estimate at
+   * the last attempted rewrite, and at the last reservation of disk space.
    */
   private liveAtRewrite = 0;
   private liveAtAttempt = 0;
@@ -62,7 +68,7 @@ export class LogSpace {
     );
   }
 
-  /** Whether a compaction may free enough to be worth its cost, given that space is short. */
+  /** Whether compacting the log may free enough disk space to be worth its cost. This applies when disk space is short. */
   mayReclaim(live: LiveSize, nowMs: number): boolean {
     if (this.isPaused(live, nowMs)) return false;
     if (this.hasFailed || this.bytes > this.writtenBytes * (1 + CHANGE_MIN)) return true;

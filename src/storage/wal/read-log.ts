@@ -30,9 +30,12 @@ export interface FoundLog {
   readonly status: "none" | "whole" | "damaged";
   /** The last readable node state in the log, or null if there is none. */
   readonly life: IncarnationState | null;
-  /** The newest record of each key, with votes marked. Among records of the same version, the last one in the log wins. */
+  /**
+   * The newest record of each key, with a mark on those that this node voted for. Among records of the same version, the last one
+   * in the log wins.
+   */
   readonly records: RecordMap;
-  /** The keys whose records are marked as voted for. Reading this takes O(records). */
+  /** The keys whose stored record this node has voted for. Reading this property takes O(records). */
   readonly votes: ReadonlySet<string>;
   /** The policy's durable log, if it has one. */
   readonly policyEntries?: PolicyEntries;
@@ -40,7 +43,7 @@ export interface FoundLog {
   readonly droppedBytes: number;
   /** The file offset after the last valid entry, if any bytes were dropped. */
   readonly droppedAt?: number;
-  /** Whether the log contains patches, which earlier releases cannot read. */
+  /** Whether the log stores any value as a patch to an earlier value. Earlier releases cannot read such entries. */
   readonly hasPatches?: boolean;
   /** True if the only damage is a torn, unsynced append from a power cut, so that the records are up to date. */
   readonly isTorn?: boolean;
@@ -53,7 +56,10 @@ export interface FoundLog {
 const SECTOR_BYTES = 512;
 const NO_BYTES = new Uint8Array(0);
 
-/** A shared getter for `FoundLog.votes`. One in an object literal would keep the node alive until V8's next full collection. */
+/**
+ * The getter for `FoundLog.votes`, shared by all instances. A getter defined in an object literal would keep the node in memory
+ * until V8's next full garbage collection.
+ */
 const VOTES: PropertyDescriptor = {
   enumerable: true,
   configurable: true,
@@ -116,7 +122,7 @@ class LogReplay {
       try {
         piece = await disk.read(this.offset, bytesPerRead);
       } catch (error) {
-        // This must not count as damage, or the caller would overwrite a log that may be intact.
+        // A file that cannot be opened must not count as damaged, or the caller would overwrite a log that may be intact.
         if (error instanceof UnopenedError) throw error;
         return this.result("damaged", rest.length, error instanceof Error ? error.message : String(error));
       }
@@ -229,7 +235,7 @@ export function withoutOutdated(found: FoundLog): FoundLog {
   if (status !== "damaged" || isTorn === true) return found;
   return {
     status,
-    // Later writes must not get the versions of the dropped records again.
+    // Remember the highest version counter of the dropped records, so that later writes do not reuse their versions.
     life: life && { ...life, forgotten: Math.max(life.forgotten, records.counterMax) },
     records: records.emptied(),
     votes: new Set(),

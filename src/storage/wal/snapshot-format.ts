@@ -18,7 +18,10 @@ export interface SnapshotEntry {
   /** The wall time in milliseconds at which the value expires, including its stale period. */
   readonly untilMs: number;
   readonly staleMs?: number | undefined;
-  /** Maps each tag to the name of its generation. A plain list means that none of the tags was ever deleted. */
+  /**
+   * Maps each of the value's tags to the name of the tag's generation, which changes when the tag is deleted. A plain list means
+   * that none of the tags was ever deleted.
+   */
   readonly tags?: Tags | readonly string[] | undefined;
 }
 

@@ -22,7 +22,10 @@ import type { Outgoing } from "./outgoing.ts";
 
 export interface LongValueOptions {
   readonly clock: Pick<Clock, "now">;
-  /** The limit on the total length of all keys' latest values. Earlier values may take half as much again. */
+  /**
+   * The limit on the total length, in characters, of the latest values of all keys. Earlier values have a separate limit that is
+   * half as large.
+   */
   readonly charactersMax: number;
   readonly retryMs: number;
   readonly heldMsMax: number;
@@ -77,9 +80,12 @@ export class LongValues {
   private readonly options: LongValueOptions;
   /** The latest long value of each key. These are mostly the same string objects that the store holds. */
   private readonly latest: RecentValues<KnownValue>;
-  /** The values that a patch has recently replaced, keyed by `nameOf`. */
+  /** Earlier long values that a patch has recently replaced, keyed by `nameOf`. */
   private readonly earlier: RecentValues<KnownValue>;
-  /** The incarnation in which each peer has shown that it understands references. Earlier releases reject them as malformed. */
+  /**
+   * For each peer, the incarnation in which it has shown that it understands references to long values. Earlier releases reject
+   * such references as malformed.
+   */
   private readonly readers = new Map<string, number>();
   private held: HeldMessage[] = [];
   /**
@@ -99,7 +105,8 @@ export class LongValues {
   /** Returns the message for this peer, with long values replaced by references or patches where possible. */
   shorten(to: string, outgoing: Outgoing): Outgoing {
     if (this.readers.get(to) !== this.host.latestOf(to)) return outgoing;
-    // Repair may use the values that are already cached, but must not fill the cache with all others.
+    // Repair messages may refer to long values that are already in `latest`, but must not add other keys' values, which would
+    // fill it.
     const isRepair = outgoing.message.type === "pull-reply";
     let form = "";
     const message = withRecords(outgoing.message, (record) => {

@@ -88,7 +88,7 @@ export async function loseWrites(fuzzCall: FuzzCall): Promise<void> {
     const led = new Set<string>();
     for (const key of KEYS) {
       for (let time = pick(3); time >= 0; time--) {
-        // Within 1 ms, a write succeeds only if this node is the key's primary.
+        // With a deadline of 1 ms, the write succeeds only if this node is the key's primary.
         const { error } = await endOf(first.set(key, "lost", TTL_MS, { deadlineMs: 1 }));
         if (error !== null) break;
         led.add(key);

@@ -35,7 +35,8 @@ export function checkConcurrentLoads(pick: RandomInt): Promise<string | null> {
     await pass(1);
     const countHolders = (): number => caches.filter((cache) => hasRecord(cache, OTHER)).length;
     const [early, late] = shuffled(pick, caches) as [Cache, Cache];
-    // The time at which the tombstone is purged is unknown, so each step starts loading a new key. Only the last key is checked.
+    // The first load must start just before the tombstone is purged, but that time is unknown. So each step starts loading a new
+    // key, and only the last key is checked.
     let [key, ends] = ["", [] as (() => Promise<unknown>)[]];
     for (let step = 0; countHolders() > 0; step++) {
       must(step < STEPS_MAX, "the owners kept a deleted key long after its grace");

@@ -24,7 +24,8 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
     gate.rule = (_from, _to, message) => carries(message, "new");
     await endOf(named(caches, holder).set(key, "new", 60_000, { deadlineMs: 10 }));
     gate.release(holder);
-    // If one response is prompt and the other is lost, the membership changes during the read's first phase instead of after it.
+    // In half of the runs, let one response arrive at once while the other is lost. The membership then changes during the read's
+    // first phase instead of after it.
     const prompt = pick(2) === 0 ? holder : null;
     gate.rule = (from, to, message) =>
       to === reader ? from !== prompt : to !== holder && carries(message, "new");
@@ -37,8 +38,8 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
       NODES.filter((node) => node !== reader),
     );
     await named(caches, second).changeMembers({ add, remove: [holder] });
-    // The responses are still held back. Wait until the reader retries, so that a rejection with the new members queues behind
-    // them.
+    // The responses to the reader are still held back. Wait until it retries, so that a rejection that names the new members is
+    // queued behind those responses.
     await pass(400);
     const replicas = createPlacement({ nodes: [second, third, ...add] }).ownersOf(key);
     // Deliver the write-back only to the first replica that it is sent to.
@@ -102,7 +103,8 @@ export function checkLoneMember(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     const cache = named(caches, lone);
     await Promise.all(keys.map((key) => cache.set(key, "old")));
-    // Stall the change either before or after the keys move.
+    // Stall the membership change either before or after the keys move to their new replicas, by holding back one type of
+    // message.
     const held = oneOf(pick, ["pull-reply", "configuration"]);
     gate.rule = (_from, _to, { type }) => type === held;
     const changing = endOf(cache.changeMembers(grows ? { add: others } : { drain: others }));

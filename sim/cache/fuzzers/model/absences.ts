@@ -33,7 +33,7 @@ async function changeAll(session: Session, draw: Draw): Promise<void> {
 export async function absence(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;
   await recover(session);
-  // Favour non-members, which own no keys and so hold only near copies.
+  // Choose non-members more often. They are not replicas of any key, and so hold only locally cached (near) copies.
   const members = world.replication < 3 ? [] : cluster.members();
   const nodes = [...members, ...members.flatMap(() => sparesOf(session)), ...sparesOf(session)];
   if (nodes.length === 0) return null;
@@ -82,7 +82,7 @@ export async function lateWrites(session: Session, draw: Draw): Promise<string |
     "owner",
     reachable(session).filter((node) => node !== writer),
   );
-  // The cache tolerates message delays of up to an eighth of the grace period.
+  // With ample capacity, delay messages by less than an eighth of the grace period, which is the most that the nodes tolerate.
   const lateMs = world.capacity === "ample" ? TIMING.graceMs / 10 : TIMING.graceMs;
   const isLost = world.capacity === "ample" && draw.uniform("lost") < 0.7;
   const isMeant = (from: string, to: string): boolean => from === writer && to === replica;

@@ -36,7 +36,8 @@ const SET_BACK_MS_MAX = 2500;
 
 async function setBack(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, model, happened } = session;
-  // Under `quorum`, allow only one clock step. A node that does not read its clock between two steps would see only their sum.
+  // Under the `quorum` policy, allow only one jump of the wall clock. A node that does not read its clock between two jumps would
+  // see only their sum.
   const isUncounted = cluster.shift.wallMs !== cluster.shift.monoMs;
   if (world.policy === "quorum" && (isUncounted || happened.has("setBack"))) return null;
   const byMs = draw.pick("by", [100, 1200, 1200, SET_BACK_MS_MAX]);

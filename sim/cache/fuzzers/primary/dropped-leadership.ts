@@ -13,7 +13,7 @@ const STORIES = 8;
 const STEPS = 30;
 
 interface Past {
-  /** The next write must have a higher counter. */
+  /** The version counter that the key's next write must exceed. */
   floor: number;
   hasRival: boolean;
 }

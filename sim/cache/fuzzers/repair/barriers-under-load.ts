@@ -16,8 +16,8 @@ interface Work {
 }
 
 /**
- * No node may ignore a request of unfinished work. Once a tombstone is purged, all nodes must ignore the requests of work that
- * started before the deletion.
+ * Checks that no node ignores a request from work that is still in progress. Once a tombstone is purged, however, all nodes must
+ * ignore requests from work that started before the deletion.
  */
 export function checkBusyBarriers(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits(oneOf(pick, POLICIES));

@@ -129,7 +129,7 @@ function drawPair(pick: RandomInt, isCut: boolean) {
   return [hostOf(own), pair] as const;
 }
 
-/** One comparison must fetch every newer record that fits. */
+/** Checks that a single repair comparison with a peer fetches every newer record for which the node has space. */
 export function checkComparisonOnFullNode(pick: RandomInt): string | null {
   const [host, { tooLarge, lacking, run }] = drawPair(pick, pick(3) === 0);
   const session = new TreeSession(host, PEER);
@@ -140,7 +140,7 @@ export function checkComparisonOnFullNode(pick: RandomInt): string | null {
   return missed === undefined ? null : `${which} left out "${missed}", which had room`;
 }
 
-/** A node may release a departing peer only after it has stored all of that peer's records. */
+/** Checks that a node tells a departing peer that it may leave only after storing all of that peer's records. */
 export function checkHandoverToFullNode(pick: RandomInt): string | null {
   const [host, pair] = drawPair(pick, pick(4) === 0);
   const { clock, tooLarge, lacking, run } = pair;

@@ -11,7 +11,10 @@ const REPAIRS: ReadonlySet<string | null> = new Set(["tree", "fetch", "pull"]);
 /** Enough time for each node to compare its records with both others. */
 const REPAIRED_MS = 2500;
 
-/** A node misses writes, and later loses its memory, which triggers both kinds of repair. */
+/**
+ * Checks that repair counts as in-flight work. A node misses writes and later loses its memory, which triggers both a comparison
+ * of records and a full copy.
+ */
 export function checkCountedRepairs(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits(oneOf(pick, SAFE_POLICIES));
   let uncounted: string | null = null;

@@ -42,7 +42,10 @@ export function checkLongSearches(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Each record takes time to examine. A round must find all due records in short steps, and rests between rounds must stay short. */
+/**
+ * Checks a scan for due records in which each record takes time to examine. Each scan must find all due records in short steps,
+ * and the pauses between scans must stay short.
+ */
 export function checkShortSteps(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits("quorum");
   const keys = keysOf(130 + pick(40));

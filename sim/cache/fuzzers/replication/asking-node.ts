@@ -16,7 +16,7 @@ export class AskingNode {
   replicas: Owners = { nodes: [], groups: [] };
   /** The node's reply to its own request, or null while it may not vote. */
   ownAnswer: ReplyMessage | null = null;
-  /** The callback of a hedged read's pending timer, or null. */
+  /** The timer callback that would send a hedged read to more replicas, or null if no such timer is pending. */
   widen: (() => void) | null = null;
   readonly incarnations = new Map<string, number>();
   readonly listeners = new Map<number, PendingCall>();

@@ -91,7 +91,8 @@ async function tryPrimary(pick: RandomInt, scene: Scene, cache: Cache): Promise<
   const [epoch, writesLost] = [1 + pick(4), pick(written.length)];
   const base = written.at(-1 - writesLost) as Json;
   const write = (): void => replica.ask("append", recordAt(counterAt(epoch) + 1), { base });
-  // The primary may miss the takeover request, and learn of its successor from a rejection or a write instead.
+  // Choose how the primary learns of its successor: from the takeover request or, if it misses that request, from a rejection or
+  // a write.
   const news = oneOf(pick, ["asked", "refused", "written"]);
   if (news === "written") write();
   else (news === "asked" ? replica : follower).ask("lead", null, { epoch });

@@ -14,7 +14,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 const KEYS = keysOf(3);
 const STEPS = 60;
 const STORIES = 6;
-/** The smallest step, beyond the configured skew, that a node is guaranteed to detect. */
+/** The smallest jump of the wall clock, beyond the configured skew, that a node is guaranteed to detect. */
 const STEP_MS_MIN = 11;
 
 function createWall() {

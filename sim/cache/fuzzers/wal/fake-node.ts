@@ -18,7 +18,7 @@ import {
   wasReplicaHere,
 } from "./entries.ts";
 
-/** State changes, each of which produces an incarnation state that the node has never had before. */
+/** The possible changes to the node's persistent state. Each produces a state that the node has never had before. */
 const CHANGES: Readonly<
   Record<string, (incarnationState: IncarnationState, number: number) => IncarnationState>
 > = {

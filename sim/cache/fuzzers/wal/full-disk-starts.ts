@@ -19,7 +19,7 @@ const STARTS = 8;
 const CONDITIONS = ["roomy", "cramped", "cramped", "full", "full", "failing"] as const;
 type Condition = (typeof CONDITIONS)[number];
 
-/** A disk with a reserve, which lets `appendFirst` succeed even when the disk is full. */
+/** A fake disk that simulates reserved space: `appendFirst` succeeds even when the disk is full. */
 class StartDisk extends FakeDisk {
   private readonly condition: Condition;
 

@@ -10,7 +10,7 @@ const KEPT = "kept";
 /** The number of times that the key is checked. Clocks may be changed in the pauses between the checks. */
 const LOOKS = 3;
 const PAUSE_MS = 50;
-/** The minimum time that must remain for another check. */
+/** The key is checked again only if more than this much time remains before the call's deadline. */
 const LOOK_MS = 100;
 
 /** The ways to write the key and make its value disappear. Each returns false if it is unknown whether the value was stored. */
@@ -57,7 +57,7 @@ export async function ended(apiCall: ApiCall): Promise<void> {
     must(keys.includes(KEPT), `"${KEPT}" was stored, and is not listed`);
     const count = await repeated(left, (limit) => cache.countKeys({ namespace, ...limit }));
     must(count <= 1, `"${ENDED}" was counted ${after}`);
-    // Read last, because a read checks the time and would make the node notice a clock change.
+    // Read the key only after listing and counting, because a read checks the time and would make the node notice a clock change.
     const { value } = await cache.namespace(namespace).read(ENDED, left());
     must(value === undefined, `"${String(value)}" was read ${after}`);
   }

@@ -52,7 +52,7 @@ export async function listen(apiCall: ApiCall): Promise<void> {
     const { version } = await part.read(key, left());
     // An unacknowledged write may have reached only nodes outside the read's quorum.
     if (version === null && written.get(key)?.status === "failed") continue;
-    // A repeated write may leave an earlier attempt on some node.
+    // If the policy repeats a write under a new version, some node may still report the version of an earlier attempt.
     const isAttempt = (other: string): boolean =>
       mayRepeatWrites(apiCall.policy) && parseInt(other) < parseInt(version ?? "");
     const others = changesOf(key).filter(

@@ -27,7 +27,7 @@ export interface KindCoverage {
   readonly title: string;
   /** The points that were reached, each with the number of runs that reached it. */
   readonly met: readonly (readonly [name: string, runs: number])[];
-  /** The points that were reachable but never reached. */
+  /** The coverage points, such as kinds of faults or messages, that a run could have reached but none did. */
   readonly missed: readonly string[];
 }
 

@@ -57,7 +57,7 @@ export interface PageChange {
   readonly text: string;
   /** The indices of the machines that join or leave. */
   readonly machines: readonly number[];
-  /** From the operator's request until the change completed, or until the end of the run if it never did. */
+  /** When the operator requested the membership change. `endUs` is when it completed, or the end of the run if it never did. */
   readonly startUs: number;
   readonly endUs: number;
   readonly isDone: boolean;
@@ -203,7 +203,7 @@ export interface DecisiveStep {
 }
 
 export interface PageOdds {
-  /** The time from which all choices were redrawn, or null for the unchanged run. */
+  /** The time after which these reruns made new random choices, or null for the original run. */
   readonly fromUs: number | null;
   readonly runs: number;
   readonly failures: number;

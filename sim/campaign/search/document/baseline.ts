@@ -24,7 +24,7 @@ import { type Silenced, silencedIn } from "./silenced.ts";
 export interface BaselineComparison {
   /** Failures that the base does not have in the same place, or has less often or less severely. These fail the build. */
   readonly news: readonly Finding[];
-  /** Failures that the base has too, at about the same rate. */
+  /** Failures that the base (the earlier report or the base commit) also has, at about the same rate. */
   readonly known: readonly Finding[];
   /** Findings of the earlier report that are gone, although their scenario ran again with the same policy or system. */
   readonly vanished: readonly Finding[];
@@ -40,7 +40,7 @@ export interface BaselineComparison {
   readonly isCompared?: boolean;
 }
 
-/** @param baseline the earlier report, or null; if there is also no experiment, all findings count as new */
+/** @param baseline the earlier report, or null. If it is null and `experiment` is not given either, all findings count as new */
 export function compareWith(
   document: CampaignDocument,
   baseline: CampaignDocument | null,
@@ -75,8 +75,8 @@ export function compareWith(
   return {
     news: failures(false),
     known,
-    // An older report identifies trial findings by route. A finding now names only one example route, so the others would wrongly
-    // look fixed.
+    // Do not report trial findings as fixed if the earlier report identifies them by HTTP route. A current finding names only one
+    // example route, so its other routes would wrongly look fixed.
     vanished: vanishedIn(document, earlier).filter(({ name }) => !isKnownByRoute || !isTrialCheck(name)),
     dropped: droppedChecks(document, earlier),
     silenced: silencedIn(document, earlier),

@@ -16,7 +16,7 @@ interface CampaignIdentity {
   readonly jobs: readonly JobIdentity[];
 }
 
-/** @param seeds null for a hunt, which has no last seed */
+/** @param seeds null for the `hunt` command, whose search has no last seed */
 export function identify(jobs: readonly Job[], seeds: SeedRange | null, isStrict: boolean): CampaignIdentity {
   const plain = jobs.map(({ scenario, policy }) => ({ scenario: contentOf(scenario), policy }));
   return {
@@ -29,7 +29,10 @@ export function identify(jobs: readonly Job[], seeds: SeedRange | null, isStrict
   };
 }
 
-/** Ignores a built-in scenario's set tags. They do not affect its runs, and a hunt should still resume after they change. */
+/**
+ * Removes the tags that only assign a built-in scenario to a scenario set. They do not affect its runs, so a `hunt` command
+ * should still resume after they change.
+ */
 function contentOf({ isShipped, ...scenario }: Scenario): Scenario {
   if (isShipped !== true) return scenario;
   return { ...scenario, tags: scenario.tags.filter((tag) => !Object.hasOwn(SCENARIO_SETS, tag)) };

@@ -32,7 +32,7 @@ export function jepsenLogEvents(): EventParser {
     if (rest === "" && isUnended) throw cutOff(text, line);
     const names: Readonly<Record<string, string>> = { type, f };
     const first = readFirst(rest, line);
-    // Some tests print a hint in place of an error.
+    // Text after the value is an error, unless it is `:hint N`, which some Jepsen tests print in that position.
     const hasError = rest !== "" && !/^(?::hint\s+\d+)?$/.test(first.rest());
     mayGoOn = hasError;
     return eventOf(

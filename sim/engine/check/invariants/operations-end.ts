@@ -82,8 +82,8 @@ function createTurns({ lateAnswersUs }: RunRecord): (operation: Operation) => nu
     const { id, machine, key, callUs, returnUs, deadlineUs, error } = operation;
     const queue = `${machine} ${key}`;
     const turnUs = Math.max(callUs, busyUntilUs.get(queue) ?? 0);
-    // A machine keeps working after its client gives up. An operation that never gets a response is assumed to use its full
-    // timeout.
+    // A machine keeps working on an operation after its client gives up. So if no response ever comes, assume that the operation
+    // blocks the key's queue for its full timeout.
     const hasNoAnswer = error === "deadline" || returnUs === Number.POSITIVE_INFINITY;
     const endUs = lateAnswersUs?.get(id) ?? (hasNoAnswer ? turnUs + deadlineUs - callUs : returnUs);
     busyUntilUs.set(queue, Math.max(turnUs, endUs));
@@ -110,7 +110,7 @@ function shortfallOf(operation: Operation, run: RunRecord): string | null {
   // A policy may reject an operation that it does not support.
   const isRefused = error === REFUSED && REFUSABLE_KINDS.has(kind);
   if (result === "ok" || isRefused || !isDemanded(operation, run)) return null;
-  // A standby machine is not ready, and rejects requests.
+  // A standby machine is not ready and rejects requests, so a failure there is not a violation.
   if (result === "fail" && latestMembers(run.machines)?.standbys?.includes(operation.machine) === true)
     return null;
   const since = isPlanned(operation) ? "after the system should have recovered" : "in a healed quorum";
@@ -119,8 +119,8 @@ function shortfallOf(operation: Operation, run: RunRecord): string | null {
 }
 
 /**
- * Whether an operation is required to succeed. In a plan without `progress`, each operation after the settle phase gets one
- * attempt. That attempt must succeed, unless the network delayed a message for a long time while it ran.
+ * Whether an operation is required to succeed. In a plan without a `progress` field, that applies to each operation that starts
+ * after the settle phase, unless the network delayed a message for a long time while the operation ran.
  */
 function isDemanded(
   { id, callUs, returnUs }: Operation,
@@ -170,14 +170,14 @@ function describe(kind: string, operations: readonly Operation[], run: RunRecord
   return {
     summary: `${place}${placed(first)}${subject}, due by ${time(first.deadlineUs)}${programTroubles(run, first)}`,
     ...certificate,
-    // Give this failure its own cause. Otherwise shrinking could replace it by an unrelated operation that got no response.
+    // Set a distinct `cause`, so that shrinking cannot replace this failure by an unrelated operation that got no response.
     ...(!isPlanned(first) &&
       isDemanded(first, run) && { cause: `no ${first.f ?? first.kind} succeeds in a healed quorum` }),
     notes: [...attemptNotes(first, run), ...certificate.notes],
   };
 }
 
-/** Notes on how long the client retried, and on which fault was still active. */
+/** Returns notes for the violation report that say how long the client retried and which fault was still active. */
 function attemptNotes(last: Operation, { history, progress }: RunRecord): string[] {
   if (progress?.demanded.has(last.id) !== true) return [];
   const nameOf = ({ id }: Operation): string => id.replace(ATTEMPT, "");

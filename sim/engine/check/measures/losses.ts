@@ -8,8 +8,8 @@ import { type Figure, ratio } from "./measure.ts";
 import { isGet, withoutCalls } from "./workload-operations.ts";
 
 /**
- * The share of acknowledged writes that are lost, by the probes of `write-probes.ts`. The last writes of the workload's own keys
- * are checked too, since a probe does not repeat the whole history of its key.
+ * The share of acknowledged writes that are lost, as measured by the extra test writes (probes) of `write-probes.ts`. The last
+ * writes of the workload's own keys are checked too, since a probe does not repeat the whole history of its key.
  *
  * Without probes, only the last write of a key can be checked. Finding no loss is then evidence only if no write went unchecked.
  */

@@ -198,7 +198,10 @@ function createMemory(operations: readonly SearchedOperation[], kindCount: numbe
       if (operation < first) first = operation;
       while (last >= 0 && isDone[last] === 0) last--;
     },
-    /** The extra search steps charged for storing the set. Its encoding grows for as long as an early operation is not linearized. */
+    /**
+     * The extra search steps that are charged for storing the set of linearized operations. Its encoding keeps growing as long as
+     * an early operation is not linearized.
+     */
     cost: (): number => Math.max(0, last - first) >>> 8,
     isNew(state: number): boolean {
       let bits = "";

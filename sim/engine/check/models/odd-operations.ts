@@ -21,7 +21,7 @@ const ASKING: ReadonlySet<string> = new Set(["read", "get", "dequeue"]);
 const REPEATABLE: ReadonlySet<string> = new Set(["delete", "remove", "contains"]);
 
 export function createOddOperations(): OddOperations {
-  /** The first operation that showed each oddity. */
+  /** For each kind of suspicious pattern, the first operation in which it appeared. */
   const found = new Map<Oddity, RecordedOperation>();
   const firstAnswers = new Map<string, string>();
   let hasRowsAdded = false;

@@ -18,13 +18,16 @@ export type ScheduleResult =
   /** A deadlock: each transaction in `circle` waits for the next one. */
   | { readonly kind: "stuck"; readonly circle: readonly number[] };
 
-/** The maximum number of moves without progress. */
+/** The scheduler gives up at the next deadlock once it has scheduled this many steps of transactions without making progress. */
 const MOVES_MAX = 300_000;
 
 /** Each time the scheduler tries an ordering, that ordering's cost rises by this many history positions. */
 const TRIED_COST = 20;
 
-/** The number of deadlocks without progress before a restart. Each further restart undoes `BACK` more entries of the undo log. */
+/**
+ * The scheduler restarts after this many deadlocks without progress. Each further restart undoes `BACK` more entries of the undo
+ * log.
+ */
 const ATTEMPTS_MAX = 30;
 const BACK = 40;
 const CHANCE_COST = 20;
@@ -57,7 +60,10 @@ class Scheduler {
   private readonly triedCounts = new Map<string, number>();
   /** The orderings that were guessed since the last progress, and may be wrong. */
   private uncertain: (readonly [first: number, later: number])[] = [];
-  /** The fewest unfinished transactions so far. Going below it counts as progress, which resets the three counters below. */
+  /**
+   * The lowest number of unfinished transactions reached so far. Reaching a lower number counts as progress, and resets the three
+   * counters below.
+   */
   private leastLeft: number;
   private moves = 0;
   private attempts = 0;
@@ -141,7 +147,7 @@ class Scheduler {
   private choose(): number | undefined {
     const { store } = this;
     let whole: number | undefined;
-    /** A transaction that could do its reads now, but not yet its writes. */
+    /** The fallback choice: a transaction that could do its reads now, but not yet its writes. */
     let half: number | undefined;
     let seen = 0;
     let firstEnd = Number.POSITIVE_INFINITY;
@@ -199,8 +205,8 @@ class Scheduler {
       }
       const first = this.firstToEnd(begins[each] as number);
       if (first !== -1) return { for: first, option: null };
-      // A version is never overwritten before all its readers have run. So if the version is not current, it has yet to be
-      // written.
+      // If a version that this transaction read is not current, wait for its writer. It cannot have been overwritten already,
+      // because that never happens before all its readers have run.
       const absent = store.absentVersion(each);
       if (absent !== -1) return { for: at(owners, absent), option: null };
       const holder = this.scheduling.instants === "two" ? store.holderFor(each) : -1;

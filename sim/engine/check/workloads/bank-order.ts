@@ -12,10 +12,10 @@ import {
 import type { Balances, Bank } from "./read-bank.ts";
 
 export interface BankOrder {
-  /** Whether an order was found that proves the level. */
+  /** Whether the search found an order of the operations that proves that the history satisfies the isolation level. */
   readonly keeps: (level: IsolationLevel) => boolean;
   readonly flaws: readonly BankFlaw[];
-  /** The explanation to give if a level is neither proven nor refuted. */
+  /** The explanation to report if an isolation level is neither proven nor refuted. */
   readonly undecided: string;
 }
 
@@ -31,7 +31,10 @@ interface RecordedLedger extends Ledger {
 const STEPS_AN_OPERATION = 200;
 /** The window radii to try, in reads before and after the read at which the search got stuck. */
 const WINDOWS = [1, 2, 4, 8, 16, 32];
-/** The read staleness to try, in history positions, when searching for a serial order that ignores real time. */
+/**
+ * How far a read may lag behind, in positions of the history. The search for a serial order that ignores real time tries each of
+ * these values.
+ */
 const LAGS = [16, 64, 256];
 /** Up to this many operations, the search that ignores real time is exhaustive. */
 const TIMELESS_MAX = 60;

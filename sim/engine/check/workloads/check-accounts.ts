@@ -103,7 +103,8 @@ function judgeBank(
     undecided,
   });
   if (bank.reads.length === 0) return unordered([], NO_READ);
-  // Some published histories have only the reads, or move money with other operations.
+  // The recorded transfers may be incomplete, because some published histories contain only the reads, or move money with other
+  // operations.
   const mayBeIncomplete = bank.otherNames.length > 0 || bank.transfers.length === 0;
   const flaws = [...(mayBeIncomplete ? [] : findUncommittedBalances(bank)), ...readFlaws];
   if (flaws.length > 0)

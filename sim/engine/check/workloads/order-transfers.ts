@@ -38,7 +38,7 @@ export interface Ledger {
 
 export interface OrderBudget {
   readonly stepsMax: number;
-  /** The most steps that may pass without reaching a further read. */
+  /** The search gives up after this many steps without getting past another read. */
   readonly stallMax: number;
   readonly bytesMax?: number | undefined;
 }
@@ -72,7 +72,10 @@ interface State {
  * one.
  */
 const COST = { read: -4, pick: 1, wrongBalance: 1, indeterminate: 24 } as const;
-/** Above this many states, those that cost over `COST_KEPT` more than the best one are dropped. */
+/**
+ * When the search holds more states than this, it drops those whose cost exceeds that of the cheapest state by more than
+ * `COST_KEPT`.
+ */
 const STATES_KEPT = 100_000;
 const COST_KEPT = 400;
 const STATE_BYTES = 400;

@@ -10,8 +10,8 @@ import type { Scenario } from "../scenario/scenario.ts";
 const BURST_DELAYS = 4;
 
 /**
- * The fraction of rounds that are short, in a workload with `isHasty`. `SHORT_BURSTS` is their length, as a multiple of a burst's
- * length.
+ * The fraction of rounds that are short if the workload sets `isHasty`. `SHORT_BURSTS` is the range of their lengths, in
+ * multiples of a burst (a period in which all clients act almost at once).
  */
 const SHORT_SHARE = 0.7;
 const SHORT_BURSTS = { min: 0.5, max: 5 };
@@ -59,7 +59,8 @@ function drawHasty(operations: number, activeMs: number, burstMs: number, draw: 
   const longCount = shortMs.filter((ms) => ms === 0).length;
   const leftMs = activeMs - shortMs.reduce((sum, ms) => sum + ms, 0);
   const evenMs = activeMs / operations;
-  // Fall back to even rounds if the "short" rounds would be no shorter than even ones.
+  // Fall back to rounds of equal length if no round is long, or if the short rounds are on average longer than equal rounds would
+  // be.
   if (longCount === 0 || leftMs < longCount * evenMs) return [];
   return shortMs.map((ms) => (ms === 0 ? leftMs / longCount : ms));
 }

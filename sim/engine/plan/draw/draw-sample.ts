@@ -99,7 +99,10 @@ export function withJitter(plan: Plan, draw: Draw): Plan {
   return { ...plan, operations };
 }
 
-/** How many of the most popular groups have their key chosen to balance the machines, and how many candidate keys each considers. */
+/**
+ * Keys are sampled from groups of similar popularity. For the `groups` most popular groups, the key is chosen among up to `keys`
+ * candidates so that the machines' traffic is balanced.
+ */
 const BALANCED = { groups: 100, keys: 200 };
 
 /**

@@ -3,8 +3,8 @@ import type { System } from "../../contract/system.ts";
 import { createPlaces, machinesAt } from "../../world/network/places.ts";
 
 /**
- * Limits the search for a key with a given primary. Each name succeeds with probability 1/n, so this many tries per machine
- * suffice.
+ * Limits the search for a key with a given primary. With n machines, each candidate key matches with probability 1/n, so this
+ * many tries per machine suffice.
  */
 const TRIES_PER_MACHINE = 50;
 
@@ -35,7 +35,8 @@ export function withLeaderAt(plan: Plan, place: string | undefined, system: Plac
   if (place === undefined) return plan;
   const machines = machinesAt(createPlaces(plan.cluster.machines, plan.cluster.zones), [place]);
   const keys = new Set(plan.operations.map(({ key }) => key));
-  // Read halfway to the first operation, not at time zero: a machine that is still booting would lose the election.
+  // The reads that trigger the leader elections are sent halfway to the first operation. At time zero the intended leader might
+  // still be booting, and would lose the election.
   const atMs = Math.floor(
     plan.operations.reduce((first, each) => Math.min(first, each.atMs), plan.measuredFromMs ?? Infinity) / 2,
   );

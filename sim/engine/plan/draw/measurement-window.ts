@@ -8,10 +8,11 @@ const BOOT = { msMin: 1000, delays: 12 };
 export function windowStartMs({ cluster, workload, network, phases, faults }: Scenario): number {
   const { beginsMs = 0 } = workload;
   if (beginsMs > 0) return beginsMs;
-  // If the scenario places the leader, allow twice the time, for its election.
+  // If the scenario specifies where the leader must be, allow twice the boot time, so that this leader can be elected.
   const bootMs =
     (cluster.leader === undefined ? 1 : 2) * Math.max(BOOT.msMin, BOOT.delays * typicalDelayMs(network));
-  // The boot time must not use up a short run, or exclude an early fault from the window.
+  // Start the window at most halfway to the end of the fault phase, or of any fault's `between` period, so that a short run or an
+  // early fault is still measured.
   const endsMs = faults.map(({ between }) => between?.max ?? Infinity);
   return Math.floor(Math.min(bootMs, Math.min(phases.safetyMs, ...endsMs) / 2));
 }

@@ -257,7 +257,8 @@ function checkPhases({ phases, workload, cluster }: Scenario): ContentProblem[] 
     const message = `expected less than the settle phase of ${durationText(settleMs)}, got ${durationText(phases.earlyAuditMs)}`;
     found.push(problem(["phases", "earlyAudit"], message));
   }
-  // The reads must be at least a microsecond apart.
+  // The audit phase must fit one deadline, the slack, and one microsecond for each final read, because those reads start at least
+  // that far apart.
   const needMs = workload.deadlineMs + AUDIT_SLACK_MS + (cluster.machines.length * keysMax(workload)) / 1000;
   if (auditMs < needMs) {
     const least = durationText(Math.ceil(needMs));
@@ -278,7 +279,8 @@ function keysMax({ keys, trace, clients, operations }: Scenario["workload"]): nu
 }
 
 function checkBudget({ budget, cluster, invariants }: Scenario): ContentProblem[] {
-  // A scenario that lists its invariants may lose all replicas, because it can omit the invariants that need a surviving copy.
+  // Normally only a minority of replicas may lose their data. A scenario that lists its own invariants may allow all of them to,
+  // because it can omit the invariants that need a surviving copy.
   const forgettingMax = invariants === undefined ? minorityOf(cluster.replication) : cluster.replication;
   if (budget.forgetting <= forgettingMax) return [];
   const message =

@@ -70,7 +70,10 @@ export const scenarioFault: z.ZodType<FaultInput> = z.discriminatedUnion("kind",
 
 const USUAL_SHARE = { min: 0.05, max: 0.3 };
 
-/** The period into which the fault must fit. With `at`, it begins at the latest possible start. */
+/**
+ * The period into which the fault must fit. If the fault has no `between`, the period begins at the latest start time that `at`
+ * allows.
+ */
 export function windowOf({ at, between }: Pick<FaultSpec, "at" | "between">, safetyMs: number): Range {
   return between ?? { min: at?.max ?? 0, max: safetyMs };
 }

@@ -7,7 +7,7 @@
 const QUIET_US = 250_000;
 /** A step is also routine if its interval differs from its previous interval by at most this fraction. */
 const JITTER = 0.1;
-/** An unusual step stays unusual for this long, so that the copies of a broadcast to the other peers count too. */
+/** After a step is classed as unusual, its repetitions within this time are unusual too. This covers all messages of one broadcast. */
 const TOGETHER_US = 20_000;
 
 interface Rhythm {

@@ -43,7 +43,10 @@ export class TermStage {
     );
   }
 
-  /** Calls `work` after each protocol message, through the same mechanism as a fault's `when`. */
+  /**
+   * Calls `work` after each protocol message that is not a background message. It uses the mechanism with which a fault's `when`
+   * field waits for a message.
+   */
   onMessage(verb: StepVerb, work: () => void): void {
     const { messages = [], backgroundMessages } = this.simulation.system;
     const names = messages.filter((name) => backgroundMessages?.has(name) !== true);

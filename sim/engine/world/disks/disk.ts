@@ -69,7 +69,7 @@ class Call<Result = never> {
   declare readonly cause: Cause;
   declare readonly ordinal: number;
   declare readonly ended: Promise<Result>;
-  /** The machine that receives the result once it is free. Null while the calling code is still running. */
+  /** The machine whose CPU must be free before the result is delivered. Null while the code that made the call is still running. */
   declare host: DiskHost | null;
   declare private onResult: (result: Result) => void;
   declare private onFailure: (error: unknown) => void;
@@ -266,7 +266,7 @@ export class SimulatedDisk {
     this.mount(owner, "disk.older");
   }
 
-  /** Stores the disk image that `mountForeign` will use. */
+  /** Stores the image of a disk from an earlier cluster, so that `mountForeign` can swap it in later. */
   keepForeign(resizes: number, image: DiskImage): void {
     (this.images ??= new Map()).set(resizes, image);
   }
@@ -529,5 +529,8 @@ function never(user: DiskUser): Promise<never> {
   return new Promise(() => {});
 }
 
-/** An offset that numbers a cause's random disk choices separately from its other choices, so that neither shifts the other. */
+/**
+ * An offset for the sequence numbers of the disk's random choices. It numbers them separately from other choices with the same
+ * cause, so that an extra choice of one kind does not renumber the other kind.
+ */
 const DISK_PLACES = 0x18000000;

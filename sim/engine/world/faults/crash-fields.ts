@@ -23,7 +23,7 @@ interface Crash {
   readonly keepsDisk?: boolean | undefined;
 }
 
-/** Converts the field from a scenario to a plan. Leaves it out if it has the default value. */
+/** Converts a scenario's `disk` field to a plan's `keepsDisk` field, which is omitted unless the disk is kept. */
 export function keepsDiskOf({ disk }: DiskSpec): { keepsDisk?: true } {
   return disk === "kept" ? { keepsDisk: true } : {};
 }
@@ -61,7 +61,7 @@ export interface StopsSpec {
   readonly stops?: "process" | "machine" | undefined;
 }
 
-/** Converts the field from a scenario to a plan. Leaves it out if it has the default value. */
+/** Converts a scenario's `stops` field to a plan's `keepsKernel` field, which is omitted unless only the process stops. */
 export function keepsKernelOf({ stops }: StopsSpec): { keepsKernel?: true } {
   return stops === "process" ? { keepsKernel: true } : {};
 }

@@ -17,7 +17,10 @@ export const timeSpan = { startMs: millis, endMs: millis };
 
 export const machineName = z.string().min(1).max(64);
 
-/** The fault hits the machine that leads `key` when the fault begins, in place of the machine `placeholder`. */
+/**
+ * Aims a fault at the machine that leads `key` when the fault begins. That leader then replaces the machine name `placeholder` in
+ * the fault's fields.
+ */
 const leaderSchema = z.strictObject({ key: z.string(), placeholder: machineName });
 
 /** The fields of every fault in a plan: when it starts and ends, and the step for which it waits in between. */

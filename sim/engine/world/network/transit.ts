@@ -18,7 +18,7 @@ export function machineLane(lane: number): number {
 
 export interface Departure {
   readonly quantile: number;
-  /** Returns milliseconds for the quantile. */
+  /** Converts `quantile` to the message's latency in milliseconds. */
   readonly sample: LatencySampler;
   readonly extraUs: number;
   /** If true, the message keeps its order with the other ordered messages on its link. */
@@ -112,7 +112,8 @@ export class Transit {
 
   hold(link: Link, arrive: () => void): void {
     const { kernel } = this;
-    // Held messages come before everything else that is due at the same moment, link by link.
+    // A negative tie-breaker delivers held messages before all other events that are due at the same moment, one link after
+    // another.
     const tie = -1 - link.place;
     addHeld(link, kernel.schedule(Infinity, tie, link.to.lane + ARRIVALS, kernel.cause, arrive));
     this.clogged.add(link);
@@ -170,7 +171,8 @@ export class Transit {
 
     const flights = this.stillUnsettled(link);
     flights.sort((a, b) => a.event.due - b.event.due || a.event.sequence - b.event.sequence);
-    // Messages whose arrival time is final were sent before all of these, so these must arrive after them.
+    // Ordered messages must still arrive after the last message whose arrival time is final, because that one was sent before
+    // them.
     let lastUs = Math.max(nowUs, link.lastSettledDueUs);
     link.flights = [];
     for (const flight of flights) {

@@ -9,7 +9,7 @@ export type DeadEnd =
       readonly from: string;
       readonly machine: string;
       readonly to: SocketAddress;
-      /** The addresses on which that machine did listen. */
+      /** The addresses on which the target machine did listen. */
       readonly listening: readonly ListenAddress[];
     };
 
