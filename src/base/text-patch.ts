@@ -28,8 +28,8 @@ export function isLong(value: string | null): value is string {
 }
 
 /**
- * Whether a value is long enough to send as a patch. A log entry must be longer, because it resembles the previous entry only if
- * both contain a long value.
+ * Whether a value is long enough to send as a patch. Entries of the replicated log (`LOG_KEY`) have a higher threshold, because
+ * an entry resembles the previous one only if both contain a long value.
  */
 export function isWorthPatching(key: string, value: string | null): value is string {
   return isLong(value) && (key !== LOG_KEY || value.length >= LONG_ENTRY);
@@ -112,8 +112,8 @@ function nextMatch(
   at: number,
   end: number,
 ): { readonly from: number; readonly at: number } | null {
-  // The first search pattern overlaps the mismatch. If the text repeats itself, this can correct an earlier match with the wrong
-  // repetition.
+  // Search the base for pieces of the new text, at growing offsets. The first piece starts before the mismatch, so that in
+  // repetitive text it can correct an earlier match with the wrong repetition.
   for (
     let skip = -Math.min(at, ANCHOR / 2);
     at + skip + ANCHOR <= end;

@@ -71,7 +71,10 @@ export function formatVersion({ counter, node, incarnation, revision }: Version)
 
 const THREE_DIGITS = Array.from({ length: 1000 }, (_, number) => String(number).padStart(3, "0"));
 
-/** Counters that come from a clock have more than 31 bits, and V8 prints such numbers slowly, as floating point. */
+/**
+ * Formats a counter three digits at a time. Counters that come from a clock have more than 31 bits, and V8 prints such numbers
+ * slowly, as floating point.
+ */
 function digitsOf(counter: number): string {
   if (counter <= 0x7fff_ffff || !Number.isSafeInteger(counter)) return String(counter);
   const thousands = Math.floor(counter / 1000);

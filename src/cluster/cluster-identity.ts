@@ -65,7 +65,7 @@ export interface IdentityKeeper {
   step(node: CacheNode, log: RecordLog | null): Pick<Notice, "logPosition" | "logReports">;
 }
 
-/** @param found the cluster id and positions stored in the write-ahead log that this node continues */
+/** @param found the cluster id and log positions that this node found in its write-ahead log at startup */
 export function createIdentityKeeper(options: IdentityOptions, found?: ClusterStamp): IdentityKeeper {
   const { clock, neighbours } = options;
   const firstId = neighbours.clusterId();

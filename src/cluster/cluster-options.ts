@@ -209,7 +209,8 @@ function peerSocketsOf(
     connect: (endpoint) => sockets.connect(endpoint),
     listen(endpoint, accept) {
       const listening = sockets.listen(endpoint, accept, () => PENDING_PEERS_MAX);
-      // The caller handles failures. It gets the original promise, so that it resumes before the first connection arrives.
+      // Ignore a rejection here, because the caller handles it. The caller gets the original promise instead of a chained one, so
+      // that it resumes before the first connection arrives.
       if (onListening !== undefined)
         listening.then((listener) => onListening(listener.endpoint)).catch(() => {});
       return listening;

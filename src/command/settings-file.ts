@@ -114,7 +114,8 @@ function fieldOf(
   const written = yaml().isScalar(key) ? key.source : "";
   const found = [...fields].find(([name]) => lettersOf(name) === lettersOf(written));
   if (found !== undefined) return found;
-  // Do not quote an odd-looking key, because it may be part of a password, as in `password:abc: d` or `{ password: abc,d }`.
+  // Keep an odd-looking key out of the error message, because it may be part of a password, as in `password:abc: d` or `{
+  // password: abc,d }`.
   if (value === null || !/^[\w-]+$/.test(written)) throw new UsageError(`${EXPECTED_LINES} ${place}`);
   throw new UsageError(
     `there is no setting "${written}"${didYouMean(written, [...fields.keys()])} (${place})`,

@@ -26,8 +26,8 @@ export function attachLog(
 ): () => void {
   let promisedUpTo = 0;
   /**
-   * Returns the highest Paxos promise to persist, which never decreases. It includes promises inherited from peers if they exceed
-   * the `forgotten` counter.
+   * Returns the highest Paxos promise to persist, which never decreases. Promises copied from peers are included if they exceed
+   * the highest version counter of any dropped record (`forgotten`).
    */
   function promised(): number | undefined {
     const current = state.deref();
@@ -39,7 +39,8 @@ export function attachLog(
   log.follow({
     life: () => ({
       node: self,
-      // Use the current incarnation, which may have risen since the start, because the next one must be higher still.
+      // Log the current incarnation number, which may have risen since startup, because the node must use a higher one after its
+      // next restart.
       incarnation: rpc.incarnation,
       isWhole: catchUp.isDone(),
       known: incarnations.restarted,

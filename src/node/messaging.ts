@@ -86,7 +86,7 @@ export function createMessaging(context: NodeContext, knowledge: Knowledge): Mes
 
 function stopOnFailure({ audit, cycles }: NodeContext, error: string): void {
   audit.emit({ type: "cache.node.failed", operation: null, error });
-  // Stop sending at once, because the next response could be wrong.
+  // An internal assertion has failed. Stop sending at once, because the next response could be wrong.
   cycles.rpc.get().stop();
   void cycles.stop.get()();
 }
@@ -116,7 +116,8 @@ function connect(
       clock,
       charactersMax: LONG_VALUES_CHARACTERS,
       retryMs: timing.retryMs / 2,
-      // A message with a long value may be held back for only a small part of its allowed time in flight: see `IN_FLIGHT`.
+      // Limit how long a message with a long value is delayed to a small fraction of the time that a message may be in flight:
+      // see `IN_FLIGHT`.
       heldMsMax: Math.min(timing.deadlineMs, timing.graceMs / 32),
     },
     slotsMax: sizeOf(hooks, "callSlots"),

@@ -33,7 +33,8 @@ export function startReadProbe(node: CacheNode, timing: OperationSettings["timin
       return true;
     } catch (error) {
       lastError = messageOf(explainEnd(operation, error)).replace(`get of ${keyText(key)}`, "a test read");
-      // A full store still counts as ready, because clients must reach the node to delete keys.
+      // A read that fails because the store is full still counts as a success, because clients must be able to reach the node to
+      // delete keys.
       return error instanceof StoreFullError;
     }
   }

@@ -73,8 +73,8 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const alone = createAlone(kit, ballots, promises, (key) => register.isFree(key), parts);
   membership.onMove(() => promises.dropAll());
   membership.onLeave((next) => {
-    // A stored record also acts as a Paxos promise. Keep the highest counter, since this node may have been excluded (fenced) and
-    // must discard its records.
+    // A stored record also acts as a Paxos promise. If this node may have been excluded from the cluster (fenced), it must
+    // discard its records, so remember their highest version counter as promised.
     if (membership.mayBeFencedIn(next)) store.notePromised(store.observed().counterMax);
   });
 
@@ -117,7 +117,7 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   return {
     get,
     set(operation, value, ttlMs) {
-      // Check the size here, because `put` combines waiting writes and the register sees only the last one.
+      // Check that the value fits before calling `put`, which merges waiting writes and passes on only the last one.
       requireFit(kit.store, operation, value);
       return put(operation, () => ending(operation, value, ttlMs));
     },

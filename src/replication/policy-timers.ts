@@ -1,7 +1,7 @@
 /** The timers of a policy. They end when the node stops, and do not keep its process alive. */
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 
-/** Times are rounded down to whole milliseconds, and are at least 1. */
+/** Timers for a replication policy. Delays and periods are rounded down to whole milliseconds, with a minimum of 1 ms. */
 export interface PolicyTimers {
   after(delayMs: number, work: () => void): TimerHandle;
   every(periodMs: number, work: () => void): TimerHandle;

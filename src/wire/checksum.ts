@@ -36,7 +36,10 @@ function effectOf(rows: Int32Array, word: number, following: number): number {
   );
 }
 
-/** @param length a multiple of 16 */
+/**
+ * Computes the CRC remainder of the first `length` bytes, 16 at a time.
+ * @param length a multiple of 16
+ */
 function remainderOfBlocks(rows: Int32Array, view: DataView, length: number): number {
   let remainder = -1;
   for (let index = 0; index < length; index += 16) {

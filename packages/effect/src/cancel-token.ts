@@ -71,7 +71,7 @@ export function createCancelToken(parent?: CancelToken): CancelToken {
   return new CancelTokenImpl(parent, standaloneId);
 }
 
-/** Creates a token whose id is generated lazily by the run that it belongs to. */
+/** Creates a token whose id is requested from `idSource` only when it is first needed. */
 export function createOwnedCancelToken(idSource: IdSource): CancelToken {
   return new CancelTokenImpl(undefined, idSource);
 }

@@ -63,7 +63,10 @@ export function toThrown(result: Err<unknown>): Error {
   return error;
 }
 
-/** Converts a caught error to an `Err`. It is a defect, unless a nested `run` threw it for a failure. */
+/**
+ * Converts a caught error to an `Err`. It is marked as a defect (an unexpected exception), unless a nested `run` threw it to
+ * report an ordinary failure.
+ */
 export function caught(error: unknown): Result<unknown, never> {
   return error instanceof Error && thrownFailures.has(error) ? err(error) : defect(error);
 }

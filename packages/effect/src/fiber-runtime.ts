@@ -67,7 +67,7 @@ export class FiberRuntime extends Operation {
   private isInterruptAsked = false;
   private isUnwinding = false;
   private interruptReason: Error | undefined;
-  /** The timeout, if the fiber was interrupted by its own deadline. */
+  /** The length of the timeout that expired, if the fiber was interrupted by its own deadline. */
   private lateMs: number | undefined;
 
   constructor(options: FiberOptions) {
@@ -264,7 +264,7 @@ export class FiberRuntime extends Operation {
           return;
         }
         this.frames.push({ kind: "release", resource: exit.value, release: frame.release });
-        // Skip `use` if an interruption is pending.
+        // If an interruption is pending, release the acquired resource at once, without calling `frame.use`.
         if (this.mustUnwind) this.nextExit = exit;
         else this.proceed(() => frame.use(exit.value));
         return;

@@ -9,6 +9,6 @@ export function report(emit: EmitFn, context: OperationContext, event: Unstamped
   try {
     emit({ ...event, effectId, timestamp: context.waitClock().now().wallMs });
   } catch {
-    // A failing hook must not affect the effect.
+    // Ignore errors from the `emit` hook, so that they cannot change the result of the running effect.
   }
 }

@@ -1,4 +1,7 @@
-/** Sees from a node's incoming messages that it is isolated, so that a node cannot escape a check by suspecting nobody. */
+/**
+ * Detects that a node is isolated by watching its incoming messages. Checks use this instead of the node's own failure detector,
+ * which could wrongly suspect nobody.
+ */
 import { DEFAULT_HEALTH } from "../../../src/base/observe/node-health.ts";
 import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import type { Incarnation } from "./incarnation.ts";
@@ -20,7 +23,8 @@ export function watchIsolation({ machine, plan, policy }: Incarnation, network: 
   if (!hasApiOperations(plan) || !pingsOnTime || mayChangeEpoch(plan))
     return { network, mustSuspectAll: () => false };
   const { suspectedAfter = DEFAULT_HEALTH.suspectedAfter } = plan.thresholds ?? {};
-  // The first unanswered ping is sent up to a round later, and each ping fails a round after it was sent.
+  // How long a node may hear nothing before it must suspect its peers. Allow two extra ping intervals: one until the first
+  // unanswered ping is sent, and one for the last ping to time out.
   const limitUs = 1000 * (suspectedAfter + 2) * healthMsOf(plan);
   let silentSinceUs = Infinity;
   return {

@@ -15,7 +15,10 @@ const SERIALIZER: Serializer = {
       : (JSON.parse(text) as unknown),
 };
 
-/** Padding lengths for each value: none, more than fits a short length field, and more than a node's message buffer. */
+/**
+ * The amounts of padding to append to serialized values: none, too much for a short length field, and too much for a node's
+ * message buffer.
+ */
 const FURTHER = [0, 300, 9000];
 
 /** Returned for a corrupt value. No client writes this text, so reading it violates `no-thin-air`. */

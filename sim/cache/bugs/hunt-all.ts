@@ -13,12 +13,12 @@ export function rangeOf(index: number, seedsMax: number): SeedRange {
   return { first, last: first + seedsMax - 1 };
 }
 
-/** The results of all hunts for one defect with one strategy. */
+/** The results of searching all seed ranges for one bug with one strategy. */
 export interface BugReport {
   readonly bug: Bug;
   /** The search strategy, or undefined for the scenario's own. */
   readonly strategy?: string | undefined;
-  /** One hunt per seed range, in order. Some are missing if the search was interrupted. */
+  /** The result of searching each seed range for the bug, in order. Some are missing if the search was interrupted. */
   readonly hunts: readonly Hunt[];
 }
 
@@ -36,7 +36,7 @@ export interface HuntAllOptions {
   readonly onHunt?: ((done: number, total: number) => void) | undefined;
 }
 
-/** Searches for every bug in every seed range. If aborted, returns only the hunts that had finished. */
+/** Searches for every bug in every seed range. If aborted, returns only the results of the searches that had finished. */
 export async function huntAll(options: HuntAllOptions): Promise<readonly BugReport[]> {
   const { bugs, scenarioOf, ranges, seedsMax, hunters, signal } = options;
   const strategies: readonly (string | undefined)[] = options.strategies ?? [undefined];
@@ -77,7 +77,7 @@ export async function huntAll(options: HuntAllOptions): Promise<readonly BugRepo
   return rows.map(reportOf);
 }
 
-/** A report under construction. `hunts` is sparse, and indexed by seed range. */
+/** A report under construction. `hunts` is a sparse array of search results, indexed by seed range. */
 interface Row extends Omit<BugReport, "hunts"> {
   readonly hunts: Hunt[];
 }

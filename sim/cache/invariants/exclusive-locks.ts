@@ -71,7 +71,8 @@ function reportedHoldings(operations: readonly Operation[], { plan }: RunRecord)
 function observedHolding({ operation, token, endedUs }: LockCall, run: RunRecord): Holding[] {
   const { machine, result, returnUs: fromUs } = operation;
   if (result !== "ok" || token === undefined) return [];
-  // A node that pauses between the grant and its response hands out a lock whose signal has aborted. The script never holds that one.
+  // If a node pauses between acquiring a lock and responding, the lock may already be lost when the script receives it. The
+  // script then never held it.
   if (endedUs !== undefined && endedUs <= fromUs) return [];
   const crashesUs = [...run.crashedAtUs].flatMap(([name, us]) =>
     name.startsWith(`${machine}@`) && us >= fromUs ? us : [],

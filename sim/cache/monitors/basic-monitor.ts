@@ -26,8 +26,8 @@ export interface BasicOptions {
   /** Whether the node has a write-ahead log. */
   readonly isKept: boolean;
   /**
-   * Whether the node evicts records. A load may then replace an acknowledged write, so a write is checked only at its
-   * acknowledgement.
+   * Whether the node evicts records. If so, a loaded value may later replace an acknowledged write, so each write is checked only
+   * at the moment it is acknowledged.
    */
   readonly isEvicting: boolean;
 }

@@ -25,7 +25,7 @@ export function requireKept(
   const { id, release } = machine;
   const disk = machine.disk.number;
   const latest = incarnationsIn(plan, machine);
-  // Other releases encode some versions differently.
+  // Do not compare records across a restart into another release, because other releases encode some record versions differently.
   if (release !== PRESENT) latest.delete(id);
   return async (cache, nowMs) => {
     if (release !== PRESENT) return;
@@ -53,7 +53,7 @@ function firstLost(
   for (const record of before.records.values()) {
     const found = after.records.get(record.key);
     if (isForgotten(record, nowMs, graceMs) || (found !== undefined && !isNewer(record, found))) continue;
-    // After a membership change, a node eventually drops the keys that it no longer owns.
+    // Skip keys that the node no longer owns, because it drops them some time after a membership change.
     if (!placement.ownersOf(record.key).includes(machine)) continue;
     const version = found === undefined ? "nothing" : formatVersion(found.version);
     return `the node held "${record.key}" in ${formatVersion(record.version)}, and its journal has ${version}`;

@@ -48,7 +48,7 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
       const before = lateSyncs;
       return onEnd(disk.sync(), (isDone) => {
         if (!isDone || isReplacing || bytes - unsureBytes <= bytesBefore * GROWTH_MAX + slackBytes) return;
-        // Concurrent syncs may complete together, and then count as one.
+        // Count from the value at the start of this sync, so that concurrent syncs count as one.
         lateSyncs = Math.max(lateSyncs, before + 1);
         lateSyncsMax = Math.max(lateSyncsMax, lateSyncs);
       });

@@ -54,7 +54,7 @@ export function nodeHandle(machine: string, run: CacheRun): Cache {
         if (Object.hasOwn(SYNCHRONOUS, method)) return target()[method]?.(...given);
         const args = copyArguments(method, given, options.serializer);
         const [key] = args;
-        // Policies know the keys of a namespace by other names.
+        // Find the leader only for keys outside namespaces, because a namespace's keys are stored under different names.
         const leader = (): string | undefined =>
           namespace === null && typeof key === "string" ? cluster.findLeader(key) : undefined;
         const request = { machine, namespace, method, args, target, leader };

@@ -104,7 +104,7 @@ function withoutNeedlessReads(steps: Step[], wrong: Step, isIllegal: IsIllegal):
 
 function resultOf({ command }: Step): string {
   const found = foundBy(command);
-  // Script values are JSON texts, so strip their quotes.
+  // Values written by a test script are JSON texts, so strip a string's quotes before quoting it again.
   const content =
     found === undefined ? "a value" : found === null ? "nothing" : quoted(found.replace(/^"(.*)"$/, "$1"));
   if (command.type === "increment") return `counted to ${command.sum}`;

@@ -5,12 +5,12 @@ import type { KeyCommand, Ttl } from "../../engine/contract/key-command.ts";
 
 type Loader = Extract<KeyCommand, { type: "load" }>["loader"];
 
-/** The times to assume for a loader that was not observed: as late as possible. */
+/** The times to assume for a loader that was not observed. They say that it ran as late as possible. */
 const UNKNOWN_LOADER: Loader = { fromUs: Infinity, untilUs: Infinity };
 
 /**
- * Returns a function that gives an operation's commands. Scripts record them. For plans they are derived afterwards, which keeps
- * runs fast.
+ * Returns a function that gives the key commands that an operation performed. Runs of test scripts record these commands. For
+ * runs of plans they are derived afterwards, which keeps those runs fast.
  */
 export function createCommandReader({
   plan,
@@ -19,7 +19,7 @@ export function createCommandReader({
 }: RunRecord): (operation: Operation) => readonly KeyCommand[] {
   const loaders = new Map(loads.map((load) => [load.operation, load]));
   const { ttlJitter = 0 } = plan.nodeOptions ?? {};
-  // In runs against real processes, the simulator cannot observe the loaders.
+  // Finds when an operation's loader ran. That is unknown in runs against real processes, which record no `keyEvents`.
   const loaderOf = ({ id, startedBy, effect }: Operation): Loader | undefined =>
     keyEvents === undefined
       ? UNKNOWN_LOADER
@@ -28,8 +28,8 @@ export function createCommandReader({
 }
 
 /**
- * Derives the commands of a planned operation. Its value is unique, and so also serves as its version. TTLs get no upper bound
- * here, because the `no-expired-hit` invariant checks that.
+ * Derives the key commands that a planned operation performs. Each written value is unique, so it also serves as the version.
+ * TTLs get no upper bound here, because the `no-expired-hit` invariant checks expiry.
  */
 function plannedCommands(
   operation: Operation,
@@ -89,8 +89,8 @@ export function foundBy(command: KeyCommand): string | null | undefined {
     return command.isSet !== false && command.expected === null ? null : command.found;
   if (command.type === "increment") {
     const { sum = NaN, by } = command;
-    // The old value is `sum - by`. It is unknown if that is 0, since the key may have been empty, or if fractions make it
-    // inexact.
+    // The value before the increment is `sum - by`. Return undefined (unknown) if that is 0, since the key may have been absent,
+    // or if fractions make it inexact.
     return sum !== by && Number.isInteger(sum) && Number.isInteger(by) ? String(sum - by) : undefined;
   }
   if (command.type !== "update") return undefined;

@@ -46,7 +46,7 @@ export function drawOperation(turn: Turn): OperationChoice {
   return { f, input };
 }
 
-/** The `mix` entry that covers all API operations beyond those of a register. */
+/** The entry of a workload's `mix` that stands for all API operations other than the basic reads and writes of a single key. */
 const OTHERS = "others";
 const OUTSIDE = "outside";
 const SEVERAL = "several";
@@ -73,12 +73,15 @@ function drawApiName(f: (typeof NAMES)[number], draw: Turn["draw"]): ApiName {
   return f === OTHERS ? (API_NAMES[draw.weighted("errand", API_WEIGHTS)] as ApiName) : f;
 }
 
-/** The range of the numbers in an operation ID. It has many divisors, so remainders are uniformly distributed. */
+/**
+ * The number of possible values of each random number in an operation ID. It has many divisors, so that choices made with `% n`
+ * are uniform.
+ */
 const VARIANTS = 5040;
 
 /**
- * Draws the ID that determines all choices of an API operation (see `ApiCall`). It ends with two random numbers, because some
- * choices use the last number and others the sum, and they must be independent.
+ * Draws the ID from which an API operation derives all its random choices (see `ApiCall`). The ID ends with two random numbers,
+ * because some choices use the last number and others the sum of the numbers, and the two kinds must be independent.
  */
 function drawCallId({ draw, client, number }: Turn): string {
   const [one, other] = ["choice", "variant"].map((name) => draw.int(name, 0, VARIANTS - 1));

@@ -10,7 +10,10 @@ import { ANYWHERE } from "../../engine/world/network/places.ts";
 import { type Range, wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import { waitsForStep } from "../report/run/fault-times.ts";
 
-/** How long a past fault still counts towards the fault budget after its catch-up period. The check takes quadratic time. */
+/**
+ * How long a past fault still counts towards the limits on faults, after the time that machines get to recover from it. Older
+ * faults are ignored because the check takes quadratic time.
+ */
 const RECENT_MS = 60_000;
 
 const downBy = (fault: Fault, plan: Plan): string[] =>
@@ -39,7 +42,8 @@ export function isMovable(fault: Fault, plan: Plan, scenario: Scenario): boolean
   const definition = kindOfFault(fault);
   if (waitsForStep(fault) || definition.clockFault !== undefined || definition.needsDiscovery === true)
     return false;
-  // Do not move an outage if the plan has `aimed` faults, whose crashes avoid the outages' planned times.
+  // Do not reschedule a fault that takes machines down if the plan has `aimed` faults, which time their crashes to avoid the
+  // planned downtimes.
   if (downBy(fault, plan).length > 0 && plan.faults.some(({ kind }) => kind === "aimed")) return false;
   return !isTimedByUser(fault, scenario);
 }
@@ -74,7 +78,10 @@ export function redirected(fault: Fault, machine: string, { faults }: Scenario):
     : withLeader({ ...fault, leader: { key: "", placeholder } }, machine);
 }
 
-/** Whether the fault budget allows this fault now. Uses the same rules as drawing a plan, and also counts the machines that currently lack their data. */
+/**
+ * Whether the scenario's limits on simultaneous faults allow this fault now. Uses the same rules as generating a plan, and also
+ * counts the machines that currently lack their data.
+ */
 export function fitsBudget(
   fault: Fault,
   others: readonly Fault[],
@@ -86,7 +93,8 @@ export function fitsBudget(
   const victims = budget.victimsOf(fault);
   const isKnown = system.tellsRecovery === true && mayBeExceeded !== true;
   const lacking = isKnown && victims.length > 0 ? budget.lacking() : [];
-  // Count the machines that already lack their data. A rolling restart affects so many that it may begin only if none does.
+  // Reject the fault if too many machines would lack their data, counting those that already do. A rolling restart affects so
+  // many machines that it may begin only if none lacks its data.
   if (lacking.length > 0 && new Set([...lacking, ...victims]).size > forgetting) return false;
   const recent = others.filter(({ endMs }) => endMs + catchUpMs + RECENT_MS >= fault.startMs);
   const allowedCount = (faults: readonly Fault[]): number =>

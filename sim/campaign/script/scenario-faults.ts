@@ -21,12 +21,16 @@ import type { Timeline } from "./timeline.ts";
 import type { CallDescription, TrackedCall } from "./tracked-call.ts";
 
 export interface Placement {
-  /** The plan's faults that this strategy starts at calls. The others keep their planned times. */
+  /**
+   * The plan's faults that this strategy reschedules to start at one of the script's calls. The other faults keep their planned
+   * times.
+   */
   readonly moved: readonly Fault[];
   begin(): void;
   /**
-   * @param message the request or response that is about to leave, for a call between programs
-   * @returns whether a fault may begin in the next event, which a response must wait for
+   * Notifies the strategy that a call has reached `moment`.
+   * @param message the request or response that is about to be sent, for a call between programs
+   * @returns whether a fault may begin in the next event, in which case a response must wait for that event
    */
   at(call: TrackedCall, moment: Moment, message?: Outgoing): boolean;
   /** How late a timer fires, or the result of a query arrives. */
@@ -47,7 +51,10 @@ const WAIT_OF_TEST = /^sim\.(?!origin)/;
 export class ScenarioFaults {
   /** The calls that were made before the script ended or called `sim.calm()`. */
   readonly calls: TrackedCall[] = [];
-  /** The writes after `sim.calm()`, if the application still had open work then. That work may have made them. */
+  /**
+   * The writes made after `sim.calm()`. They are recorded only if the application still had unfinished work at that call, since
+   * that work may have made them.
+   */
   readonly writesAfterCalm: TrackedCall[] = [];
   isCalm = false;
   readonly run: FaultRun;
@@ -69,7 +76,7 @@ export class ScenarioFaults {
     const { simulation, loop, faults, timeline } = (this.run = run);
     this.placement = createPlacement(this);
     const fixed = simulation.plan.faults.filter((fault) => !this.placement.moved.includes(fault));
-    // The engine starts the faults that wait for a step of the protocol. The others start here, like those of the script.
+    // The engine starts the faults that are triggered by a protocol step. This class starts all other faults itself.
     const waiting = fixed.filter(waitsForStep);
     faults.all.push(...waiting);
     const { gate } = simulation;
@@ -85,7 +92,10 @@ export class ScenarioFaults {
     loop.latenessUs = (timer) => this.timerWaitUs(timer);
   }
 
-  /** Called when the script begins. Moved faults count their times from now, so that they are not used up during a slow boot. */
+  /**
+   * Called when the script begins. Rescheduled faults count their times from now, so that they are not spent during a slow
+   * startup.
+   */
   begin(): void {
     this.placement.begin();
   }
@@ -143,7 +153,10 @@ export class ScenarioFaults {
     return call;
   }
 
-  /** Reports that a call has reached a moment. @returns whether a fault may begin in the next event */
+  /**
+   * Reports that a call has reached `moment`, a point at which a fault may be started.
+   * @returns whether a fault may begin in the next event
+   */
   at(call: TrackedCall, moment: Moment, message?: Outgoing): boolean {
     return !this.isCalm && this.placement.at(call, moment, message);
   }
@@ -158,10 +171,9 @@ export class ScenarioFaults {
   }
 
   /**
-   * Starts a fault now, unless the budget forbids it.
-   *
-   * @param placed what `happened` will list
-   * @param message the message that is about to leave, if the fault hits a call between programs
+   * Starts a fault now, unless the scenario's limits on faults forbid it.
+   * @param placed the fault and the point at which it starts, as `happened()` will list them
+   * @param message the message that is about to be sent, if the fault hits a call between programs
    */
   tryStart(placed: PlacedFault, message?: Outgoing): boolean {
     const { simulation, faults, scenario } = this.run;
@@ -226,8 +238,8 @@ export class ScenarioFaults {
     const { step, delayMs } = timer;
     const { nowUs } = this.run.simulation.kernel;
     if (delayMs === 0) return 0;
-    // Never delay the test's own `sim` waits directly. They are late only to keep their order after a late timer of the
-    // application.
+    // Inject no delay into the test's own waits, such as `sim.sleep`. They fire late only if they must stay behind a delayed
+    // timer of the application.
     const call = step.what.startsWith("sim.")
       ? undefined
       : this.track({ kind: "timer", call: step.what, at: step });

@@ -17,7 +17,10 @@ export interface BatchTask {
   readonly slot: number;
   /** Whether every violation is a failure, even if the policy does not guarantee the invariant. */
   readonly isStrict: boolean;
-  /** Where the baseline report already fails. Failures there do not stop the campaign, since only their final rate matters. */
+  /**
+   * Identifies the failures that the baseline report already has. They do not stop the campaign, since only their final rate
+   * matters.
+   */
   readonly known?: ReadonlySet<string> | undefined;
   readonly failsFast?: boolean | undefined;
   /** Whether the campaign may stop early, because it has a time budget or a failure limit. */

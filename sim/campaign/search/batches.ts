@@ -41,15 +41,15 @@ export const PAIRS_PER_RUN = 16;
 type Pairs = NonNullable<Job["trials"]>;
 
 /**
- * Returns the batch size for trials. It is a multiple of `PAIRS_PER_RUN`, large enough that about that many pairs remain after
- * `--changed` has skipped the unchanged ones.
+ * Returns how many request pairs go into one batch. It is a multiple of `PAIRS_PER_RUN`, large enough that about `PAIRS_PER_RUN`
+ * pairs remain after `--changed` has skipped the unchanged ones.
  */
 export function seedsPerSearch({ pairs }: Pairs): number {
   const searched = pairs.filter(({ isUnchanged }) => isUnchanged !== true).length;
   return PAIRS_PER_RUN * Math.max(1, Math.round(pairs.length / Math.max(1, searched)));
 }
 
-/** The numbers of the pairs that a shard tries. Null if it gets none. */
+/** The range of request pairs, numbered from 1, that a shard tests. Null if it gets none. */
 export function pairsOfShard(trials: Pairs, shard: Shard = { index: 1, count: 1 }): SeedRange | null {
   if (trials.failure !== undefined) return { first: 1, last: 1 };
   const blocks = seedsOfShard({ first: 0, last: Math.ceil(trials.pairs.length / PAIRS_PER_RUN) - 1 }, shard);

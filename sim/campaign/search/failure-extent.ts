@@ -1,8 +1,11 @@
-/** Records where a failure occurs and how large it is. A tally keeps only one example of each failure, which shows neither. */
+/**
+ * Records on which routes or seeds a failure occurs, and how large it is. A job's results otherwise keep only one example of each
+ * failure, which shows neither.
+ */
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { compareTexts, groupBy } from "../../engine/kernel/collections.ts";
 
-/** A route on which trials found a failure. `seed` and `suspect` identify the plan that reproduces it there. */
+/** A request route on which a failure was found. `seed` and `suspect` identify the plan that reproduces the failure on that route. */
 export interface AffectedRoute extends Pick<Violation, "suspect" | "damage" | "impact"> {
   /** A request, a pair such as `POST /fees + POST /withdrawals`, or a job. */
   readonly route: string;
@@ -11,7 +14,7 @@ export interface AffectedRoute extends Pick<Violation, "suspect" | "damage" | "i
 
 /** The extent of a failure. Reports from earlier versions have none of these fields. */
 export interface FailureExtent {
-  /** For trials: one entry for each route and kind of damage, sorted. */
+  /** For systematic tests of a service's requests: one entry for each route and kind of damage, sorted. */
   readonly routes?: readonly AffectedRoute[] | undefined;
   /** For seeded runs: how many violated the invariant at least 1, 2, 4, 8, ... times. Most checks report each key once. */
   readonly sizeCounts?: readonly number[] | undefined;

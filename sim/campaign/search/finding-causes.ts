@@ -93,7 +93,7 @@ export function causeOf(finding: Finding, principalOf: Principal): string {
       return JSON.stringify([kind, holdsForEverySubject(promise) ? null : subject, promise, message]);
     }
     case "error":
-      // The same error message comes from the same code, whichever policy was running.
+      // Leave the policy out of the key, because the same error message comes from the same code under any policy.
       return JSON.stringify([kind, null, name, shape]);
     case "nondeterminism":
       return JSON.stringify([kind, subject]);

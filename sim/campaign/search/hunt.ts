@@ -12,13 +12,13 @@ export interface HuntOptions {
   readonly isStrict: boolean;
   readonly isExpected: IsExpected;
   readonly shard: Shard;
-  /** The first seed, if the hunt is new. Default: 1. */
+  /** The first seed, unless an earlier search is resumed. Default: 1. */
   readonly firstSeed?: number | undefined;
-  /** The report from when the hunt was last stopped, or null for a new hunt. */
+  /** The report from when the search was last stopped, or null for a new search. */
   readonly earlier: CampaignDocument | null;
 }
 
-/** A campaign without a last seed. It runs in rounds, so that the caller can do other work between them. */
+/** An open-ended search for failures, which has no last seed. It runs in rounds, so that the caller can do other work between them. */
 export interface Hunt {
   /** Runs seeds until the time is up, the signal aborts, or a policy has a new kind of failure. */
   round(options: Omit<CampaignOptions, "jobs" | "seeds">): Promise<void>;
@@ -76,7 +76,7 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
     report() {
       const { rows, timings } = soFar;
       const hasRun = (_: unknown, index: number): boolean => rows[index]?.tally.seedCount !== 0;
-      // A hunt has no planned seed range, so whatever it has run counts as complete.
+      // This search is open-ended and has no planned seed range, so the report always counts as complete.
       return {
         seeds: { first, last: Math.max(first, seeds.last) },
         isComplete: true,
@@ -91,14 +91,17 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
   };
 }
 
-/** A key for a failure's policy and invariant, ignoring its fingerprint. Empty for an expected violation. */
+/**
+ * Returns a one-element list with a key made of the failure's policy, kind and invariant name, or an empty list if the violation
+ * is expected.
+ */
 function failureName({ policy, kind, name, isExpected }: Finding): string[] {
   return isExpected ? [] : [JSON.stringify([policy, kind, name])];
 }
 
 /**
- * Allocates a hunt's seeds. Every batch takes the next seeds whatever its job, so a larger seed always ran later. Shards take
- * alternating blocks, so their seeds never overlap and stay roughly in time order.
+ * Allocates the seeds of an open-ended search. Every batch takes the next seeds whatever its job, so a larger seed always ran
+ * later. Shards take alternating blocks, so their seeds never overlap and stay roughly in time order.
  */
 interface HuntSeeds {
   /** Takes the next seeds, at most `count` of them. */
@@ -110,8 +113,9 @@ interface HuntSeeds {
 const BLOCK = 100;
 
 /**
- * @param last the last seed that an earlier part of the hunt has run; `firstSeed - 1` if there was none
- * @param firstSeed the first seed of the first machine
+ * Creates the allocator of one shard's seeds for an open-ended search.
+ * @param last the last seed that the search has already run, or `firstSeed - 1` if it is new
+ * @param firstSeed the first seed of the first shard
  */
 export function createHuntSeeds({ index, count }: Shard, last: number, firstSeed = 1): HuntSeeds {
   const round = BLOCK * count;

@@ -36,7 +36,8 @@ export const ownSide = (folder: string): ComparedCheckout => ({
 export function baseSide(cwd: string, base: string): ComparedCheckout {
   const root = repositoryRoot(cwd);
   const folder = resolve(cwd, base, relative(root, cwd));
-  // A base inside this repository must not find this repository's node_modules.
+  // If the base commit's checkout is inside this repository, skip this repository's folders, so that its node_modules is not
+  // used.
   const bin = installedIn(
     foldersAbove(folder).filter((each) => isInside(resolve(cwd, base), each) || !isInside(root, each)),
   );

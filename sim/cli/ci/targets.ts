@@ -22,7 +22,10 @@ export interface Target {
   readonly seeds: string;
   /** Whether the target consists of Node.js services, which are searched with a time budget instead of `hunt`. */
   readonly hasServices: boolean;
-  /** Whether `run` already tries every request pair, which leaves nothing for `hunt` to do. */
+  /**
+   * Whether `cache-sim run` already tests every pair of the target's requests, so that a further search with `cache-sim hunt`
+   * would add nothing.
+   */
   readonly hasOnlyTrials?: boolean;
   /** Each of the target's scenarios, paired with each of its policies. */
   readonly jobs: readonly FileJob[];
@@ -53,9 +56,12 @@ interface OwnScenario {
   readonly namesPolicies: boolean;
 }
 
-/** The seeds for built-in scenarios: only one or two for each of four shards, because `hunt` does the real search. */
+/** The seeds for built-in scenarios: only one or two for each of four shards, because `cache-sim hunt` does the thorough search. */
 const SEEDS_SHIPPED = { cache: "1..8", system: "1..4" };
-/** The seeds for the project's own scenarios. There are more, because those scenarios may set bounds on a rate or a percentile. */
+/**
+ * The seeds for the project's own scenarios. These get more seeds than built-in ones, because they may set bounds on a rate or a
+ * percentile.
+ */
 const SEEDS_OWN = { cache: "1..30", system: "1..20" };
 const NAME_LENGTH_MAX = 40;
 /** The server's default policy and the recommended one. */

@@ -1,4 +1,7 @@
-/** Decides how the scenarios of the built-in policies share a hunt or a time budget. */
+/**
+ * Decides how the search effort is divided among the scenarios of the built-in policies, in `cache-sim hunt` or in a run with a
+ * time budget.
+ */
 import { orderByCoverage } from "../../campaign/search/coverage-order.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
@@ -9,8 +12,8 @@ import type { FileJob } from "./campaign-jobs.ts";
 const CORE_WEIGHT = 3;
 const LEADERLESS: ReadonlySet<string> = new Set(["naive", "abd", "quorum", "paxos"]);
 /**
- * The highest weight of a `protocol` scenario under a leaderless policy. Such scenarios weigh more only to find leader-change
- * bugs.
+ * Caps the scheduling weight of a scenario tagged `protocol` under a leaderless policy. Such scenarios have a high weight only to
+ * find bugs in leader changes.
  */
 const PROTOCOL_WEIGHT_WITHOUT_LEADER = 5;
 /** Many bugs appear in the first run of the right scenario, so each job's first run is scheduled as if the job had this weight. */
@@ -33,7 +36,7 @@ export function scheduleBuiltInJobs(jobs: readonly FileJob[]): FileJob[] {
     if (!isBuiltIn(job)) return job;
     const weight = weightOf(job.scenario, !LEADERLESS.has(subjectBaseName(job.policy)));
     const turn = order.indexOf(job.scenario.name) / order.length / FIRST_RUN_WEIGHT;
-    // A job's first run is never later than its weight alone would schedule it.
+    // Never schedule a job's first run later than the normal weighted scheduling (cost / weight) would.
     return { ...job, weight, firstTurn: Math.min(turn, costOf(job.scenario) / weight) };
   });
 }
@@ -71,11 +74,12 @@ function weightOf({ tags, weight }: Scenario, hasLeader: boolean): number {
 /** A rough estimate of a run's CPU time, relative to a simple run of ten seconds on three machines. */
 function costOf({ cluster, workload, faults, phases }: Scenario): number {
   const { others, several, model = 0 } = workload.mix;
-  // The model fuzzer creates its own clusters, and simulates minutes of time on them.
+  // Runs with `model` operations are expensive: that fuzzer creates its own clusters, and simulates minutes of time on them.
   if (model > 0) return 20;
   const hasConnections = cluster.transport === "connections" || workload.protocol === "redis";
   const machineCount = cluster.machines.length + cluster.spares.length;
-  // Estimate the simulated time. `term` faults end the safety phase early. Cap it at 30 s, since long scenarios are mostly idle.
+  // Estimate the simulated time, capped at 30 s because long scenarios are mostly idle. With `term` faults (forced elections),
+  // the phase with faults ends early, so assume 10 s for it.
   const safetyMs = faults.some(({ kind }) => kind === "term") ? 10_000 : phases.safetyMs;
   const seconds = Math.min(30, (safetyMs + phases.settleMs + phases.auditMs) / 1000);
   // The operations are half of the cost, and background work is the other half.

@@ -92,7 +92,8 @@ export function trialLines({
     return `${operations.length}, ${summary}: ${named.join(", ")}${rest > 0 ? ` and ${rest} more` : ""}`;
   });
   const heading = `${workedCount} of ${counted(count, "writing operation")} ${count === 1 || workedCount === 1 ? "works" : "work"}${groups.length > 0 ? ". The others:" : "."}`;
-  // Only the result of the test run belongs under the heading "It works". Other lines, such as a differing setting, become notes.
+  // Under the heading "It works", list only the result of the fault-free test run. Other lines, such as one about a differing
+  // setting, go under "Notes".
   const results = trial.filter((line) => status !== "works" || line.startsWith("without faults, "));
   const notes = results.length === 0 ? [] : trial.filter((line) => !results.includes(line));
   return [

@@ -225,7 +225,8 @@ async function written(
   const shownBy =
     (isSaved ? null : await write(join(useReportFolder(reports), "verify", `${id}.plan.json`))) ?? file;
   const { regression: was } = saved;
-  // Compare fingerprints only for trials, where they identify the cause. In other plans they change with the timing of a fault.
+  // Compare the shapes of the two counterexamples only for plans with `trials` (systematic tests of requests), where the shape
+  // identifies the cause. In other plans it changes with the timing of a fault.
   const isSameCause =
     saved.trials === undefined ||
     [verification.shape, formerShapeOf(verification.violation)].some(

@@ -23,7 +23,10 @@ export const machineFileLoader: SystemLoader = {
   adapt: adaptHooks,
 };
 
-/** Whether a file is a machine file, that is, whether it imports `cache-sim/node` directly or through relative imports. */
+/**
+ * Whether a file defines Node.js services to simulate, that is, whether it imports `cache-sim/node` directly or through relative
+ * imports.
+ */
 export function isServiceFile(file: string): boolean {
   const path = resolve(file);
   return SERVICES.test(textOf(path) ?? "") || leadsToServices(path, new Set());

@@ -30,7 +30,8 @@ export async function containerAdvice(path: string, next: readonly string[]): Pr
         `The recording is kept. This computer cannot simulate the real ${names}, so continue in a container:`,
         `  ${commandLine(["npx", "cache-sim", ...next, "--system", path, "--container"])}`,
       ],
-      // Exit successfully if a missing server has no substitute. The replay then never ran, so nothing has failed.
+      // Exit successfully if a missing database server has no substitute. In that case the recording was never replayed, so
+      // nothing has failed.
       code: missing.some(({ fallback }) => fallback === undefined) ? EXIT.ok : EXIT.violation,
     };
   } catch (error) {

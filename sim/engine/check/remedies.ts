@@ -9,8 +9,8 @@ import type { Remedy } from "./history-finding.ts";
 const FIRST_VALUES_MAX = 4;
 
 /**
- * A check under other options may take `STEPS_TIMES` as many steps as the original check, or `STEPS_LEAST` if that is more. The
- * user's budget still applies.
+ * When a failed check is repeated with other options, it may take `STEPS_TIMES` times as many search steps as the original, or
+ * `STEPS_LEAST` if that is more. The user's step limit still applies.
  */
 const STEPS_TIMES = 2;
 const STEPS_LEAST = 10_000;

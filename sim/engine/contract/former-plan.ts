@@ -76,7 +76,8 @@ export function formerPath(path: readonly (string | number)[], plan: Plan): read
  */
 export function withFormerNames(plan: Plan): Plan {
   const names = isSubjectFile(plan.system) ? callNames : registerNames;
-  // Operations of a user's system never inherit the names: they may contain secrets, which are redacted only in plain objects.
+  // Only operations of the built-in system may inherit the version 1 field names. Those of a user's system may contain secrets,
+  // which are redacted only in plain objects.
   const inherits = names === registerNames && plan.operations.length > OWN_NAMES_MAX;
   const inherited = inherits ? Object.defineProperties({}, names) : null;
   const named = (operation: PlanOperation): PlanOperation =>
@@ -87,8 +88,9 @@ export function withFormerNames(plan: Plan): Plan {
 }
 
 /**
- * Defining the names on each operation is slow, so the operations of larger plans inherit them. Those of smaller plans stay plain
- * objects, because tests compare them with literals, and `assert.deepStrictEqual` also compares prototypes.
+ * In plans with up to this many operations, each operation gets its own getters for the version 1 field names. That is slow, so
+ * in larger plans they are inherited. Small plans keep plain objects because tests compare them with literals, and
+ * `assert.deepStrictEqual` also compares prototypes.
  */
 const OWN_NAMES_MAX = 10_000;
 
@@ -103,7 +105,10 @@ const registerNames = {
   ),
 };
 
-/** The property is not enumerable, so it is not copied with the operation unless a program sets it. */
+/**
+ * Defines an accessor for a version 1 field name. It is not enumerable, so copies of the operation omit it unless a program has
+ * assigned to it.
+ */
 function formerName(name: string, read: (operation: PlanOperation) => unknown): PropertyDescriptor {
   return {
     configurable: true,

@@ -111,8 +111,8 @@ const objects = new WeakSet<Invariant>();
 export const isInvariantObject = (invariant: Invariant): boolean => objects.has(invariant);
 
 /**
- * The counterpart of {@link invariantOf} for an object. It keeps the further fields of `Invariant` and `Violation`.
- *
+ * Validates an invariant that was passed as an object and fills in its defaults, as {@link invariantOf} does for a file. Any
+ * additional fields of `Invariant` and `Violation` are kept.
  * @throws RangeError if the object is not an invariant
  */
 export function normalizeInvariant(own: NamedInvariant, isUnconditionalByDefault: boolean): Invariant {

@@ -60,7 +60,7 @@ const data: z.ZodType<Data> = z
   );
 
 export const planOperationSchema = z.strictObject({
-  /** A stable name, which is part of the identity of choices. Keep it when you remove other operations. */
+  /** A stable name, from which the operation's random choices are derived. Do not change it when you remove other operations. */
   id: z.string().min(1).max(128),
   client: clientName,
   atMs: millis,
@@ -106,9 +106,9 @@ export const CLIENTS_MAX = 10_000;
 /** The protocol name for clients that call the system directly, as an embedding program does. */
 export const CALLS = "calls";
 
-/** Opt-in behaviours of the simulator. A saved plan lacks the rules added since, so it replays unchanged. */
+/** Opt-in behaviours of the simulator, called rules. An older saved plan does not list newer rules, so it still replays unchanged. */
 const ruleSchema = z.enum([
-  // If the services' first start is slow, it is skipped: databases and disks begin in the state after it. See
+  // If the services' first start is slow, it is skipped: databases and disks begin in the state that this start would leave. See
   // `ProgramSystem.firstStart`.
   "after-first-start",
   // Programs get the environment variable ANTITHESIS_OUTPUT_DIR.
@@ -125,7 +125,7 @@ const ruleSchema = z.enum([
   "idle-sleep",
   // Each time an `aimed` fault is triggered, it draws new random choices, such as the latency of a connection reset.
   "independent-hits",
-  // Messages also carry the kind that the policy itself gives them, and messages between nodes can trigger `aimed` faults.
+  // Messages are also labelled with the policy's own message type, and messages between nodes can trigger `aimed` faults.
   "message-kinds",
   // With `monitors: "basic"`, the system's internal accounting is not checked either.
   "no-accounting",
@@ -133,7 +133,8 @@ const ruleSchema = z.enum([
   "other-addresses",
   // During the faults, a client whose `audit` operation has failed retries after 400 ms instead of 50 ms.
   "patient-clients",
-  // The clock starts no earlier than the recording that the operations come from, and dates in them are relative to that.
+  // For operations that were recorded from a real system: the clock starts no earlier than the time of the recording, and dates
+  // in the operations are relative to that time.
   "recorded-time",
   // Machines draw their random numbers from the seed even with `otherChoices: "mildest"`. Otherwise all UUIDs would be equal.
   "seeded-randomness",
@@ -218,7 +219,10 @@ export const planSchema = z.strictObject({
   /** How long the system may take to respond to an operation, with any result. */
   deadlineMs: millis.min(1),
   operations: z.array(planOperationSchema).max(1_200_000),
-  /** Further operations, which the run draws when they are due. A client sends its listed operations after them. */
+  /**
+   * Describes further operations, which are generated during the run instead of being listed. A client sends its listed
+   * operations after these.
+   */
   traffic: trafficSchema.optional(),
   /** Set if the operations and capacities are a sample of a larger workload. The origin has its real size. */
   sampling: samplingSchema.optional(),
@@ -235,7 +239,7 @@ export const planSchema = z.strictObject({
    * firing would exceed this limit. Default: no limit.
    */
   forgettingMax: z.number().int().min(0).max(1000).optional(),
-  /** Changes of the cluster's members, one after the other unless they are made `meanwhile`. */
+  /** Membership changes. Each waits for the previous one to complete, unless its `meanwhile` field is set. */
   changes: z.array(planChangeSchema).max(1000).optional(),
   /** Swarm testing: this seed's intensity for each fault kind, from 0 (off) to 1. For information only. */
   swarm: z.record(name, probability).optional(),
@@ -247,8 +251,8 @@ export const planSchema = z.strictObject({
    */
   measurement: z.enum(["open-loop", "closed-loop"]).optional(),
   /**
-   * When the faults first exceed the budget for data loss, and the budget for clock errors. Guarantees that rely on a budget end
-   * then.
+   * The times at which the faults first cause more data loss, or more clock error, than the system is meant to tolerate.
+   * Guarantees that assume these limits are not required from then on.
    */
   overBudget: z
     .strictObject({ forgettingFromMs: millis.optional(), clocksFromMs: millis.optional() })
@@ -276,7 +280,10 @@ export const planSchema = z.strictObject({
     .strictObject({
       /** The time limit for each phase of the liveness check. */
       limitMs: millis,
-      /** The minimum time for which machines outside the quorum stay faulty. Without it, only the final reads must succeed. */
+      /**
+       * The minimum time for which machines outside a healthy quorum stay faulty during the liveness check. If omitted, only the
+       * reads at the end of the run must succeed.
+       */
       keepMs: millis.optional(),
     })
     .optional(),
@@ -305,7 +312,10 @@ export const planSchema = z.strictObject({
   monitors: z.enum(["all", "basic"]).optional(),
   /** The opt-in simulator behaviours that apply to this plan. Default: none. */
   rules: z.array(ruleSchema).optional(),
-  /** Choices that are set by hand: identity -> quantile in [0, 1). They override those of the seed. */
+  /**
+   * Random choices that are fixed by hand. Maps each choice's identity to a quantile in [0, 1), which overrides the value drawn
+   * from the seed.
+   */
   choices: z.record(z.string(), z.number().min(0).lt(1)).optional(),
   /** Where all other choices come from: the seed (`drawn`, the default), or the mildest outcome of each (0). */
   otherChoices: z.enum(["drawn", "mildest"]).optional(),
@@ -325,11 +335,14 @@ export const planSchema = z.strictObject({
       shape: z.array(z.string()).min(1),
       /** The kinds of operations that succeeded in the failing run. A fix that merely rejects them does not count as verified. */
       worked: z.array(z.string()).optional(),
-      /** The ids of the counterexample's operations that succeeded. A later run counts as a test only if these operations complete. */
+      /**
+       * The ids of the operations that succeeded in the original failure. A later run is evidence of a fix only if these
+       * operations complete in it too.
+       */
       operations: z.array(z.string()).optional(),
       /**
-       * For trials: the requests in which the bug occurred. A fix that makes the service reject one of them does not count as
-       * verified.
+       * For a failure found by testing a service's requests: the requests in which the bug occurred. A fix that makes the service
+       * reject one of them does not count as verified.
        */
       routes: z.array(z.string()).optional(),
       /** If the plan itself does not violate the invariant, how many variations of it to try. Default: 0. */
@@ -351,7 +364,7 @@ export function certainFaults({
   return forgettingMax === undefined ? faults : faults.filter(({ when }) => when === undefined);
 }
 
-/** Whether clients do nothing before the final reads. */
+/** Whether the plan has no client activity before `settleMs`, when the reads that check the final state begin. */
 export function isQuiet({
   operations,
   traffic,

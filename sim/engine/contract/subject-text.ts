@@ -2,8 +2,8 @@ import { unknownName } from "../text/suggest.ts";
 import type { SubjectGuarantees, SubjectParameters } from "./system.ts";
 
 /**
- * A subject as the command line, scenarios and plans write it: its name, followed by the parameters that
- * differ from their defaults, as in `quorum(read=1,write=1)`.
+ * The parsed name of a subject (the policy or system under test). The command line, scenarios and plans write it as a name
+ * followed by the parameters that differ from their defaults, as in `quorum(read=1,write=1)`.
  */
 export interface SubjectText {
   readonly name: string;
@@ -89,8 +89,8 @@ export function promisesOf(
 }
 
 /**
- * Whether a subject can run with the drawn replication factor instead of its scenario's, without losing a guarantee. Its
- * parameters were chosen for the scenario's factor, and so were the guarantees by which its runs are judged.
+ * Whether the policy named by `text` keeps all its guarantees with the replication factor `drawn` instead of the scenario's
+ * `usual` one. The policy's parameters, and the guarantees that runs check, were chosen for `usual`.
  */
 export function suitsReplication(
   text: string,

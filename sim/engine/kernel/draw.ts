@@ -5,7 +5,7 @@ import { finalize, keysFromSeed, mixInt, mixString } from "./mix.ts";
  * removing one leaves all others unchanged.
  */
 export interface Draw {
-  /** Returns the draws under a further label. A numeric label must be a non-negative integer. */
+  /** Returns a `Draw` whose path is this one's plus `label`. A numeric label must be a non-negative integer. */
   at(label: string | number): Draw;
   /** Draws a number uniformly from [0, 1). */
   uniform(label: string): number;
@@ -22,7 +22,10 @@ export interface Draw {
   weighted(label: string, weights: readonly number[]): number;
   /** A new array in random order. Adding an item at the end leaves the order of the others unchanged. */
   shuffle<T>(label: string, items: readonly T[]): T[];
-  /** The same draws, but `between` and `int` use only this share (0 to 1) of their ranges. */
+  /**
+   * Returns a `Draw` with the same random numbers, whose `between` and `int` use only the fraction `share` (0 to 1) of their
+   * ranges.
+   */
   scaled(share: number): Draw;
 }
 
@@ -32,7 +35,7 @@ export function createDraw(seed: number | string): Draw {
   return new PathDraw(k0, k1, 1);
 }
 
-/** Carries two 32-bit hash states, which makes collisions between the paths of a plan practically impossible. */
+/** Represents its path of labels by two 32-bit hashes, so that two paths in one plan practically never collide. */
 class PathDraw implements Draw {
   private readonly h0: number;
   private readonly h1: number;
@@ -85,7 +88,8 @@ class PathDraw implements Draw {
     let bestTime = Infinity;
     for (let i = 0; i < weights.length; i++) {
       const weight = weights[i] as number;
-      // Among exponentially distributed times, each is the smallest with a probability proportional to its rate.
+      // Draw an exponentially distributed time with the weight as its rate. Each index then has the smallest time with a
+      // probability proportional to its weight.
       const time = weight > 0 ? -Math.log(1 - valueOf(i)) / weight : Infinity;
       if (time >= bestTime) continue;
       bestTime = time;

@@ -80,8 +80,8 @@ const SHAPES: ReadonlySet<string> = new Set(["invalid_type", "invalid_value", "i
 const NOT_RUN: ReadonlySet<string> = new Set(["format", "version", "scenario", "swarm", "regression"]);
 
 /**
- * The names that the plan may use. The policy name is not checked for a system that takes no policy files, since only that system
- * knows it.
+ * The names that the plan may use. If the system does not support policies from files, any policy name is accepted, since only
+ * that system can validate it.
  */
 function knownOf(plan: Plan, system: System): KnownNames {
   const others = { systems: [plan.system], invariants: plan.invariants };

@@ -1,6 +1,6 @@
 /**
- * Shared types for verifying that a change has fixed a finding. Replaying the saved plan is not enough, because a fix changes the
- * calls that it targets.
+ * Shared types for verifying that a code change has fixed a bug. Replaying the saved failing plan is not enough, because the fix
+ * changes the calls at which the plan injects its faults.
  */
 import { type Violation, warningsOf } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
@@ -36,7 +36,7 @@ export type Conclusion =
       readonly violation: Violation;
       readonly shape: readonly string[];
     }
-  /** The bug is fixed. `plan` is the one to save as a regression, because its faults hit the current code. */
+  /** The bug is fixed. `plan` is the one to save as a regression test, because its faults still trigger in the changed code. */
   | { readonly verdict: "repaired"; readonly plan: Plan }
   | { readonly verdict: "not-tested"; readonly reason: string };
 
@@ -57,8 +57,8 @@ export class VerificationRuns {
   }
 
   /**
-   * The failures of a run, with violations of the finding's own invariant first. These count even if the machine file makes them
-   * warnings.
+   * The failures of a run, starting with violations of the invariant that is being verified. Those count even if the system's
+   * configuration downgrades them to warnings.
    */
   failuresIn({ plan, violations, record }: Outcome): Violation[] {
     const isOwn = ({ invariant, endedBy }: Violation): boolean =>

@@ -10,7 +10,10 @@ import type { Simulation } from "./simulation.ts";
 /** The tie-break value that makes an event run before all other events that are due at the same time. */
 export const NEXT = Number.MIN_SAFE_INTEGER;
 
-/** Schedules the faults of a plan, except aimed faults and leader terms, which `aim/` and `terms/` handle. */
+/**
+ * Schedules the faults of a plan, except those of the kinds `aimed` and `term` (forced elections), which `aim/` and `terms/`
+ * handle.
+ */
 export function scheduleFaults(
   simulation: Simulation,
   gate: FaultGate,
@@ -33,8 +36,8 @@ export function switchFault(
 }
 
 /**
- * The machine that claims to lead the key in the latest term. Without a leader, returns the fault's placeholder machine, or any
- * running machine if the placeholder is down.
+ * The machine that claims to lead the key in the latest term. If there is none, returns the default machine that the fault names
+ * (`placeholder`), or any running machine if that one is down.
  */
 export function currentLeader(
   { kernel, nodes }: Simulation,
@@ -91,8 +94,8 @@ function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): v
     kernel.schedule(startUs, begin.hash, WORLD_LANE, begin, () => wait(when));
     return;
   }
-  // The fault's first intermediate step may be due at the start time, and run before the start event. Whichever of the two runs
-  // first asks the budget for permission.
+  // Whether the limits on faults allow this fault. It is decided once, by whichever of the fault's events runs first, because its
+  // first intermediate step may be due at the start time and run before the start event.
   let isTaken: boolean | undefined;
   const happens = (): boolean => (isTaken ??= gate.take(fault));
   kernel.schedule(startUs, begin.hash, WORLD_LANE, begin, () => {

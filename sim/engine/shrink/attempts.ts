@@ -156,8 +156,9 @@ export class Attempts {
   }
 
   /**
-   * During `work`, runs shortened copies of the candidates, provided that the shortened current plan still fails. The plan itself
-   * keeps its recovery time, and the changes of `work` are discarded unless a full-length run confirms them.
+   * Speeds up `work` by running a shortened copy of each candidate plan, provided that the shortened current plan still fails.
+   * The current plan itself keeps its full length, and the simplifications found by `work` are discarded unless a full-length run
+   * still fails.
    */
   async withShortRuns(shorten: (plan: Plan) => Plan, work: () => Promise<void>): Promise<void> {
     const before = this.current;
@@ -177,7 +178,10 @@ export class Attempts {
     }
   }
 
-  /** Whether a candidate is new, valid and fair. It is counted if it is invalid or unfair. */
+  /**
+   * Whether a candidate plan is worth running: it is untried, valid, and survivable by a correct system (`isFair`). Counts the
+   * invalid and the unsurvivable ones.
+   */
   private admit(candidate: Plan): boolean {
     const text = planText(this.toRun(candidate));
     if (this.seenPlans.has(text)) return false;
@@ -211,8 +215,8 @@ function hasItsMachines({ machines }: System, { cluster }: Plan): boolean {
 }
 
 /**
- * Whether the new violation happened after its guarantee had ended, although the original one did not. Such a run no longer shows
- * the bug.
+ * Whether `found` happened when its guarantee no longer applied, while `original` happened when it did. In that case the shrunken
+ * run no longer shows the bug.
  */
 export function isExcusedUnlike(found: Violation, original: Violation): boolean {
   return found.endedBy !== undefined && original.endedBy === undefined;

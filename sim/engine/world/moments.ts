@@ -6,8 +6,8 @@
 export const STEP_VERBS = ["sends", "receives", "reaches"] as const;
 
 /**
- * What a machine does in a step: it `sends` or `receives` a kind of message, or `reaches` a probe of the
- * system or one of its states.
+ * What a machine does in a step: it `sends` or `receives` a kind of message, or `reaches` a named point in the system's code or
+ * one of the system's states.
  */
 export type StepVerb = (typeof STEP_VERBS)[number];
 
@@ -30,11 +30,11 @@ export interface Outgoing {
   /** Breaks the connection instead of sending the message. */
   lose(): void;
   holdUntil(untilUs: number): void;
-  /** Returns a function that sends a copy on a new connection. Only for requests that need no session. */
+  /** Returns a function that sends a duplicate of the request on a new connection. Only for requests that need no session. */
   readonly repeat?: (() => () => void) | undefined;
   /** Makes the backend return an error without executing the request. Only for requests to backends. */
   readonly fail?: ((error: BackendError) => void) | undefined;
-  /** Makes PostgreSQL take some time before it commits the request, instead of none. */
+  /** Makes PostgreSQL take some time to commit the request, instead of committing it instantly. */
   readonly prolong?: (() => void) | undefined;
 }
 
@@ -58,7 +58,10 @@ interface Waiting {
 export class Moments {
   /** Called for every step of a program. Null if no fault needs them. */
   listener: StepListener | null = null;
-  /** Called with each frame before it leaves. A frame on a connection has no `message`. Null if no fault aims at frames. */
+  /**
+   * Called with each encoded frame before it is sent. `message` is undefined for a frame on a connection. Null if no fault
+   * targets frames.
+   */
   frameListener: ((from: string, frame: Uint8Array, message?: Outgoing) => void) | null = null;
   /** Called when an operation has succeeded on a machine. Null if no fault targets results. */
   resultListener: ((machine: string) => void) | null = null;

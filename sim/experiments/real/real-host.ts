@@ -26,7 +26,7 @@ import { isFull, noteFullDisk } from "../../engine/files/full-disk.ts";
 /** The startup time limit. It is generous, because programs may start slowly on a busy computer. */
 const STARTING_MS_MAX = 90_000;
 
-/** Real processes may use real time and randomness, so nothing is guarded. */
+/** A no-op version of the guard against real time and randomness, which real processes are allowed to use. */
 const NO_TRIPWIRE: Tripwire = { leaks: [], engage() {}, release() {} };
 
 /** Returns the same system with processes in place of simulated programs. */
@@ -119,7 +119,8 @@ function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[
       return { ...SILENT_NODE, perform: (request) => inKernel(perform(request, id)) };
     },
     async end() {
-      // A run on a full disk says nothing about the programs, so report the full disk instead.
+      // If the host computer's disk has filled up, the run's result says nothing about the programs, so report the full disk
+      // instead.
       if (folder !== null && isFull(folder)) noteFullDisk(tmpdir());
       await Promise.all([...machines.values()].map((machine) => machine.close()));
       await reaper?.close();

@@ -84,7 +84,10 @@ export interface Curves {
   /** A histogram of operations by due time, in 40 equal bins up to the end of the settle phase. */
   readonly called: readonly number[];
   readonly answered: readonly number[];
-  /** The hits of keys that had been written, in the same time bins as `called`. `foundStale` counts the stale ones. */
+  /**
+   * A histogram of the cache hits on keys that had been written, with the same time bins as `called`. `foundStale` counts the
+   * stale ones.
+   */
   readonly found: readonly number[];
   readonly foundStale: readonly number[];
   readonly faulty: readonly number[];
@@ -163,7 +166,8 @@ async function runSeed(
         .map((each) => ({ name: each, isPromised: failed.has(each) }))
         .sort((a, b) => Number(b.isPromised) - Number(a.isPromised)),
       curves: curvesOf(outcome),
-      // Count with the planned phases, so that all seeds have the same intervals however long each took to settle.
+      // Use the planned phase times instead of the actual ones, so that all seeds have the same intervals however long each took
+      // to recover.
       timeCounts: countOverTime({ ...outcome.record, plan: { ...outcome.record.plan, phases: plan.phases } }),
       windowSeconds: windowOf(outcome.record).seconds,
       ending: endingOf(outcome),

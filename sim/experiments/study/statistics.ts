@@ -19,8 +19,8 @@ export interface Estimate {
   /** Set for a quantile with so few samples that the true value may be above all of them, and so above `high`. */
   readonly isOpen?: true;
   /**
-   * For a latency: the first of `low`, `value` and `high` that falls among the failed operations. JSON has no
-   * infinity, so that field and the later ones hold no number: see `withFailures`.
+   * For a latency, where failed operations count as infinitely slow: the first of `low`, `value` and `high` that is infinite.
+   * JSON has no infinity, so that field and the later ones hold no number: see `withFailures`.
    */
   readonly failedFrom?: "low" | "value" | "high";
   /**
@@ -39,7 +39,7 @@ export interface Estimate {
 }
 
 export interface PerRun {
-  /** The number of runs that have a value or never ended. */
+  /** The number of runs that produced a value, or in which the measured interval (such as a recovery) never ended. */
   readonly runCount: number;
   /** The run with the worst value. The value is null if the measured interval never ended in that run. */
   readonly worst: { readonly seed: number; readonly value: number | null };
@@ -119,7 +119,7 @@ export function createSampler(runCount: number): Sampler {
     if (!Number.isFinite(value) || pairs.flat(2).some(isEndless)) return NO_ESTIMATE;
     const differences = resamples.map((_, index) => meanOf((figures) => resampled(measure, figures)[index]));
     const { low, high } = widened(value, differences, runCount);
-    // An end of the interval that falls among failed operations is unknown.
+    // Failed operations count as infinitely slow, so a confidence limit may not be finite. Report it as NaN (unknown).
     return {
       value,
       low: Number.isFinite(low) ? low : Number.NaN,

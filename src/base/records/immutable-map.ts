@@ -9,7 +9,7 @@ interface Listed {
   pairs(): Iterable<[unknown, unknown]>;
 }
 
-/** The library's own constructor returns a shared empty map, so no class can extend it. */
+/** A stand-in for the constructor of the library's immutable `Map`, which returns a shared empty map and so cannot be extended. */
 function Base(): void {}
 
 /** Calls the library's implementation on an equivalent collection. */

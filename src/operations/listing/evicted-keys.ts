@@ -1,6 +1,6 @@
 /**
- * A replica that does not respond to a listing may still have values that the others have evicted. If the listing just left those keys out,
- * a client that deletes all listed keys would see them return with that replica.
+ * Checks whether evicted keys are really gone before a key listing omits them. A replica that did not respond to the listing may
+ * still have their values. A client that deletes all listed keys would then see those keys reappear when the replica returns.
  */
 import { explainEnd, isPolicyBug } from "../../replication/operation.ts";
 import type { OperationHost } from "../host.ts";
@@ -8,7 +8,10 @@ import type { Survey } from "./survey.ts";
 
 const READS_AT_ONCE = 64;
 
-/** Reads the keys through the policy, which makes a miss permanent. Returns the keys that were found or could not be read in time. */
+/**
+ * Reads the keys through the replication policy, so that a key found missing cannot reappear. Returns the keys that were found or
+ * could not be read in time.
+ */
 export async function possiblyPresent(
   { operations, policy }: OperationHost,
   survey: Survey,

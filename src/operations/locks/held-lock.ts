@@ -38,8 +38,8 @@ const SAFETY_MARGIN = 1 / 10;
 const RENEW_AFTER = 1 / 3;
 const RETRY_AFTER = 1 / 20;
 /**
- * The latest point at which a renewal starts, as a share of the lease. It applies after a slow response, because the lease counts
- * from the request.
+ * The fraction of the lease by which a renewal starts at the latest. This matters after a slow response, because the lease counts
+ * from when the request was sent.
  */
 const RENEW_BY = 1 / 2;
 

@@ -101,7 +101,8 @@ class ChainCoordinator implements Coordinator {
       if (value !== null && ttl.isServable(record, ttl.nowMs())) return { ...record, value };
       hooks.sometimes(value === null ? "deleted-read" : "expired-read");
       if (!ttl.isServable(record, askedMs)) return null;
-      // The value expired during the read. It may have been replaced before that, so reporting a miss could be wrong.
+      // The value expired during the read, so read again. It may have been replaced before it expired, and then reporting a miss
+      // would be wrong.
       hooks.sometimes("read-again");
     }
   }
@@ -139,7 +140,8 @@ class ChainCoordinator implements Coordinator {
     if (held.record === null && held.counter > 0 && operation.precedesLoad === true) {
       held = newestOf(await this.requests.ask(operation, "get", "all"));
     }
-    // The tail may not know that its record is committed, if it came by repair or the tail has restarted.
+    // Commit the record before returning it. The chain's tail may not know that it is committed, if it arrived through repair or
+    // the tail has restarted.
     if (held.record !== null && !held.isCommitted) await this.requests.commit(operation, held.record);
     operation.seen = held.record?.version ?? null;
     if (held.record === null) operation.forgotten = held.counter;
@@ -162,7 +164,10 @@ class ChainCoordinator implements Coordinator {
   }
 }
 
-/** Picks the response with the newest record. If none has a record, picks the one with the lowest forgotten counter. */
+/**
+ * Picks the response with the newest record. If none has a record, picks the one with the lowest `counter`, which is then the
+ * highest version counter that its replica has dropped.
+ */
 function newestOf(answers: readonly KeyStatus[]): KeyStatus {
   return answers.reduce((best, each) => {
     if (best.record === null) return each.record !== null || each.counter < best.counter ? each : best;

@@ -121,7 +121,7 @@ export function createLeases(kit: PolicyKit): Leases {
       if (kind === "lease" && mayGrant()) messages.send(from, { kind: "grant", body });
       else if (kind === "grant") noteGrant(from, request);
       else if (kind === "revoke") messages.send(from, { kind: "revoked" });
-      // Any message of this epoch shows that its sender has dropped its lease.
+      // Any message in the current epoch shows that its sender has dropped its lease on the previous configuration.
       if (holders.delete(from) && holders.size === 0) endOld();
     },
   };

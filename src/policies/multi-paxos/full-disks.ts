@@ -29,7 +29,10 @@ export function lacksDiskSpace({ kit, fullDisks, replicas }: GroupKit): boolean 
   );
 }
 
-/** If a term begins on full disks, another election right away would fare no better. */
+/**
+ * The earliest time at which a new election may help. If the leader was elected while disks were full, another election right
+ * away would not.
+ */
 export function electionHelpsAfterMs(group: GroupKit, electedMs: number): number {
   return lacksDiskSpace(group) ? electedMs + FULL_TERM_MIN * group.kit.timing.deadlineMs : -Infinity;
 }
@@ -44,7 +47,10 @@ export function rejectForFullDisks(kit: PolicyKit, done: (result: Result) => voi
   done({ outcome: "disk-full", record: null, counter: 0 });
 }
 
-/** The error for the outcome `disk-full`. The leader cannot tell what becomes of another copy of the command. */
+/**
+ * The error for the outcome `disk-full`. It may be indeterminate, because the leader cannot tell whether a resent duplicate of
+ * the command was stored.
+ */
 export function diskFullError(command: Command): CacheError {
   const problem = `too many replicas of ${keyText(command.key)} have a full disk; free some space there`;
   return hasSession(command)
@@ -54,10 +60,16 @@ export function diskFullError(command: Command): CacheError {
 
 interface ReadOnlyLeader {
   readonly term: number;
-  /** False if this term has just begun on full disks, so that the next one would fare no better. */
+  /**
+   * Whether a new election may restore writes. False if the disks were already full when this term recently began, since the next
+   * term would fare no better.
+   */
   readonly mayElectionHelp: () => boolean;
   readonly onResponse: (from: string, response: RoundReply) => void;
-  /** @param successor a replica that has stored the next term, possibly this one */
+  /**
+   * Transfers the leadership.
+   * @param successor a replica that has stored the next term, possibly this one
+   */
   readonly handOver: (successor: string) => void;
 }
 

@@ -134,7 +134,10 @@ export class Group implements ReplicaOwner {
     return backMs === 0 ? command : withEarlierExpiry(command, backMs);
   }
 
-  /** Executes the job if this node leads. Otherwise the commands of one turn of the event loop travel together. */
+  /**
+   * Executes the job if this node is the leader. Otherwise queues it, so that all commands from one turn of the event loop are
+   * forwarded in one batch.
+   */
   private send(job: Job): void {
     const leader = this.replica?.leader;
     if (leader) return leader.stateMachine.execute(job);
@@ -145,7 +148,10 @@ export class Group implements ReplicaOwner {
     });
   }
 
-  /** Commands are valid in one term only. A message without commands asks who leads. */
+  /**
+   * Sends commands to `nodes`, tagged with the current term, since they are valid only in that term. A message without commands
+   * asks who the leader is.
+   */
   private forward(nodes: readonly string[], all: readonly Row[], flags: Body = {}): void {
     const { kit, key } = this.shared;
     const header = {
@@ -189,7 +195,8 @@ export class Group implements ReplicaOwner {
       request.sentMs = nowMs;
       if (this.hasRoute()) rows.push(writeCommand(request.id, this.prepareToSend(request)));
     }
-    // The direct route to the leader may work again.
+    // After `repairMs` without a retry through other replicas, send directly to the leader again, since that route may have
+    // recovered.
     if (nowMs - this.relayedMs > kit.timing.repairMs) this.nextHop = this.view.leader;
     if (waitedMs === 0) return;
     const isOverdue = this.stalls.isOverdue(waitedMs, this.view.leader);
@@ -262,7 +269,7 @@ export class Group implements ReplicaOwner {
     const ignored = kit.rpc.ignoredOf(node);
     if (incarnation < kit.incarnations.latestOf(node)) return;
     if (ignored?.incarnation === incarnation && request <= ignored.request) return;
-    // Remember the sender even if this node leads, because it may step down before it responds.
+    // Tell the sender about the next leader even if this node is the leader now, because it may step down before it responds.
     this.waitingNodes.add(from);
     this.leaderNeededUntilMs = kit.clock.now().monoMs + LEADER_DEMAND * kit.timing.retryMs;
     const { view } = this;
@@ -280,7 +287,8 @@ export class Group implements ReplicaOwner {
       });
     if (term > view.term) this.replica?.observeTerm(term);
     if (this.replica?.leader) return;
-    // The sender may not know of a large transaction that keeps the leader busy.
+    // Ignore the sender's report of an overdue command while a large transaction keeps the leader busy, since the sender may not
+    // know of it.
     if (body["isOverdue"] === true && term === view.term && this.shared.pace.slowdown() === 1)
       this.stalls.note(term);
     this.seekLeaderIfNeeded();
@@ -330,7 +338,8 @@ export class Group implements ReplicaOwner {
       // From an earlier term, accept only a success. A write that an earlier leader rejected may have succeeded at a later
       // leader.
       if (request === undefined || (result.outcome !== "written" && term !== this.view.term)) return;
-      // A leader of a release without transactions responds to one as if it were a read.
+      // A leader that runs an older release without transactions treats a transaction as a read, so its response lacks
+      // `differing`.
       const isDeclined = result.outcome === "holds" && result.differing === undefined;
       if (isDeclined && request.command.parts !== undefined) this.termWithoutTransactions = this.view.term;
       if (term === this.view.term && request.sentMs > request.beganMs) this.nextHop = from;
@@ -417,7 +426,8 @@ export class Group implements ReplicaOwner {
     this.retryRequests(nowMs);
     this.seekLeaderIfNeeded();
     if (this.needsLeader(nowMs) || this.replica?.leader?.readOnly) return true;
-    // The election timer must keep running between the requests of a node that retries slowly.
+    // Keep the election timer running for one more retry interval after a leader was last needed, or it would be reset between
+    // the requests of a node that retries slowly.
     if (nowMs < this.leaderNeededUntilMs + this.shared.kit.timing.retryMsMax) return true;
     this.resetElectionTimer();
     this.waitingNodes.clear();

@@ -34,7 +34,7 @@ export interface ReplicaOwner {
   createStateMachine(leader: Leader): StateMachine;
 }
 
-/** The classes that the bug bank can replace. See `parts.ts`. */
+/** The classes that tests can replace with deliberately buggy versions. See `parts.ts`. */
 export interface ReplicaParts {
   readonly Leader: typeof Leader;
   readonly Log: typeof Log;
@@ -54,7 +54,7 @@ interface Campaign {
 /** Describes an election that a leader has started by stepping down. */
 interface LeadershipTransfer {
   readonly endedTerm: number;
-  /** The candidate is that leader itself, and its store has every committed record. */
+  /** True if the candidate is the leader that has just stepped down, and its store has every committed record. */
   readonly isRecovered?: boolean;
 }
 
@@ -141,8 +141,8 @@ export class Replica {
     };
     if (persistNext === "with-space" && isDiskFull(kit)) return respond(false);
     kit.keepPromise(startOf(persistNext === undefined ? term : term + 1), () => {
-      // Nothing is stored in these cases. `respond` repeats the last three checks, and sends no acknowledgement if one of them
-      // applies.
+      // Store nothing if the request has no records, the replica is closed, the term is outdated or the records are rejected.
+      // `respond` checks the last three again, and then sends no acknowledgement.
       if (records === undefined || this.isClosed || term < this.term || growth.rejects(records))
         respond(true);
       else this.persistRecords(records, respond);
@@ -154,7 +154,10 @@ export class Replica {
     this.group.kit.keepAll(records, done);
   }
 
-  /** A later leader may have read the store while the records of an append were on their way to the disk. */
+  /**
+   * Whether an append from `term` may still be acknowledged once it is on disk. It may not if a later term has begun, whose
+   * leader may have read the store without these records.
+   */
   protected mayStillAcknowledge(term: number): boolean {
     return term >= this.term;
   }
@@ -205,7 +208,8 @@ export class Replica {
     const hasOtherLeader =
       leader !== null && leader === this.votedFor && leader !== candidate && !kit.incarnations.isDown(leader);
     const slowdown = pace.slowdown();
-    // The candidate may not know of the large transaction that keeps the leader busy.
+    // While the leader is busy with a large transaction, treat it as active from the start of that work. The candidate may not
+    // know of the transaction.
     const lastActiveMs = Math.max(this.lastAppend.atMs, slowdown > 1 ? pace.sinceMs : -Infinity);
     const isActive =
       this.nowMs() < lastActiveMs + LEADER_STICKINESS * kit.timing.retryMs * slowdown &&
@@ -228,9 +232,11 @@ export class Replica {
       if (this.isClosed) return;
       const { entry, last } = tailOf(kit);
       const body = { ok: true, commits: commits.all(), isEmpty: kit.state.deref().records.size === 0, last };
-      // Inspecting the entry for each retry of the candidate would delay the election further.
+      // Look for a large transaction entry only on the candidate's first request. Doing so on each retry would delay the election
+      // further.
       const large = isRetry ? null : largeEntryOf(kit);
-      // The winner may have to repeat the entry, and is silent while it prepares that.
+      // Allow the new leader extra time: it may have to replicate the large entry again, and sends nothing while it prepares
+      // that.
       if (large !== null) pace.begin("leader", large.keys);
       reply(large?.isApplied === true ? { ...body, applied: large.position } : body, entry);
     });
@@ -245,7 +251,10 @@ export class Replica {
     return term <= this.votedInTerm && this.votedFor !== candidate && !withdraws;
   }
 
-  /** Calls back when a restart can no longer make this node take part in that term, or in an earlier one. */
+  /**
+   * Persists a vote in `term`. Calls back once it is durable, after which this node cannot take part in that term or an earlier
+   * one, even after a restart.
+   */
   protected persistVote(term: number, done: () => void): void {
     this.group.kit.keepPromise(startOf(term), done);
   }
@@ -331,7 +340,10 @@ export class Replica {
     return this.nowMs() >= this.noCampaignUntilMs;
   }
 
-  /** A new term must be above this one, which also covers the versions that another policy has written. */
+  /**
+   * The highest term implied by this node's state, its stored versions and the wall clock. A new term must exceed it, so that new
+   * versions also exceed those that another policy has written.
+   */
   private highestKnownTerm(): number {
     const { store, state, clock } = this.group.kit;
     const counter = Math.max(store.promisedUpTo(), store.forgotten(), recordsOf(state).counterMax);

@@ -26,14 +26,18 @@ export class Stalls {
     this.group = group;
   }
 
-  /** The threshold depends on the latency to the other replicas, since one of them would take over. */
+  /**
+   * Whether a command has waited too long for the leader. The threshold depends on the latency to the other replicas, since one
+   * of them would take over.
+   */
   isOverdue(waitedMs: number, leader: string | null): boolean {
     const { kit, replicas, pace } = this.group;
     const { nodes } = kit.state.deref();
     const pingsMs = replicas.nodes.map((node) =>
       node === leader ? 0 : (nodes.get(node)?.avgLatencyMs ?? 0),
     );
-    // An entry takes two rounds, and may also wait for the two rounds of the previous entry.
+    // Allow twice as many round trips once the group has a transaction log entry: an entry takes two rounds, and may also wait
+    // for the two rounds of the previous one.
     const roundTrips = kit.store.observed().get(LOG_KEY) === undefined ? ROUND_TRIPS : 2 * ROUND_TRIPS;
     return (
       waitedMs >=

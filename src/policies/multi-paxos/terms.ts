@@ -2,13 +2,13 @@
 import type { Json } from "../../base/messages.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
 
-/** A leader that has used up these positions starts the next term. */
+/** The number of log positions in each term. A leader that has used them all starts the next term. */
 export const ENTRIES_PER_TERM = 1_048_576;
 /** Wall clock readings are capped at this value, so that counters stay exact integers. */
 const WALL_MS_MAX = 4_000_000_000_000;
 const TERMS_MAX = 32;
 
-/** Whether a peer's value is a term whose positions are exact integers. */
+/** Whether a value from a peer is a valid term, which must be small enough that all its log positions are safe integers. */
 export function isTerm(value: Json | undefined): value is number {
   return isCount(value) && Number.isSafeInteger(startOf(value + 1));
 }
@@ -22,7 +22,10 @@ export function startOf(term: number): number {
   return term * ENTRIES_PER_TERM;
 }
 
-/** Terms follow the wall clock, on the scale of the ballots of `paxos`. So versions grow even if all nodes lose their memory. */
+/**
+ * The term that corresponds to a wall clock time, using 1024 version counters per millisecond as the `paxos` policy does.
+ * Deriving terms from the clock keeps versions growing even if all nodes lose their memory.
+ */
 export function termAt(wallMs: number): number {
   return termOf(Math.min(wallMs, WALL_MS_MAX) * 1024);
 }

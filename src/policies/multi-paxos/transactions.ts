@@ -1,8 +1,8 @@
 /**
- * Runs the transactions of one operation, on the node that their clients use. They need no promise, effect or timer of their own.
- *
- * A transaction is computed from this node's records, and the leader accepts its writes only if everything it read is unchanged.
- * Otherwise the leader returns the changed records, and it is computed again. A single-key transaction is an ordinary command.
+ * Runs the transactions of one operation on the node that the client called, without creating a promise, effect or timer for
+ * each. Concurrency control is optimistic: a transaction is computed from this node's records, and the leader accepts its writes
+ * only if everything it read is unchanged. Otherwise the leader returns the changed records, and the transaction is computed
+ * again. A single-key transaction is sent as an ordinary command.
  */
 import { appended } from "../../base/iterables.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -116,7 +116,8 @@ class Run {
       });
       return;
     }
-    // A single read need not start from this node's own record, because the leader's response includes the record.
+    // Start from this node's own records, as a guess at the leader's. A transaction that only reads one key needs no guess,
+    // because the leader's response includes the record.
     const isGuessed = accesses.length > 1 || changed.length > 0;
     for (const access of accesses)
       if (isGuessed && access.kind !== "overwrite") access.held = host.localRecord(access.key);
@@ -231,7 +232,10 @@ class Run {
     this.submit(this.left.shift() as Command, request);
   }
 
-  /** Handles the result for one key. Sessions prevent duplicate writes, but the outcome is valid only if no key has changed. */
+  /**
+   * Handles the result for one key of a transaction that is being finished key by key. Sessions prevent duplicate writes, but the
+   * outcome is reported as unknown if the key has changed since the transaction read it.
+   */
   private takePart({ outcome, record }: Result, request: Request): void {
     const { kind, key, base } = request.command;
     const isAsAssumed = kind === "read" ? base === null || base === baseOf(record) : outcome === "written";

@@ -18,7 +18,10 @@ export function requireCapacity(operation: Operation, quorumCall: QuorumCall, va
   if (quorumCall.isBlockedBy(isUseless)) throw noCapacityError(operation);
 }
 
-/** Whether the replicas that just voted may be too full for a larger record. If so, the next change must prepare first. */
+/**
+ * Whether the replicas that just voted may be too full for a larger record. If so, the next change must not skip Paxos's prepare
+ * phase.
+ */
 export function isCapacityShort({ gather }: Pick<Operation, "gather">): boolean {
   const isShort = (reply: ReplyMessage): boolean => {
     const answer = readAnswer(reply);

@@ -11,7 +11,7 @@ import type { Operation } from "../../replication/operation.ts";
 import { after } from "../../base/timers.ts";
 
 interface Reader<Answer> {
-  /** Null once the operation has ended. */
+  /** The read operation that waits for the answer, or null once it has ended. */
   operation: Operation | null;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: unknown) => void;
@@ -91,7 +91,8 @@ export function createSharedReads<Answer>(
   }
 
   return (operation) => {
-    // This read fails as soon as too few replicas are up, so it cannot be shared with reads that would wait for them.
+    // A read without `waitsForGone` fails as soon as too few replicas are up, so it cannot share a request with reads that wait
+    // for them to return.
     if (!operation.waitsForGone) return ask(operation);
     const line = lines.get(operation.key);
     if (line !== undefined) return wait(operation, line);
@@ -102,8 +103,8 @@ export function createSharedReads<Answer>(
 }
 
 /**
- * Lets a waiting read refer to the quorum call of the read that it shares, so that its timeout error can name the silent
- * replicas. An operation that has its own call keeps it, in order to cancel it.
+ * Points a waiting read at the replica responses of the read `by`, whose request it shares, so that its timeout error can name
+ * the silent replicas. An operation with a request of its own keeps that one, in order to cancel it.
  */
 function showAsked(operation: Operation, by: Operation): void {
   if (operation.retries === null) operation.gather = by.gather;

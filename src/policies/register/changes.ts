@@ -83,10 +83,11 @@ export function createChanges(ttl: TtlClock) {
   function filled(operation: Operation, value: string, ttlMs: number, seen: Version | null): Decide<boolean> {
     return (held) => {
       const last = held === null ? null : lastChange(held);
-      // A touch during the load changed only the TTL, not the value that the loader saw.
+      // Whether the key has had no write since the version that the loader saw. A TTL change during the load does not count as a
+      // write.
       const isMet = last === null || (seen !== null && compareVersions(writeIn(last), seen) <= 0);
-      // The read found no record, but one replica may still hold an old record that the others had garbage collected. That is no
-      // newer write.
+      // If the read before the load found no record, one replica may still hold an old record that the others have garbage
+      // collected. Such a record does not count as a write during the load.
       const isForgotten = seen === null && last !== null && last.counter <= operation.forgotten;
       if (!isMet && !isForgotten) return { next: null, result: false };
       return { next: ending(operation, value, ttlMs), result: true };
@@ -103,8 +104,8 @@ export function createChanges(ttl: TtlClock) {
   }
 
   /**
-   * Replaces an expired or evicted value with a tombstone. This counts as a touch (a TTL change), so that it does not invalidate
-   * a load in progress.
+   * Replaces an expired or evicted value with a tombstone. The change is marked as a TTL change (`isTouch`) instead of a write,
+   * so that it does not invalidate a load in progress.
    */
   function buried(operation: Operation, lost: CacheRecord): Decide<boolean> {
     return (held) => {

@@ -12,8 +12,9 @@ import { changesBetween, type Configuration } from "../../base/configuration.ts"
 import type { Membership } from "./membership.ts";
 
 /**
- * How many membership changes must pass before absent nodes are certain to discard their records. A node discards them after
- * missing two, and may be one change ahead of the group, if it decided that change itself.
+ * How many membership changes must pass before the excluded nodes are certain to discard their records. A node discards them
+ * after missing two changes. One more is needed, because it may itself have decided a change that the other nodes have not seen
+ * yet.
  */
 const CHANGES_TO_SEAL = 3;
 
@@ -36,8 +37,8 @@ export class Fence {
   }
 
   /**
-   * The nodes that stay in contact, or null if no nodes are excluded. All other nodes are excluded, even those that this node has
-   * never met.
+   * The nodes inside the fence, which stay in contact with each other, or null if no fence is raised. All other nodes are
+   * excluded, even those that this node has never met.
    */
   group(): readonly string[] | null {
     return this.raised?.group ?? null;
@@ -60,8 +61,8 @@ export class Fence {
   }
 
   /**
-   * Returns an identifier of the group once the fence is sealed, and otherwise null. It is sealed when so many changes have
-   * passed that absent nodes must discard their records.
+   * Returns an identifier of the nodes inside the fence once it is sealed, and otherwise null. A fence is sealed after so many
+   * configuration changes that the nodes outside it must discard their records.
    */
   seal(): string | null {
     const { configuration } = this.membership;

@@ -3,7 +3,10 @@ import { hashText } from "../../base/hash.ts";
 
 /** The count of incarnation numbers per millisecond. The numbers stay below 2^53 until the year 2248. */
 const PER_MS = 1024;
-/** The last incarnation number of each millisecond is reserved as the marker that declares a node dead: see `endOf`. */
+/**
+ * The last incarnation number of each millisecond is never given to a running node. It is reserved for marking a node as dead:
+ * see `endOf`.
+ */
 const END = PER_MS - 1;
 /** Incarnation numbers below this come from a counter rather than from the clock. */
 const TIMED_MIN = 1e12;
@@ -19,15 +22,15 @@ export function createNextIncarnation(node: string, clock: Clock): NextIncarnati
   return (above) => {
     const { wallMs, monoMs } = clock.now();
     const number = Math.max(0, Math.trunc(wallMs)) * PER_MS + (hashText(`${node} ${monoMs}`) % END);
-    // The number 1 is reserved for the first counted incarnation.
+    // Return at least 2, because 1 means a node's very first start when incarnations are numbered by a counter.
     const next = Math.max(number, above + 1, 2);
     return Math.min(Number.MAX_SAFE_INTEGER, isEnd(next) ? next + 1 : next);
   };
 }
 
 /**
- * Returns a marker that declares an incarnation over. It exceeds that incarnation and all that have begun so far. If the node is
- * in fact alive, it discards its state and starts a later incarnation when it learns of the marker.
+ * Returns a special incarnation number that marks `incarnation` as dead. It exceeds that incarnation and all that have begun so
+ * far. If the node is in fact alive, it discards its state and starts a later incarnation when it learns of this number.
  */
 export function endOf(incarnation: number, clock: Clock): number {
   const begun = Math.max(incarnation + 1, Math.trunc(clock.now().wallMs) * PER_MS, TIMED_MIN);

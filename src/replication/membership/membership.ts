@@ -19,10 +19,9 @@ import type { Steps } from "../../base/steps.ts";
 import { isFlushable } from "../../base/key-names.ts";
 
 /**
- * This node's current configuration, and the resulting placement.
- *
- * A node is in one configuration at a time, and only moves to newer ones. The safety of a change depends on it rejecting requests
- * from older ones from then on. So all listeners are notified of a move before anything else is handled.
+ * This node's current cluster configuration, and the resulting placement of keys. A node is in one configuration at a time, and
+ * only switches to newer ones. A switch is safe only if the node then rejects requests from older configurations, so all
+ * listeners are notified of it before anything else is handled.
  */
 export interface Membership extends Placement {
   readonly configuration: Configuration;
@@ -44,19 +43,19 @@ export interface Membership extends Placement {
    * or sent in that epoch must not be stored.
    */
   isFlushed(key: string, sinceEpoch: number): boolean;
-  /** Registers a callback for moves across a flush. It runs before the `onLeave` callbacks. */
+  /** Registers a callback for configuration changes that include a flush of the data. It runs before the `onLeave` callbacks. */
   onFlush(callback: () => void): void;
-  /** Moves to a decided configuration. Returns false if it is not newer than the current one. */
+  /** Switches to a configuration that the cluster has agreed on. Returns false if it is not newer than the current one. */
   adopt(configuration: Configuration): boolean;
   /** Runs the `onMove` callbacks without changing the configuration, so that a new incarnation restarts all work in progress. */
   renew(): void;
-  /** Registers a callback for every move. Callbacks run in the order of registration. */
+  /** Registers a callback for every change of the configuration. Callbacks run in the order of registration. */
   onMove(callback: (configuration: Configuration) => void): void;
-  /** Calls back just before every move, with the next configuration. */
+  /** Registers a callback that runs just before every change of the configuration, and receives the next configuration. */
   onLeave(callback: (next: Configuration) => void): void;
   /**
-   * Registers a callback for the records that a move drops because other nodes own them now. Readers stop seeing them at once. A
-   * small store frees them before it reports the move, and a large one in steps afterwards.
+   * Registers a callback for the records that a configuration change drops because other nodes own them now. Readers stop seeing
+   * them at once. A small store frees them before it calls the `onMove` callbacks, and a large one in steps afterwards.
    */
   onDropped(callback: (records: readonly CacheRecord[]) => void): void;
 }
@@ -153,7 +152,7 @@ class MovingMembership implements Membership {
       withParts(current, {
         membership: { configuration, votes: NO_VOTES },
         records,
-        // Pulls from the previous configuration covered other peers and keys, so they no longer count.
+        // Forget which peers this node has copied data from, because the new configuration has other peers and keys.
         catchUp: { isDone: current.catchUp.isDone, pulledFrom: Map() },
       }),
     );

@@ -9,8 +9,8 @@ import { createTombstoneCollection, type CollectionStep } from "./tombstone-coll
 import { sizeOf } from "../../base/hooks.ts";
 
 /**
- * Frees expired values, and drops records that expired or were deleted more than a grace period ago. With fixed replicas this
- * needs their agreement (see `tombstone-collection.ts`); otherwise time alone decides.
+ * Frees expired values, and drops records that expired or were deleted more than a grace period ago. If keys have fixed replicas,
+ * all of them must agree to the drop (see `tombstone-collection.ts`); otherwise time alone decides.
  */
 export function createExpiryProcess(kit: BackgroundKit): BackgroundProcess {
   const { timing, store } = kit;

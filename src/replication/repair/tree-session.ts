@@ -91,7 +91,7 @@ export class TreeSession implements PendingCall {
   }
 
   onReset(): void {
-    // The next turn starts another session.
+    // Nothing to do: the next repair round starts a new session.
   }
 
   private nextRequest(tree: MerkleTree): TreeRequest | FetchRequest | null {
@@ -140,7 +140,8 @@ export class TreeSession implements PendingCall {
     }
     if (characters >= sizeOf(hooks, "charactersPerPage")) {
       this.isCut = true;
-      // The records that filled the page may have arrived from another peer meanwhile, which is progress too.
+      // A local digest that changed since the request also counts as progress: the missing records that filled the response may
+      // have arrived from another peer.
       this.hasGained ||= ranges.some((range) => range.digest !== tree.digestAt(range));
     }
     if (this.namedInVain > NAMED_IN_VAIN_MAX && this.wanted.length === 0) this.end();
@@ -149,7 +150,7 @@ export class TreeSession implements PendingCall {
 
   private take({ records, coveredTo }: PullReply, { keys }: FetchRequest): void {
     const done = coveredTo === null ? keys.length : keys.indexOf(coveredTo) + 1;
-    // Give up if the page covers no key, or the same request would repeat forever.
+    // Give up if the reply covers none of the requested keys. Otherwise the same request would repeat forever.
     if (done === 0) {
       this.end();
       return;
@@ -159,10 +160,12 @@ export class TreeSession implements PendingCall {
     const epoch = this.host.epoch();
     this.host.takeOver(records, (isWhole) => {
       if (!isWhole) this.isWhole = false;
-      // Check the epoch here, because `onMove` is called only while a request is open.
+      // End the session if the configuration changed while the records were being stored. `onMove` does not cover that, because
+      // it is called only while a request is open.
       if (this.host.epoch() !== epoch) this.end();
       const { store } = this.host;
-      // It also counts as progress if the same record, or a newer one, has arrived from another peer.
+      // The session has made progress if the store now has any of the fetched records or a newer version, even if that came from
+      // another peer.
       this.hasGained ||= records.some(({ key, version }) => {
         const own = store.peek(key);
         return own !== undefined && compareVersions(own.version, version) >= 0;

@@ -178,7 +178,7 @@ function planScript(
   return found instanceof Promise ? found.then(planIt) : planIt(found);
 }
 
-/** Runs a script's plan as one atomic update of its only key. */
+/** Runs a prepared script as one atomic update of its only key. */
 function runPlan(host: ServerHost, client: Client, plan: Plan): Reply | Promise<Reply> {
   const key = plan.uses[0]?.key;
   const runOn = (slot: Slot): Reply => plan.run({ of: () => slot, read: () => slot });

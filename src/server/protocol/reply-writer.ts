@@ -25,7 +25,7 @@ export class ReplyWriter {
   protocol: ProtocolVersion = 2;
   private readonly parts: Buffer[] = [];
   private partBytes = 0;
-  /** The output that follows `parts`, as a Latin-1 string with one character per byte. */
+  /** The output after the buffers in `parts`, as a Latin-1 string with one character per byte. */
   private text = "";
   private readonly flush: (() => void) | undefined;
 

@@ -44,7 +44,10 @@ export function jsonOfCollection(value: unknown): string | undefined {
   return isCollection && !Object.keys(value).includes("json") ? (value as Collection).json : undefined;
 }
 
-/** Returns `packed` in its JSON-escaped form. This takes O(1), unless the collection is a copy without cached JSON. */
+/**
+ * Returns `collection.packed` escaped as in a JSON string. This takes O(1) if the collection has its JSON cached, which a copied
+ * collection does not.
+ */
 export function escapedIn(collection: Collection): string {
   const json = jsonOfCollection(collection);
   return json?.slice(json.indexOf("|"), -END.length) ?? JSON.stringify(collection.packed).slice(1, -1);

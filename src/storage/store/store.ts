@@ -36,28 +36,29 @@ export interface Store {
   /** Whether the store has no capacity for a new key or, if `held` is given, for a larger value in place of that record. */
   isFull(held?: CacheRecord): boolean;
   /**
-   * Whether a new write of this record may start. Writes that have started may exceed the limits, up to a reserve, because a
-   * record that one replica holds can only be read once others hold it too.
+   * Whether there is capacity to start a new write of this record. Writes that have already started may exceed the limits by a
+   * reserve, because a record that one replica has stored cannot be read until other replicas store it too.
    */
   hasRoomFor(record: Content): boolean;
   /** Whether the store has capacity for a transaction entry of size `entry`, whose writes add `growth`. */
   roomForEntry(growth: Growth, entry: Growth): EntryCapacity;
   /**
-   * Whether the value would fit if all others were evicted. Without eviction this is always true, because the last value may
-   * exceed the limit.
+   * Whether the value would fit if all others were evicted. Without eviction this is always true, because the write that fills
+   * the store may exceed the limit.
    */
   fits(record: Content): boolean;
   /** The unused share of the capacity that eviction cannot reclaim, from 0 (full) to 1 (empty). */
   freeShare(): number;
   /**
-   * The unused share of the capacity for records of evicted and deleted keys. It is 1 unless values are evicted by a byte limit.
-   * Such a store may hold far fewer values than `recordsMax`, but has no memory to use the difference for these records.
+   * The unused fraction of the capacity for records of evicted and deleted keys. It is 1 unless values are evicted by a byte
+   * limit. A store with a byte limit may hold far fewer values than `recordsMax`, yet have no memory to fill the remaining slots
+   * with these records.
    */
   freeStubShare(): number;
   /**
-   * The used share of the capacity for records of evicted and deleted keys, by count or by heap. At 1, new keys are rejected.
-   * Without eviction, that capacity is whatever the values leave. If they leave none, the share is 0, because dropping tombstones
-   * would not help.
+   * The used fraction of the capacity for records of evicted and deleted keys, by count or by heap size. At 1, new keys are
+   * rejected. Without eviction, that capacity is whatever the values leave free. If they leave nothing, this returns 0, because
+   * dropping tombstones would not help.
    */
   stubShare(): number;
   /** Whether the records use so much heap that expired data should be freed as early as possible. */
@@ -90,8 +91,8 @@ export interface Store {
   noteDropped(records: readonly CacheRecord[]): void;
   clear(): void;
   /**
-   * Drops the records of the keys on which this incarnation has never voted. No quorum has relied on those copies, so they do not
-   * count as forgotten.
+   * Drops the records of the keys on which this node has never voted since it started. No quorum has relied on those records, so
+   * dropping them does not raise `forgotten()`.
    */
   dropUnvoted(mayVote: (key: string) => boolean): void;
   /** Like `clear`, but in O(keys kept), for a node without peers. Listeners are not notified of individual records. */
@@ -103,21 +104,24 @@ export interface Store {
   noteFlush(keys: readonly string[] | null): void;
   /** Frees the values of keys that will never be read again, but keeps their versions. */
   freeValues(keys: readonly string[]): void;
-  /** The highest version counter that this node, or a peer that it caught up from, has dropped. 0 if none. */
+  /**
+   * The highest version counter of any record that was dropped by this node, or by a peer from which it copied its data. 0 if
+   * none.
+   */
   forgotten(): number;
   /**
-   * An upper bound on `forgotten` in this and all earlier incarnations. The write-ahead log records drops late, but until then it
-   * still contains the dropped records, so their counters are included.
+   * An upper bound on `forgotten()` that also covers the time before this node's restarts. A dropped record stays in the
+   * write-ahead log until its drop is logged, so the bound includes its version counter either way.
    */
   forgottenEver(): number;
   /**
-   * The highest counter that this node may have promised or voted for and then forgotten, or 0. Records that all replicas dropped
-   * together do not count, because no vote is lost then.
+   * The highest version counter for which this node may have made a Paxos promise or cast a vote that it no longer stores, or 0.
+   * Records that all replicas dropped together do not count, because no vote is lost then.
    */
   promisedUpTo(): number;
   /**
-   * Raises `forgotten` to the counter of a peer that this node catches up from, since an earlier incarnation may have dropped the
-   * same records. `notePromised` does the same for `promisedUpTo`.
+   * Raises `forgotten()` to the value of a peer from which this node copies its data, since this node may have dropped the same
+   * records before a restart. `notePromised` does the same for `promisedUpTo()`.
    */
   noteForgotten(counter: number): void;
   notePromised(counter: number): void;
@@ -238,8 +242,8 @@ function capacityMethods({ state, ttl, capacity, writer }: StoreParts) {
     roomForEntry(growth, entry) {
       const records = afterFreeingExpired();
       const found = capacity.forEntry(records, growth, entry);
-      // The store's reserve is only exhausted for a while, so report `full` (reject the transaction) instead of `small` (split
-      // it).
+      // If the entry would fit but the store accepts no new entries right now, the shortage is temporary. So report `full`
+      // (reject the transaction) instead of `small` (split it).
       return found === "enough" && !capacity.takes(records, ANY_ENTRY, undefined) ? "full" : found;
     },
     hasRoomFor(record) {
@@ -334,8 +338,8 @@ function removalMethods({ state, ttl, writer }: StoreParts, graceMs: number | nu
     noteDropped(records) {
       for (const { key } of records) writer.evictor?.noteDropped(recordsOf(state), key);
     },
-    // Count the dropped records as forgotten. Peers may still hold older versions, and the lack of a record here must not count
-    // as a vote for those.
+    // Raise `forgotten()` to cover the dropped records. Peers may still hold older versions, and the lack of a record here must
+    // not count as a vote for those.
     clear: () => dropRecords(() => false, "forgotten"),
     dropUnvoted: (mayVote) => dropRecords(mayVote, "promised"),
     dropAllBut(keys) {

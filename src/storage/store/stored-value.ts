@@ -20,7 +20,7 @@ export interface StoredValue {
 /** Maps each tag to its generation at the time of the write: see `generations.ts`. */
 export type Tags = Readonly<Record<string, string>>;
 
-const MARK = 64; // "@"
+const MARK = 64; // The character code of "@".
 const TAGS = "=\u0000tags";
 /** Ends the list of tags. JSON never contains this character unescaped. */
 const TAGS_END = "\u0000";

@@ -61,7 +61,8 @@ export function createAbsoluteTtlClock(
     isRestated: false,
     at,
     nowMs,
-    // The wall clock may have been set back since the operation began, for example during a load.
+    // Count the TTL from now if that is earlier than the operation's start. The wall clock may have been set back meanwhile, for
+    // example during a load.
     endMs: ({ startedMs }, ttlMs) => Math.min(startedMs, nowMs()) + ttlMs,
     asSetNow: (record) => steps.correct(record),
     setBackMs() {

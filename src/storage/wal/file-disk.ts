@@ -101,7 +101,7 @@ async function resizeReserve(
     if (log.tail !== null && log.spare.hasLent) return false;
     const hasGrown = await log.spare.growTo(Math.min(wanted, log.spare.bytes + RESERVE_STEP_BYTES));
     if (hasGrown && log.spare.bytes < wanted) return true;
-    // A reserve that is too small for a compaction would only take space from the log.
+    // Keep the reserved space only if it is large enough for a compaction. A smaller reserve would only take space from the log.
     await (log.spare.bytes >= Math.max(BASE_BYTES, bytesMin) ? log.spare.claim(wanted) : log.spare.restore());
     return false;
   };

@@ -61,7 +61,10 @@ export class PatchWriter {
     if (!isKept) for (const key of write.keys) this.bases.delete(key);
   }
 
-  /** Drops the patch bases that a rewritten log will not contain. @param lastOf returns a key's last record in the new file */
+  /**
+   * Forgets the earlier values that a rewritten log will not contain, so that no patch refers to them.
+   * @param lastOf returns a key's last record in the new file
+   */
   moveOn(lastOf: (key: string) => CacheRecord | undefined): void {
     this.bases.keepOnly(({ key, version }) => {
       const last = lastOf(key);

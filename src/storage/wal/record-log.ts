@@ -37,9 +37,12 @@ export interface LogOwner {
   readonly liveBytes?: () => number;
   /** The size of `live`, for which the disk reserves space. O(1). */
   readonly liveSize?: () => LiveSize;
-  /** Why these records may use the reserve of a full disk; by default they may not. */
+  /**
+   * Returns the reason why these records may use the space that is reserved for a full disk, or null if they may not (the
+   * default).
+   */
   readonly purposeOf?: (records: readonly CacheRecord[]) => AppendPurpose | null;
-  /** Whether the node has voted for the record; never by default. */
+  /** Whether this node has voted for the record in the consensus protocol. Default: false for all records. */
   readonly isVote?: ((record: CacheRecord) => boolean) | undefined;
   /** The epoch of the node's current configuration. Omitted if the configuration cannot change. */
   readonly epoch?: () => number;
@@ -72,7 +75,7 @@ export interface RecordLog {
   write(records: readonly CacheRecord[], done: (end: WriteEnd) => void): void;
   /** Makes the node's state (`LogOwner.life`) durable. Calls back synchronously if it is durable already. */
   keepLife(done: (end: WriteEnd) => void): void;
-  /** Appends votes for records that are durable already: see `vote-log.ts`. The votes may be lost. */
+  /** Logs that this node has voted for records that are already durable: see `vote-log.ts`. These log entries may be lost. */
   writeVotes(votes: readonly number[]): void;
   /** Rewrites the log from the live data. If that fails, resolves to false, and writes fail until a retry succeeds. */
   readonly startOver?: () => Promise<boolean>;
@@ -109,7 +112,10 @@ export interface RecordLogOptions {
   readonly onWork?: Hooks["onWork"];
 }
 
-/** A full disk counts as writable again when it has space for the last rejected write, within these bounds. */
+/**
+ * The limits on the size of the test for free space on a full disk. Within them, the test asks for as much space as the last
+ * rejected write needed.
+ */
 const PROBE_BYTES = { min: 4096, max: 1_048_576 };
 const FILE_CHECK_MS = 1000;
 const NO_SIZE: LiveSize = { size: 0, bytes: 0 };
@@ -189,7 +195,7 @@ class DiskLog implements RecordLog, EntriesWriter {
   private stateWrite: Append | null = null;
   /** The node state that the owner returned last, whether or not it was written. */
   private latestState: IncarnationState | null = null;
-  /** The end of the policy's log as of its last durable change. */
+  /** The next free index of the replication policy's own log, as of the last change to it that reached the disk. */
   private durableNextIndex: number;
   private readonly space: LogSpace;
   /** The unfinished writes that the full disk has rejected, each with its error. They wait for a log rewrite that includes them. */
@@ -219,7 +225,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     this.patchedWrites = options.hasPatches === true ? 1 : 0;
   }
 
-  // Appending. A successful write passes through `write`, `submit`, `appendAndSync` and `settle`.
+  // Appends records to the log. A successful write continues through `submit`, `appendAndSync` and `settle`.
 
   write(records: readonly CacheRecord[], done: (end: WriteEnd) => void): void {
     const { format } = this.options;
@@ -274,7 +280,8 @@ class DiskLog implements RecordLog, EntriesWriter {
     const syncFailure = await syncing;
     // `fail` or `close` may have removed this write in the meantime.
     if (!this.unsettled.has(write)) {
-      // If the write was queued behind the rewrite that repaired the log, its failure has damaged the new file.
+      // A failure still matters here. The write may have been queued behind a rewrite that repaired the log, and then it has
+      // damaged the new file.
       const failure = syncFailure ?? (isDiskFull(appendFailure?.reason) ? null : appendFailure);
       if (failure !== null && !this.isBroken) this.fail(failure.reason);
       return;
@@ -299,8 +306,8 @@ class DiskLog implements RecordLog, EntriesWriter {
     write.isSettled = true;
     this.unsettled.delete(write);
     if (end === "kept" && write.records.length > 0) this.recordWrites++;
-    // A write that a full disk rejected becomes durable through a log rewrite. That rewrite has already stored a newer node
-    // state.
+    // A write that a full disk rejected ("parked") becomes durable through a log rewrite. That rewrite stored a newer node state,
+    // so the write's own state must not replace `durableState` below.
     const wasParked = this.parked.delete(write);
     if (write.patched !== null) this.patches.end(write.patched, end === "kept");
     if (write === this.stateWrite) this.stateWrite = null;
@@ -325,7 +332,8 @@ class DiskLog implements RecordLog, EntriesWriter {
 
   writeEntries(change: EntriesChange, done: (end: WriteEnd) => void): void {
     const { firstIndex, fromIndex, texts } = change;
-    // Replay treats a gap as damage, and would discard the whole log.
+    // Assert that the new entries leave no gap in the indexes. Recovery would treat a gap as corruption, and discard the whole
+    // log.
     if (fromIndex > Math.max(firstIndex, this.durableNextIndex))
       this.violated(
         `the policy's log continues at index ${fromIndex}, but is durable only before ${this.durableNextIndex}`,
@@ -339,7 +347,10 @@ class DiskLog implements RecordLog, EntriesWriter {
 
   // Assertions. They compare only this node's own bookkeeping, so no peer, client or disk can make them fail.
 
-  /** A write gets one result, and is acknowledged only if a sync or a rewrite has made it durable in an intact file. */
+  /**
+   * Asserts that a write gets only one result, and is acknowledged only if a sync or a rewrite has made it durable in an intact
+   * file.
+   */
   private maySettle(write: Append, end: WriteEnd): boolean {
     if (write.isSettled) return this.violated(`a write got a second result, "${end}"`);
     if (end !== "kept") return true;
@@ -351,7 +362,10 @@ class DiskLog implements RecordLog, EntriesWriter {
     );
   }
 
-  /** Returns the node's state. Replay trusts the last one in the log, so none of its counters may ever fall. */
+  /**
+   * Returns the node's state, and asserts that none of its counters has decreased. Recovery relies on that, because it uses the
+   * last state in the log.
+   */
   private currentState(): IncarnationState {
     const last = this.latestState;
     const next = this.owner.life();
@@ -373,7 +387,10 @@ class DiskLog implements RecordLog, EntriesWriter {
     if (next < last) this.violated(`the node's ${name} fell from ${last} to ${next}`);
   }
 
-  /** Stops the node, and closes the log so that nothing wrong is written. Returns whether to continue nevertheless. */
+  /**
+   * Handles a failed assertion: stops the node, and closes the log so that nothing wrong is written. Returns true, and leaves the
+   * log open, if assertions are not enforced.
+   */
   private violated(problem: string): boolean {
     const mayContinue = this.owner.failStop?.holds(false, () => `write-ahead log: ${problem}`) ?? true;
     if (!mayContinue) this.close();
@@ -414,7 +431,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     this.cancelRepair();
   }
 
-  // Compaction.
+  // Grows the reserved disk space and starts a compaction, if the last append has made either necessary.
 
   private afterAppend(): void {
     const { space } = this;
@@ -457,16 +474,16 @@ class DiskLog implements RecordLog, EntriesWriter {
       // A background rewrite also needs space for the appends that arrive meanwhile, so retry in the foreground.
       if (isBackground && this.options.disk.reserve !== undefined && this.canRewrite())
         return void this.compact(false);
-      // The old file remains in use, and may have space for appends.
+      // The rewrite failed for lack of space, so the old file remains in use. Decide what happens to the writes that waited for
+      // the rewrite, and test whether that file has space for appends.
       this.resolveParked();
       if (this.isFull && this.canRewrite() && !this.isProbing) void this.probe();
     }
   }
 
   /**
-   * Replaces the file with the live data and the unsettled writes. Later appends follow them in the new file, because
-   * the disk executes calls in order.
-   *
+   * Replaces the log file with one that holds the live records and the unfinished writes. Later appends go to the new file,
+   * because the disk executes calls in order.
    * @param isBackground whether appends continue during the rewrite
    */
   async rewrite(isBackground = false): Promise<void> {
@@ -475,7 +492,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     if (this.isClosed) return;
     const records = this.owner.live();
     const { isVote = () => false, mayHold = () => true } = this.owner;
-    // Copy only the records of the unfinished writes. Any node state in them is no newer than `nodeState`.
+    // From the unfinished writes, copy only the records. Any node state that they contain is no newer than `nodeState`.
     const included = [...this.unsettled];
     const pendingRecords = included.flatMap((write) =>
       write.records.filter(({ key }) => mayHold(key, write.epoch)),
@@ -498,7 +515,8 @@ class DiskLog implements RecordLog, EntriesWriter {
     if (this.isClosed) return;
     this.rewrittenPatchedWrites = patchedWrites;
     this.copiedWrites = new WeakSet(included);
-    // Skip this after a background rewrite, during which a newer state may have become durable, or a write may have failed.
+    // Only a foreground rewrite proves that `nodeState` is the latest durable state and that the log is healthy. During a
+    // background rewrite, a newer state may have become durable, or a write may have failed.
     if (!isBackground) {
       this.durableState = nodeState;
       if (this.isBroken) this.noteWritable();
@@ -558,7 +576,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     return this.options.clock.now().monoMs;
   }
 
-  // Handling a full disk.
+  // Returns the reason why this append may use the space that is reserved for a full disk, or null if it may not.
 
   private purposeOf({ records, nodeState, addsEntries }: Append): AppendPurpose | null {
     if (addsEntries) return null;
@@ -635,7 +653,7 @@ class DiskLog implements RecordLog, EntriesWriter {
     this.owner.onWritable?.();
   }
 
-  // Recovery from other disk errors.
+  // Handles a disk error other than lack of space: marks the log as broken, fails all unfinished writes, and starts a repair.
 
   private fail(error: unknown): void {
     if (this.isClosed) return;
@@ -705,7 +723,8 @@ function failureOf(work: Promise<unknown>): Promise<{ readonly reason: unknown }
 function isSameState(a: IncarnationState, b: IncarnationState | null): boolean {
   // The membership state is immutable, so comparing references is enough.
   if (b === null || a.membership !== b.membership || a.policyState !== b.policyState) return false;
-  // If the policy saves A, then B, then A again, A must be written again, because B may have reached the disk.
+  // Compare the revision too. If the policy saves the state A, then B, then A again, A must be written again, because B may have
+  // reached the disk.
   if ((a.policyRevision ?? 0) !== (b.policyRevision ?? 0) || a.cluster !== b.cluster) return false;
   if (a.isWhole !== b.isWhole || a.promised !== b.promised || a.known.length !== b.known.length) return false;
   return a.known.every(({ node, incarnation }, index) => {

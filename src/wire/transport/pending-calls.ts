@@ -25,7 +25,7 @@ export function createPendingCalls<Call>(slotsMax: number = SIZES.callSlots): Pe
   return new CallRing<Call>(slotsMax);
 }
 
-/** Each ring copies these arrays, which is far cheaper than filling new ones. */
+/** The initial contents of each `CallRing`. Copying these arrays is far cheaper than filling new ones. */
 const NO_CALLS: readonly undefined[] = Array.from({ length: SLOTS_FIRST }, () => undefined);
 const NO_REQUESTS: readonly number[] = Array.from({ length: SLOTS_FIRST }, () => -1);
 
@@ -51,7 +51,7 @@ class CallRing<Call> implements PendingCalls<Call> {
   }
 
   set(request: number, call: Call): void {
-    // The new call may replace an earlier listener for the same request.
+    // Remove any earlier call with the same request number from the overflow map, since the new call replaces it.
     if (this.old.size > 0) this.old.delete(request);
     let slot = this.slotOf(request);
     while (this.isTaken(slot, request) && this.calls.length < this.slotsMax) {

@@ -54,7 +54,7 @@ export async function listWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
       if (page === null) continue;
       listed.push(...page.keys);
       from = page.next;
-      // Nodes do not track who is listing, so interleave a listing from another node.
+      // Between pages, run a listing from another node. It must not disturb this one, although nodes do not track who is listing.
       await other.listKeys({ namespace: "others" });
     }
     must(

@@ -28,7 +28,8 @@ export function checkLoadsWithReplicasDown(pick: RandomInt): Promise<string | nu
     );
     await pass(10);
     const leave = (): void => gone.forEach((node) => network.leave(node));
-    // The replicas leave either before the load or before they respond. In the second case, the network reports each only once.
+    // The replicas go down either before the load or while it waits for their responses. In the second case, the network reports
+    // each failure only once.
     if (pick(2) === 0) leave();
     else {
       gate.rule = (_from, to) => gone.includes(to);

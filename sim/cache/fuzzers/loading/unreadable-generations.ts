@@ -46,7 +46,10 @@ export function checkMissedClear(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Each call must run its loader and store nothing, or fail if `whenUnavailable` is "fail". */
+/**
+ * Loads through a node that cannot check whether the namespace was cleared. Each call must run its loader and store nothing, or
+ * fail if `whenUnavailable` is "fail".
+ */
 async function loadBlindly({ pick, caches, clock, place, part, lose }: LoadingScene): Promise<void> {
   const what = `a node could not ask whether ${place.text} was cleared, and`;
   const options = {
@@ -126,7 +129,10 @@ async function doubtTags(
   lose(false);
 }
 
-/** After a loader fails, `pauseMs` must apply in full, even while the node is partitioned and other keys' loaders fail. */
+/**
+ * Checks that after a loader fails, the key's loader is not called again for `pauseMs`, even while the node is partitioned and
+ * other keys' loaders fail.
+ */
 async function pauseBlindly({ pick, caches, pass, network, place, part }: LoadingScene): Promise<void> {
   const parts = [part, named(caches, GUEST)];
   const ask = (key: string, loader: () => unknown) =>

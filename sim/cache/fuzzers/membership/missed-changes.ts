@@ -64,7 +64,10 @@ function mustBeIn(
   }
 }
 
-/** @param way the configurations from the node's current one to the one that it adopts, including those that it skips */
+/**
+ * Makes the node adopt a new configuration, and checks which keys it keeps.
+ * @param way the configurations from the node's current one to the new one, including those that it skips
+ */
 function move(
   parts: MemberParts,
   way: readonly Configuration[],

@@ -117,7 +117,7 @@ export function checkSplitReplicas(pick: RandomInt): Promise<string | null> {
 
     const replicas = (kits[0] as PolicyKit).placement.ownersOf(key);
     const others = replicas.filter((replica) => replica !== reader.self);
-    // Cut off the first replica before any other, since it may be the only one that can write.
+    // Choose the replicas to cut off, starting with the first one, since it may be the only one that can write.
     const away = others.slice(0, replicas.length - needed + pick(2));
     const heard = replicas.length - away.length;
     network.cut(

@@ -140,7 +140,10 @@ function carry(story: Story): void {
   });
 }
 
-/** Returns the time until which the replicas selected by `counts` allow the copy to be served. */
+/**
+ * Returns the time until which the reader may serve its local copy of the value, given leases from only those replicas that pass
+ * the filter `counts`.
+ */
 function allowedMs({ world, replicas, staleMs }: Story, counts: (replica: Replica) => boolean): number {
   const heard = replicas.filter(({ askedMs }) => askedMs !== null);
   const backers = heard.filter(({ held = COPY }) => !isNewer(held, COPY));

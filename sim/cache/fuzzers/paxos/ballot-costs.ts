@@ -44,7 +44,8 @@ async function takeTurns(pick: RandomInt, cluster: TimedCluster, users: readonly
       cluster.shift.wallMs -= SKEW_MS;
       last = null;
     }
-    // A replica has seen every ballot. A non-replica may need an extra round trip, in which its first ballot is rejected.
+    // The round trips that a change may take: one if this node made the previous change, and two at another replica, which has
+    // seen every ballot. A non-replica may need a third, because its first ballot may be rejected.
     const trips = (): number => (cache === last ? 1 : replicas.includes(self) ? 2 : 3);
     if (pick(4) === 0) {
       await within(trips(), `a conflict at ${self}`, cache.compareAndSet(KEY, null, 0));

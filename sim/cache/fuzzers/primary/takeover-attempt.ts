@@ -39,7 +39,7 @@ function answerLead(scene: TakeoverScene, sent: Sent, answers: Answers): void {
   scene.heard = Math.max(scene.heard, refusedIn ?? 0);
 }
 
-/** Plays the other replicas until the node stops waiting for them. */
+/** Simulates the other replicas' responses to a takeover request, until the node stops waiting for them. */
 function answerAll(scene: TakeoverScene, request: number): Answers {
   const { pick, node, suspects } = scene;
   const others = node.othersOf();

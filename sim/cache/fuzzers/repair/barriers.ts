@@ -74,8 +74,8 @@ export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * Deletes or expires records and starts work, while peers restart, go silent and lose their connections. Afterwards, only the
- * non-member may be down.
+ * Deletes or expires records and starts operations, while peers restart, go silent and lose their connections. At the end, every
+ * node is up except possibly `GUEST`, which is not a cluster member.
  */
 async function disturb(
   pick: RandomInt,

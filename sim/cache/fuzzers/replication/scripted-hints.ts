@@ -47,7 +47,10 @@ export async function requireHints(
   );
 }
 
-/** A read is in flight until its last reply. It must repair that late replica, unless a tombstone may have been purged by then. */
+/**
+ * Checks that a read counts as in flight until its last reply arrives. It must then repair the late replica, unless the reply is
+ * so late that a tombstone may have been purged.
+ */
 export async function tryLateReplica(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, voters, read, clock } = scene;
   if (voters.length === read || tripMs(scene, read) === 0) return;

@@ -15,7 +15,7 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const FOLDER = "/journal";
 const ROUNDS = 3;
 const RESERVE_BYTES = 65_536;
-/** More bytes than can be free in the last block of a file. */
+/** A write size that always needs a new disk block, because it exceeds the space that can be free in a file's last block. */
 const START_BYTES = 2000;
 
 export async function checkReserves(pick: RandomInt): Promise<string | null> {
@@ -46,7 +46,8 @@ async function useReserve(pick: RandomInt, trail: string[]): Promise<void> {
     [freeBytes, nowUs] = [0, nowUs + 1];
     const { error } = await endOf(disk.append(new Uint8Array(START_BYTES)));
     must(isDiskFull(error), `the write ended with ${String(error)}`);
-    // Rolling back that write freed some bytes. Let other programs take those too, so that only the reserve is left.
+    // Rolling back the failed write freed some bytes. Advance the time, so that other programs take them and only the reserve is
+    // left.
     nowUs++;
     must((await start(RESERVE_BYTES - pick(START_BYTES))) === null, "the start found no room");
     const again = await start(2 * START_BYTES);

@@ -44,7 +44,8 @@ export function checkJournalBytes(): string | null {
     if (!isDeepStrictEqual(read, entry))
       return `${JSON.stringify(entry)} was read as ${JSON.stringify(read)}`;
   }
-  // The previous release stores one counter for both `forgotten` and `promised`, so it must be given the higher of the two.
+  // The previous release stores the node state's `forgotten` and `promised` counters in one field, so that field must hold the
+  // higher of the two.
   const bytes = format.nodeState({ ...PLAIN, forgotten: 500, promised: 400 });
   return Buffer.from(bytes).toString("base64") === BYTES.at(-1)
     ? null

@@ -1,7 +1,10 @@
 /** Performs the same load through any of the cache's loading methods, which all take the same options. */
 import type { KeyedOperations, Loaded, Loader, LoadOptions } from "../../../../src/index.ts";
 
-/** @param way any integer, which selects the method */
+/**
+ * Loads a key through one of the cache's loading methods.
+ * @param way any integer, which selects the method
+ */
 export async function load<T>(
   way: number,
   part: KeyedOperations,

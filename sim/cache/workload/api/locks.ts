@@ -1,4 +1,4 @@
-/** The timing of one period of work under a contended lock. */
+/** API operations that test the cache's distributed locks. */
 import { ms } from "@phyxius/clock";
 import { type Data, REFUSED } from "../../../engine/contract/history.ts";
 import { IndeterminateError, type Lock, UnavailableError } from "../../../../src/index.ts";
@@ -48,7 +48,7 @@ const CERTAIN = 0.75;
 export interface LockReport {
   readonly token: number;
   readonly heldMs: number;
-  /** The time from the end of the holding period until the operation returned. */
+  /** The time from when the client stopped holding the lock until its operation returned. */
   readonly agoMs: number;
 }
 
@@ -58,8 +58,8 @@ export async function lock(apiCall: ApiCall): Promise<Data> {
   const shift = { ttlMs: times * ttlMs, workMs: times * workMs, lookMs: times * LOOK_MS, hasCall };
   const sinceMs = apiCall.clock.now().monoMs;
   const { value: lock, error } = await endOf(take(apiCall, shift.ttlMs, askMs));
-  // A caller with a short deadline ignores failures, except "not supported". Ignoring that would make the run seem to have tested
-  // locks.
+  // A caller with a finite `askMs` ignores a failure to get the lock, unless locks are unsupported. Ignoring that error would
+  // make the run appear to have tested locks.
   const isUnsupported = isFailure(error) && error.code === REFUSED;
   if (error !== null && (askMs === Infinity || isUnsupported)) throw error;
   if (error !== null) failKnown(error);
@@ -96,8 +96,8 @@ async function work(
     const dueMs = clock.now().monoMs + Math.min(leftMs, stepMs);
     await clock.sleep(ms(Math.min(leftMs, stepMs)));
     if (!looks || !isHeld()) break;
-    // After a process pause, the timer that aborts the signal may not have fired yet. So the signal proves ownership only until
-    // `dueMs`.
+    // After a process pause, the timer that aborts the lock's signal may not have fired yet. So a client that checks only the
+    // signal knows that it held the lock only until `dueMs`, when its sleep should have ended.
     heldMs = (number % 3 === 1 ? clock.now().monoMs : dueMs) - takenMs;
   }
   const endMs = clock.now().monoMs;
@@ -204,7 +204,8 @@ export async function release({ cache, clock, id, number, left, isUndisturbed }:
       await giveBack(last);
     }
   } catch (error) {
-    // After a short deadline, it is unknown whether the client acquired the lock.
+    // Tolerate an indeterminate error if the client used a short deadline, after which it cannot know whether it acquired the
+    // lock.
     if (hurriedMs === Infinity || !(error instanceof IndeterminateError)) throw error;
   } finally {
     for (const lock of taken) releaseLater(lock);

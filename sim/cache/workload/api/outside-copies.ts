@@ -58,7 +58,7 @@ export function createOutsideCopies(cache: Cache, clock: Clock): OutsideCopies {
   }
 
   async function ask(key: string, options: OperationOptions): Promise<string | null> {
-    // `read` bypasses near copies, which have their own staleness bound.
+    // Use `cache.read`, because it bypasses the node's near cache, which could add staleness of its own.
     return (await cache.read<string>(key, options)).value ?? null;
   }
 

@@ -89,7 +89,10 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     return NOTHING;
   },
 
-  /** On a stale value, a touch sets the end of the stale period. */
+  /**
+   * Changes the key's TTL and checks the result. If the value is already stale, the new TTL sets how much longer it may be served
+   * as stale.
+   */
   async touch(sequence) {
     const { part, left, expected } = sequence;
     const ttlMs = ttlOf(sequence);
@@ -243,7 +246,8 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     const isAlone = sequence.cache.members().members.length === 1;
     const isRight = !isAlone || peeked === undefined || peeked.version === seen;
     must(isRight, `a peek named the version ${peeked?.version}, and a read ${seen}`);
-    // A tag-deleted or stale value still has its version, so old versions may still match.
+    // A value that is stale, or whose tag was deleted, keeps its version. A version seen earlier is certain not to match only in
+    // the other cases.
     const isOver = expected.hasVersion !== true && expected.stale === undefined;
     const outdated = isOver ? [...versions].filter((version) => version !== seen) : [];
     const other = outdated[pick(outdated.length + 1)] ?? NO_VERSION;

@@ -26,7 +26,7 @@ export function eventText(
   return words === undefined ? `${visible(kind)} ${dataText(data)}` : words(fields);
 }
 
-/** Step labels are part of trace hashes, so they are reworded only for display. */
+/** Rewords the label of a fault's step for display. The label itself cannot change, because it is part of trace hashes. */
 function faultStepText(label: string): string {
   return label.replace(/^has no more patience with (.+)/, "kills $1 if it has not exited since SIGTERM");
 }

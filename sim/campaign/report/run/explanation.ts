@@ -19,7 +19,10 @@ export interface Explanation {
   readonly storyLeftOut: number;
   /** How the key and the variables of the policy changed on each replica. */
   readonly replicas?: ReplicaTable | null;
-  /** The failure rate when all choices from virtual time `fromUs` on are redrawn, in time order. Null is the unchanged run. */
+  /**
+   * How often the run still fails when all random choices from virtual time `fromUs` on are redrawn, sorted by `fromUs`. A null
+   * `fromUs` stands for the unchanged run.
+   */
   readonly odds: readonly {
     readonly fromUs: number | null;
     readonly runs: number;
@@ -29,7 +32,10 @@ export interface Explanation {
   readonly decision: string;
   /** The time at which the failure rate jumps, and the event at that time. Null if there is no such jump. */
   readonly noReturn: { readonly atUs: number; readonly event: number | null } | null;
-  /** The parts that the failure needs, as indices into the plan's lists. Removing any one of them makes the run pass. */
+  /**
+   * The faults, operations and membership changes that the failure needs, as indices into the plan's lists. Removing any one of
+   * them makes the run pass.
+   */
   readonly necessary: {
     readonly faults: readonly number[];
     readonly operations: readonly number[];

@@ -207,7 +207,7 @@ function statisticsFacts(statistics: RunStatistics, { trials }: Plan): [string, 
     [held, "held up"],
   ]);
   const messages = [`${count(sent)} sent (${count(bytes)} bytes)`, ...fates];
-  // Omit the crash count for trials, which restart the programs just to reset them.
+  // Omit the crash count for a run of `trials`, which restarts the programs between its test cases only to reset them.
   const crashes =
     crashCount === 0 || trials !== undefined
       ? ""

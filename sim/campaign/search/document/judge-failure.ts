@@ -43,8 +43,8 @@ const NEW_FINGERPRINT_LEVEL = 0.05;
 /** The smallest odds ratio that counts as a rise, however significant, because any timing change shifts failure rates a little. */
 const RATIO_MIN = 1.5;
 /**
- * How many times more seeds must newly fail than newly pass to suggest a second bug. Such a bug adds failing seeds, and removes
- * few.
+ * A second bug is suspected if the seeds that fail only with the change outnumber those that fail only without it by this factor.
+ * A new bug adds many failing seeds and removes few.
  */
 const MATCHED_RATIO_MIN = 4;
 /** The fewest runs for a meaningful statistical test. With fewer, a new fingerprint is never treated as known. */
@@ -81,7 +81,8 @@ function judgeRates(
   const level = LEVEL / Math.max(1, scenarios.filter((each) => each.now.failures.length > 0).length);
   const [rise] = tests.filter(({ ratio }) => ratio >= RATIO_MIN).sort((a, b) => a.p - b.p);
   const runs = Math.min(samples.now.tally.seedCount, samples.before.tally.seedCount);
-  // Stop only at a ten times stricter level, because testing after every round would otherwise inflate the false alarm rate.
+  // Keep adding runs until the p-value is below a tenth of the significance level. Testing after every round would otherwise
+  // inflate the false alarm rate.
   const isOpen = runs < RUNS_MAX && (rise?.p ?? 1) >= level / 10;
   if (!isInPlaces(placesOf(samples.baseFailures), failure))
     return { verdict: "absent", reason: overall.text, needsRuns: isOpen };
@@ -112,7 +113,7 @@ function judgeRates(
   };
 }
 
-/** Equal sums of events and of virtual time show that the change has not affected these runs. */
+/** Whether the change has left these runs unaffected, judging by equal totals of seeds, events and virtual time. */
 function haveSameRuns({ now, before }: SamplePair): boolean {
   return (["seedCount", "eventCount", "virtualUs"] as const).every(
     (sum) => now.tally[sum] === before.tally[sum],
@@ -121,7 +122,10 @@ function haveSameRuns({ now, before }: SamplePair): boolean {
 
 interface RateTests {
   readonly tests: readonly RateTest[];
-  /** The test of all failures in this scenario. `own` tests only this failure's fingerprint, and `matched` compares seed by seed. */
+  /**
+   * Compares the rates of all similar failures in this scenario. `own` compares only failures with this one's fingerprint, and
+   * `matched` compares seed by seed.
+   */
   readonly overall: RateTest;
   readonly own: RateTest;
   readonly matched: readonly RateTest[];
@@ -229,7 +233,10 @@ function testMatchedSeeds(scope: string, failure: Finding, pairs: readonly Sampl
   ];
 }
 
-/** Compares how far each side is from a bound's limit, because both may miss the bound in every run. */
+/**
+ * Returns the verdict "worse" if the changed code misses a limit by clearly more than the base commit does. Failure counts cannot
+ * show that, because both may miss the limit in every run.
+ */
 function widerMiss({ name }: Finding, samples: SamplePair): FailureJudgement | null {
   const [now, before] = [samples.now, samples.before].map(({ tally }) => {
     const gate = tally.gates.find(({ bound }) => bound === name);
@@ -252,7 +259,10 @@ function widerMiss({ name }: Finding, samples: SamplePair): FailureJudgement | n
   );
 }
 
-/** Trials enumerate their cases without randomness, so they are compared route by route, without statistics. */
+/**
+ * Judges a failure found by trials, which test requests systematically instead of randomly. No statistics are needed: it compares
+ * the affected routes with those of the base commit.
+ */
 function judgeTrial(failure: Finding, samples: JobSamples): FailureJudgement {
   const { baseFailures } = samples;
   const places = placesOf(baseFailures);

@@ -6,10 +6,10 @@ const FIRST_ROUND_SEEDS = 32;
 const TIME_SHARE = 0.7;
 
 /**
- * The number of seeds of the next round, or 0 if there is no time for one. Rounds double while they fit into the time, because only a
- * round that both sides finish can be compared seed by seed. No size occurs twice, since `samples.ts` pairs rounds by their size.
- *
- * @param affordable how many seeds both sides can run in the time that is left
+ * The number of seeds in the next round of comparing a change with its base commit, or 0 if there is no time for one. Rounds
+ * double in size while they fit into the time, because only a round that both commits finish can be compared seed by seed. No
+ * size occurs twice, since `samples.ts` pairs rounds by their size.
+ * @param affordable how many seeds both commits can run in the time that is left
  */
 export function nextRoundSize(earlier: readonly number[], affordable: number): number {
   const wanted = FIRST_ROUND_SEEDS * 2 ** earlier.length;

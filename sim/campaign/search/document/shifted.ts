@@ -81,7 +81,7 @@ function amountsOf({ tally: { amounts, seedCount: runs } }: DocumentRow): Readon
   );
 }
 
-/** The difference between two means, measured in histogram buckets. */
+/** The difference between a quantity's means in two reports, in units of histogram buckets. */
 interface Difference {
   readonly scenario: string;
   readonly before: number;
@@ -95,7 +95,7 @@ interface Difference {
 
 function differenceOf(scenario: string, now: SampleMoments, before: SampleMoments): Difference {
   const freedom = now.runs + before.runs - 1;
-  // Add one bucket of spread, because a few identical runs do not prove that there is no variance.
+  // Add 1 to the sum of squares, because a few identical runs do not prove that there is no variance.
   const spread = (now.spread + before.spread + 1) / freedom;
   return {
     scenario,

@@ -24,7 +24,10 @@ export const noLeftovers = defineInvariant({
 
 const RECENT_US = 3_000_000;
 
-/** The operations that ended shortly before the run did. Each may leave one item behind if the run did not wait for an idle system. */
+/**
+ * The operations that ended shortly before the run did. Each may still have one piece of state on a machine, such as a pending
+ * request, if the run did not wait for the system to become idle.
+ */
 function recentIn({ history, endUs }: RunRecord): History {
   return history.filter(({ returnUs }) => returnUs > endUs - RECENT_US);
 }

@@ -62,7 +62,10 @@ export const replicasConverge = defineInvariant({
 const HIDDEN_DATA =
   "reads return values, but no node shows a copy of their keys. A policy that keeps its data outside kit.store needs copyOf(key)";
 
-/** Counts the written keys. Machines that show no data agree trivially, which is no evidence. */
+/**
+ * Counts the written keys on which the replicas were compared. If no machine exposes any data, none counts, because the machines
+ * then agree trivially.
+ */
 function countComparedKeys(run: RunRecord, isWaived: IsWaived): Evidence {
   const isCompared = ({ key }: Operation): boolean => run.owners(key)?.length !== 0;
   if (run.machines.some(({ replicas }) => replicas.length > 0)) {
@@ -107,7 +110,7 @@ function differencesIn(
     if (agree(statesOf(copies, holders, replicas))) continue;
     history ??= byKey(run.history);
     const operations = history.get(key) ?? [];
-    // If no operation names the key, any custom call may have written it.
+    // If no operation names the key, assume that any operation of the generic kind `call` may have written it.
     const writers = operations.length > 0 ? operations : run.history.filter(({ kind }) => kind === "call");
     if (writers.some((operation) => mayWriteAfter(writtenUntilUs, operation))) continue;
     const sets = operations.filter(({ kind }) => kind === "set");

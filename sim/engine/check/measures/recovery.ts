@@ -72,8 +72,8 @@ export function convergenceTime(outcome: Outcome): Figure {
   for (const operations of byKey(history).values()) {
     for (const { read } of staleReads(operations)) lastUs = Math.max(lastUs, read.callUs);
   }
-  // A stale final read proves that replicas still differ. A fresh final read is no evidence, because it does not show when they
-  // converged.
+  // Report a time only if there is evidence after the faults: a stale read, or a hit of the normal workload. An up-to-date read
+  // in the final check is no evidence, because it does not show when the replicas converged.
   const isObserved =
     lastUs > healUs || attemptsOf(outcome).some((each) => isHit(each) && each.callUs >= healUs);
   return value(isObserved ? (lastUs - healUs) / 1000 : null);
@@ -99,7 +99,7 @@ export function writeOutage(outcome: Outcome): Figure {
  */
 function longestOutage(outcome: Outcome, counts: (operation: Operation) => boolean): Figure {
   const { plan, crashedAtUs, endUs } = outcome.record;
-  // A planned crash may come late or never, so use the time at which it really happened.
+  // Take the start times of crashes from the run instead of the plan, because a planned crash may happen late or never.
   const others = plan.faults.filter(({ kind }) => !CRASHES.has(kind));
   const startsUs = [...crashedAtUs.values(), ...others.map(({ startMs }) => Math.round(startMs * 1000))];
   const firstStartUs = Math.min(...startsUs);
@@ -159,7 +159,8 @@ function longestGapUs(outcome: Outcome): number {
   const { record, plan } = outcome;
   const attempts = attemptsOf(outcome).filter((operation) => !isRead(operation));
   const lastSuccess = attempts.findLast(isAnswered);
-  // A gap counts as endless only if a write of the key still failed after this time. An earlier failure was simply never retried.
+  // A key counts as never writable again only if a write of it still failed after this time. If its last write failed earlier, it
+  // was simply never retried.
   const endlessFromUs = Math.min(healUsOf(outcome), lastSuccess === undefined ? 0 : dueUsOf(lastSuccess));
   const startsUs = new Set([
     ...plan.faults.map(({ startMs }) => Math.round(startMs * 1000)),
@@ -168,7 +169,8 @@ function longestGapUs(outcome: Outcome): number {
   let longestUs = -Infinity;
   for (const writes of byKey(attempts).values()) {
     for (const startUs of startsUs) {
-      // A write that was in flight may succeed before the fault affects it, so the later writes are also measured on their own.
+      // A write that was in flight when the fault began may succeed before the fault affects it. So also measure the gap using
+      // only the writes that were called later.
       const open = writes.filter(({ returnUs }) => returnUs >= startUs);
       const later = open.filter(({ callUs }) => callUs >= startUs);
       longestUs = Math.max(
@@ -181,7 +183,10 @@ function longestGapUs(outcome: Outcome): number {
   return longestUs;
 }
 
-/** The failover gap of one key. Pauses of more than a deadline between attempts are subtracted, since nothing is known about them. */
+/**
+ * The time from the first write of a key after a fault until any write of it is acknowledged. Pauses between attempts that are
+ * longer than a write's timeout are subtracted, since the key may have been writable during them.
+ */
 function gapUs(writes: History, startUs: number, endlessFromUs: number): number {
   const [first, last] = [writes[0], writes.at(-1)];
   if (first === undefined || last === undefined) return -Infinity;

@@ -17,7 +17,7 @@ const SCALED: ReadonlySet<string> = new Set(["goodput", "throughput"]);
  * work that does not shrink with the sample.
  */
 export function withSampling(measures: readonly Measure[]): Measure[] {
-  // Measures that share a figure function must keep sharing one, so that it is computed once for a run.
+  // Memoizes the wrappers, so that measures that share a `figure` function still share one, and it is computed once per run.
   const blanked = new Map<Measure["figure"], Measure["figure"]>();
   return measures.map((measure): Measure => {
     const { name, figure, isEndless } = measure;

@@ -23,7 +23,7 @@ const INTERVAL_US = 100_000;
 /** The baseline if there is no control run: no failures and no waiting. */
 const FLAWLESS: ControlLevels = { failedReads: 0, failedWrites: 0, rejectedQueries: 0, waitUs: 0 };
 
-/** A request, or an interval of the origin's queue. */
+/** One sign of health or trouble: a request, or the state of the origin's queue during one interval. */
 interface Observation {
   readonly atUs: number;
   readonly isBad: boolean;
@@ -58,7 +58,7 @@ export function timeToRecoverUs(outcome: Outcome): number | null {
   const timesUs = signals.flatMap(({ observations, usualShare }) =>
     periods.map((period) => {
       const us = recoveryUsIn(period, observations, usualShare);
-      // If the next trigger comes before the recovery, the time keeps running.
+      // If the system has not recovered by the end of this period, keep measuring into the following periods.
       return Number.isFinite(us)
         ? us
         : recoveryUsIn({ ...period, untilUs: Infinity }, observations, usualShare);

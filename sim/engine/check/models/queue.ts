@@ -79,7 +79,8 @@ export const unorderedQueue: Model = defineModel<State>({
   initial: (given) => [...listOf(given ?? [])].sort(),
   step(state, { f, input, output, isAnswered }) {
     if (f === "enqueue") return withEntry(state, canonicalText(input));
-    // If every entry may already have been taken, another marker adds no information.
+    // A dequeue without a response may have removed an entry, which a `TAKEN` marker records. The marker is redundant if the
+    // queue may already be empty.
     if (!isAnswered) return mayBeEmpty(state) ? state : [...state, TAKEN];
     if (output === null) return mayBeEmpty(state) ? [] : undefined;
     // Of several equal entries, remove the last. The earlier ones precede more `TAKEN` markers, so they are more likely to be

@@ -14,11 +14,14 @@ export interface Absences {
    * present.
    */
   readonly sources: readonly AbsenceSource[];
-  /** The interval in which some source must remove the value to explain a miss. Null if the initial state or an expiry explains it. */
+  /**
+   * The interval in which one of `sources` must have removed the value for this read to miss. Null if the initial state or an
+   * expiry explains the miss.
+   */
   windowOf(miss: Operation): MissWindow | null;
   /**
-   * The cluster whose write overwrites this cluster's value, if overwriting happens as late as possible. Null if no write has to
-   * follow.
+   * Given a cluster (a write and the reads of its value), returns the cluster whose write overwrites that value, if this happens
+   * as late as possible. Null if no write has to follow.
    */
   replacementOf(cluster: Cluster): Cluster | null;
 }
@@ -30,28 +33,30 @@ export interface AbsenceSource extends Span {
 
 export interface MissWindow extends Span {
   readonly miss: Operation;
-  /** The cluster of the value before the miss. The source must come after it. */
+  /** The write of the value before the miss, with its reads. Whatever removed the value must come after them. */
   readonly follows: Cluster;
 }
 
 /**
- * @param clusters the clusters of one key, which must have no zone conflict
- * @param allowanceUs how much earlier than its TTL a value may be missed. If it is above zero, or the value was touched, the
- * value may be found again after a miss; see register-misses.ts.
+ * Determines when one key can have been absent.
+ * @param clusters the key's writes, each grouped with the reads that returned its value. Their zones must not conflict.
+ * @param allowanceUs how long before its TTL ends a read may miss a value. If it is above zero, or the TTL was changed, the value
+ * may be found again after a miss; see register-misses.ts.
  */
 export function createAbsences(clusters: readonly Cluster[], allowanceUs: number): Absences {
   const zones = layForwardZones(clusters);
   const { sources, blips } = sortBackwardZones(clusters, zones, allowanceUs);
   const values = [...blips, ...zones.all];
 
-  // A value that was certainly stored before a miss must be removed or expire before that miss. Among such values, the one whose
-  // cluster has the latest call gives the earliest time at which the key can be absent.
+  // A value that was certainly stored before a read missed must have been removed or have expired by then. Among such values, the
+  // one whose write or read was called last gives the earliest time at which the key can be absent.
   const lastToRemove = runningBest(
     values,
     ({ earliestEndUs }) => earliestEndUs,
     ({ latestCallUs }) => latestCallUs,
   );
-  // Negating the times turns the query into "among those after a time, which ends first".
+  // Finds, among the clusters in `blips` whose latest call is after a given time, the one that ends first. The times are negated
+  // because `runningBest` searches below a limit.
   const firstToEnd = runningBest(
     blips,
     ({ latestCallUs }) => -latestCallUs,
@@ -130,8 +135,8 @@ function layForwardZones(clusters: readonly Cluster[]): ForwardZones {
 }
 
 /**
- * Splits the clusters that can take effect at a single instant into `sources`, which make the key absent, and `blips`, which
- * store a value.
+ * Takes the clusters (a write and its reads) whose operations can all take effect at one instant. Splits them into `sources`,
+ * which make the key absent, and `blips`, which store a value.
  */
 function sortBackwardZones(clusters: readonly Cluster[], zones: ForwardZones, allowanceUs: number) {
   const sources: AbsenceSource[] = [];

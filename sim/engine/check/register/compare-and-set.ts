@@ -82,7 +82,7 @@ function joinChain(chain: readonly Cluster[]): Cluster | RegisterConflict {
   };
 }
 
-/** Reports a cycle of replacements, starting from a cluster that no chain's root leads to. */
+/** Reports compare-and-sets that replaced each other's values in a cycle, starting from one write in that cycle. */
 function circle(start: Cluster, nextOf: ReadonlyMap<Cluster, Cluster>): RegisterConflict {
   const writes = [start.write];
   for (let at = nextOf.get(start); at !== undefined && at !== start; at = nextOf.get(at))

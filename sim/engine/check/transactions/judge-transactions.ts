@@ -137,7 +137,10 @@ function isRuledOut(
 
 const CYCLES_KEPT_MAX = 20;
 
-/** Keeps the first few cycles of data dependencies, and any other cycle that rules out a level that the kept ones still allow. */
+/**
+ * Selects the cycles to report: the first few that consist only of data dependencies, and any other cycle that rules out an
+ * isolation level that the selected ones still allow.
+ */
 function informativeCycles(cycles: readonly Cycle[], direct: Counts): Cycle[] {
   const kept: Cycle[] = [];
   for (const order of ORDERS) {

@@ -102,7 +102,10 @@ function writtenFile(specifier: string, parent: string | undefined): string | un
   return existsSync(new URL(file)) ? file : undefined;
 }
 
-/** Replaces types by spaces, so that lines and columns stay the same. Compiles enums and similar syntax. */
+/**
+ * Replaces TypeScript types with spaces, so that lines and columns stay the same. Falls back to a full compilation for enums and
+ * similar syntax.
+ */
 function withoutTypes(source: string, url: string): string {
   const { transformSync } = require("@swc/wasm-typescript") as typeof TypeStripper;
   try {
@@ -119,8 +122,8 @@ function withoutTypes(source: string, url: string): string {
 }
 
 /**
- * The compiler throws a value that is no Error. The stack of the new error names the place, like that of
- * Node's own syntax errors.
+ * Converts what the compiler threw, which is not an `Error`, to a `SyntaxError`. Its stack starts with the file, line and column,
+ * as in Node's own syntax errors.
  */
 function syntaxError(thrown: unknown, url: string): SyntaxError {
   const { message, startLine, startColumn } = thrown as {

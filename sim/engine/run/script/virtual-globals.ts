@@ -83,7 +83,7 @@ function methodsOf(prefix: string, owner: object): Functions {
 }
 
 function timerFunctions({ promises, ...timers }: Timers): Functions {
-  // A script may also clear real timers, such as those from before the run.
+  // Clears a virtual or a real timer. A script may hold real ones, for example from before the run.
   function clear(timer: Timeout | number): void {
     timers.clearTimeout(timer);
     if (!(timer instanceof Timeout)) clearRealTimeout(timer);

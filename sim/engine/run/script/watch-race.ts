@@ -1,4 +1,7 @@
-/** Finds out how a script uses a promise. Combinators such as `Promise.race` call `then`, which `await` does not. */
+/**
+ * Matches a stack trace in which `Promise.race` or `Promise.any` called `then`. This shows that a script races a promise, since a
+ * plain `await` does not call `then`.
+ */
 
 const RACE_FRAME = /^.*\n\s+at (?:\w+\.)?(?:race|any) \(<anonymous>/;
 

@@ -59,7 +59,7 @@ export const UNUSUAL = "unusual";
 export const REQUEST = "request";
 export const RESULT = "result";
 
-/** The targets for which a fault hits only a share of the matching steps. */
+/** The targets for which a fault hits each matching step only with the probability `share`. */
 export const SAMPLED: readonly unknown[] = [UNUSUAL, REQUEST, RESULT];
 
 export const isNamed = (target: string): boolean =>
@@ -75,13 +75,19 @@ const faultSchema = z.strictObject({
   kind: z.literal("aimed"),
   ...faultWindow,
   effect,
-  /** A kind of step as reports name it, `any`, `each`, `internal`, `rare`, `busiest`, `unusual`, `request` or `result`. */
+  /**
+   * The program step that triggers the fault. Either a kind of step, as reports name it, or one of the selectors `any`, `each`,
+   * `internal`, `rare`, `busiest`, `unusual`, `request` and `result`.
+   */
   target,
   /** The machine that the effect hits. Default: `self`. */
   on: victim.optional(),
   /** For `unusual`, `request` and `result`: the probability of hitting each such step until `endMs`. Default: 1. */
   share: z.number().min(0).max(1).optional(),
-  /** A random number that selects the kind of step for `any`, `each` and `internal`, and the steps that `share` hits. */
+  /**
+   * A random number that selects the kind of step if `target` is `any`, `each` or `internal`. If `share` is set, it selects which
+   * of the matching steps are hit.
+   */
   pick: z.int().min(0).optional(),
   /** Which occurrence of the target the fault hits, counted from `startMs`. */
   number: z.int().min(1),
@@ -188,8 +194,8 @@ export const aimed = {
       ...(target === EACH && { pick: Math.floor(turn / spec.effect.length) + (turn % spec.effect.length) }),
       number: target === RARE ? draw.int("number", 1, 4) : 1,
       ...(spec.persists === true && { persists: true }),
-      // Races need short effects and timeouts need long ones. So about three in ten effects last to the end of the fault, unless
-      // it has `persists`.
+      // Short effects expose races, and long ones expose timeouts, so draw both. Unless `persists` is set, about three in ten
+      // last until the fault ends.
       lastsMs: wholeMicros(
         spec.each === undefined
           ? (endMs - startMs) * Math.min(1, (spec.persists === true ? 0.3 : 2) * length * length)

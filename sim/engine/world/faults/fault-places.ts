@@ -36,7 +36,7 @@ export interface LinksSpec {
   readonly to?: string | undefined;
 }
 
-/** Converts the fields from a scenario to a plan. Leaves out those that are not set. */
+/** Copies a network fault's `from` and `to` fields from the scenario for use in a plan, omitting those that are not set. */
 export function linksOf({ from, to }: LinksSpec): { from?: string; to?: string } {
   return { ...(from !== undefined && { from }), ...(to !== undefined && { to }) };
 }

@@ -11,7 +11,7 @@ const faultSchema = z.strictObject({
   ...faultWindow,
   /** The machines that are cut off, round-robin. */
   machines: z.array(machineName).min(1).max(1000),
-  /** A machine that reaches all others throughout. */
+  /** A machine that stays connected to all other machines for the whole partition. */
   bridge: machineName.optional(),
   periodMs: periodMillis,
 });

@@ -12,7 +12,7 @@ export interface MachineHooks {
   maybe(detour: string): boolean;
   /** Records that something rare has happened. */
   sometimes(probe: string): void;
-  /** Marks a step that a fault can wait for, without counting it as coverage. */
+  /** Marks a step of the code at which a fault can be triggered. Unlike `sometimes`, it does not count towards coverage. */
   reaches?(step: string): void;
   /** Records an event that checks need to know about, such as an eviction. It is not traced. */
   onKey?(event: string, key: string): void;
@@ -79,7 +79,10 @@ interface Trap {
   hitsLeft: number;
 }
 
-/** An offset that numbers a cause's detour choices separately from its other random choices, so that neither shifts the other. */
+/**
+ * The offset at which random choices of detours (rare code paths) are numbered. It separates them from the other random choices
+ * with the same cause, so that neither shifts the other's numbers.
+ */
 const DETOUR_PLACES = 0x08000000;
 const DETOUR_PLACE_MASK = 0x07ffffff;
 

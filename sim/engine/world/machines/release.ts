@@ -7,7 +7,10 @@ export const releaseName = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/, "a name of letters, digits, '.', '_' or '-'");
 
-/** Converts the release of a restart from a scenario to a plan. Returns no field if the scenario names none. */
+/**
+ * Returns the `release` field for a plan's restart fault, which says which build the machine restarts with. Returns no field if
+ * the scenario names no release.
+ */
 export function releaseOf(
   { release }: { readonly release?: string | undefined },
   releases: readonly string[] | undefined,

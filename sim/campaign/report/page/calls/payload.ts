@@ -57,7 +57,7 @@ export interface PageStep extends PageMoment {
   readonly text: string;
   readonly outcome: string | null;
   readonly source: PageFrame | null;
-  /** The name of the fault that a trial injected into this call, `again` for a retry, or otherwise "". */
+  /** The name of the fault that was injected into this call, `again` if the call is a retry, or otherwise "". */
   readonly mark: string;
 }
 
