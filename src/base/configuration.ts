@@ -69,7 +69,10 @@ export function changesBetween(from: Configuration, to: Configuration): number {
   return Math.floor(epochs / FLUSH_EPOCHS) + Math.floor((epochs % FLUSH_EPOCHS) / 2);
 }
 
-/** Whether `next` is a joint configuration, of a change or a flush, that directly follows this stable configuration. */
+/**
+ * Whether `next` directly follows the given configuration and starts a membership change or a flush. Such a configuration lists
+ * both the old and the new members.
+ */
 export function beginsAfter({ epoch, members }: Configuration, next: Configuration): boolean {
   if (next.previous === null || !haveSameMembers(next.previous, members)) return false;
   return (

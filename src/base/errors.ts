@@ -47,9 +47,9 @@ export class CacheError extends Error {
 export class InvalidArgumentError extends CacheError {}
 
 /**
- * One replica's response. `said` is its stored version (null if it has no record), or whether it stored the write, is full, or
- * rejected a timestamp ahead of its clock. `said` is null if it was silent, has restarted since, or reported something else, such
- * as a competing write.
+ * One replica's response. For a read, `said` holds the replica's stored version, which is null if it has no record. For a write,
+ * it is "stored", "full", or "ahead" (the write's timestamp was rejected as ahead of the replica's clock). `said` is null if the
+ * replica did not respond, has restarted since, or reported something else, such as a competing write.
  */
 export interface ReplicaAnswer {
   readonly node: string;
@@ -208,7 +208,7 @@ export type ProblemCode =
   | "clock-off"
   /** The node runs on an older copy of its write-ahead log, because no other replica exists. */
   | "outdated-log"
-  /** A necessary membership change cannot be made. */
+  /** The cluster needs a membership change, but cannot make it. */
   | "members"
   /** The cluster has grown beyond its replicas, so transactions are no longer atomic across keys. */
   | "split-transactions"

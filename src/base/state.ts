@@ -31,9 +31,9 @@ export interface Pulled {
   readonly incarnation: number;
   /** The nodes that the peer itself still had to catch up with. */
   readonly missing: readonly string[];
-  /** The restarts that the peer knew of at the time. */
+  /** The node restarts that the peer knew of when this node pulled its records. */
   readonly known: readonly KnownIncarnation[];
-  /** True if neither node held any shared record. */
+  /** True if neither this node nor the peer had a record for any key that both replicate. */
   readonly hadNothing?: true;
 }
 
@@ -110,7 +110,7 @@ export interface Recovered {
   readonly records: Map<string, CacheRecord>;
   readonly forgotten: number;
   readonly promisedUpTo: number;
-  /** The restarts that the earlier incarnation knew of. */
+  /** The restarts of other nodes that this node knew of before it restarted. */
   readonly known: readonly KnownIncarnation[];
   /** The recovered membership, or null if it is still the initial one from the options. */
   readonly membership: MembershipState | null;

@@ -8,7 +8,10 @@ export class Steps {
   /** How many records one step may look at. A store with more is called large. */
   readonly recordsMax: number;
   private readonly clock: Clock;
-  /** The waiting tasks. Only one runs per pause, so that their steps do not add up. */
+  /**
+   * The tasks that are waiting to run their next step. Only one step runs between two pauses, so that several tasks together do
+   * not block the event loop for longer.
+   */
   private readonly waiting: (() => boolean)[] = [];
   private timer: TimerHandle | null = null;
   private isStopped = false;

@@ -103,7 +103,7 @@ export class Calls {
   forget(node: string): void {
     for (const [address, known] of this.calls) {
       if (known.owner !== node) continue;
-      // A configured address is kept until its name no longer resolves to it.
+      // Keep dialing a configured address. It is dropped only when its DNS name no longer resolves to it.
       known.owner = null;
       if (known.given === null) this.drop(address, known);
     }
@@ -138,7 +138,7 @@ export class Calls {
         if (known.given !== from || addresses.has(address)) continue;
         known.given = null;
         known.isWithdrawn = true;
-        // The name no longer resolves to this address, and no node was ever found there.
+        // The DNS name no longer resolves to this address. Stop dialing it, unless it belongs to a known node.
         if (known.owner === null) this.drop(address, known);
       }
       for (const endpoint of found) this.call(endpoint, from);

@@ -14,7 +14,10 @@ export function createHandshakeReport(
   clock: Pick<Clock, "now">,
   report: (message: string) => void,
 ): HandshakeReport {
-  /** The keys are error codes, of which there is a fixed number. */
+  /**
+   * When each kind of failure was last reported, and how many reports were omitted since. The map stays small, because it is
+   * keyed by direction and error code.
+   */
   const causes = new Map<string, { readonly reportedMs: number; omitted: number }>();
   return (direction, remote, error) => {
     const code = typeof error === "string" ? error : errorCode(error);
@@ -34,6 +37,6 @@ function reasonOf(code: string, error: unknown): string {
   if (typeof error === "string") return `its certificate was rejected with ${code}`;
   if (code === "ECONNRESET")
     return "the other side closed the connection, perhaps because it rejects this node's certificate";
-  // The message of an OpenSSL error is a dump of its source location.
+  // For OpenSSL errors, report the code, because their message is mostly a location in OpenSSL's source.
   return code.startsWith("ERR_SSL_") ? code : messageOf(error);
 }

@@ -9,7 +9,7 @@ export interface MeshPeer {
   readonly life: number;
   readonly endpoint: Endpoint;
   readonly isLinked: boolean;
-  /** True if that incarnation is known to have ended, and no newer one has been seen. */
+  /** True if the peer's most recently seen incarnation (`life`) is known to have ended. */
   readonly isGone: boolean;
   /** The monotonic time at which the peer was last linked, which is the current time while it is linked. */
   readonly seenMs: number;

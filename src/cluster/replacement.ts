@@ -58,9 +58,9 @@ export function nextJoinStep(
 }
 
 /**
- * In a cluster without atomic transactions, a new node replaces only an in-memory member that has stopped and lost its address,
- * which is probably the same machine under its former name. If left until `removeAfterMs`, two such members would block all
- * further changes.
+ * Decides how a new node joins a cluster without atomic transactions. It replaces a member only if that member had no write-ahead
+ * log, has stopped, and has lost its address, because it is then probably the same machine under its former name. Otherwise it is
+ * added. Waiting for `removeAfterMs` instead is unsafe, because two such members would block all further membership changes.
  */
 export function replaceLostOrGrow(
   members: readonly string[],

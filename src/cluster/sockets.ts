@@ -39,7 +39,7 @@ export interface Connection {
   readonly local?: Endpoint | undefined;
   /** The bytes that have been written, but not yet accepted by the operating system. */
   readonly waitingBytes: number;
-  /** Exempts an accepted connection from the `pendingMax` of its listener. */
+  /** Stops counting this accepted connection towards its listener's limit on pending connections (`pendingMax`). */
   admit?(): void;
   /** Starts reading. Call it once. Data that arrives earlier is buffered until then. */
   open(handlers: ConnectionHandlers): void;

@@ -12,7 +12,10 @@ import { COMPUTER, type Computer, PENDING_WRITES } from "../storage/wal/file-sys
 import { isOutOfSpace } from "../storage/wal/folders.ts";
 import type { Log } from "./log.ts";
 
-/** Time is counted in ticks, so that a pause of the process is not blamed on the disk. */
+/**
+ * The period of the watch's timer. Disk delays are measured by counting its ticks, not by the clock, so that a pause of the
+ * process is not blamed on the disk.
+ */
 const TICK_MS = ms(1000);
 const TICKS_PER_PROBE = 2;
 const WAIT_TICKS_MAX = 5;
@@ -28,7 +31,7 @@ export class DiskWatch {
   private isProbing = false;
   private runningProbe: Promise<void> | null = null;
   private probeError: string | null = null;
-  /** The tick of the first probe since the last successful one. */
+  /** The tick at which the first test write after the last successful one started, or null if none has started since. */
   private unsyncedSinceTick: number | null = null;
   private oldestWrite: { readonly call: unknown; readonly sinceTick: number } | null = null;
 
@@ -78,7 +81,7 @@ export class DiskWatch {
   }
 
   private async probe(): Promise<void> {
-    // A full disk still responds, so that error does not make the node unready.
+    // Ignore an out-of-space error. A full disk still responds, so the node should still be reported as ready.
     this.probeError = await this.writeProbeFile().then(
       () => null,
       (error: unknown) => (isOutOfSpace(error) ? null : messageOf(error)),

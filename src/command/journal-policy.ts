@@ -17,7 +17,8 @@ export async function readPolicy(computer: Computer, folder: string): Promise<st
   try {
     const policy = parsePolicy(text);
     const given = await readLine(computer, join(folder, "policy-name"));
-    // Use `policy-name` only if it matches, because an earlier release may have changed `policy` since.
+    // Use the name from the file `policy-name` only if it means the same policy as the file `policy`, because an earlier release
+    // may have rewritten only `policy` since.
     return given !== null && withFirstName(given) === policy ? given : policy;
   } catch (error) {
     throw new UsageError(`${path}: ${messageOf(error)}; remove that file, and start with --policy`);

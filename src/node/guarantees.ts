@@ -27,7 +27,8 @@ const LOST_BY_NEAR_COPIES: readonly PolicyPromise[] = [
   "monotonic-reads",
   "writes-follow-reads",
   "no-resurrection",
-  // The write does survive with near copies, but a client cannot verify that, because its next read may return an older value.
+  // Acknowledged writes do survive when nodes keep near copies. But a client cannot verify that, because its next read may return
+  // an older value from such a copy.
   "acknowledged-writes-survive",
 ];
 

@@ -59,7 +59,8 @@ const OPTIONS = Object.keys({ deadlineMs: true } satisfies Record<keyof Operatio
 
 /**
  * @param prefix the namespace prefix of each key, or an empty string
- * @param lasting the prefix without its generation, whose bytes count against the key size limit
+ * @param lasting the same prefix without the namespace's generation, which changes with each clear. Only this part counts against
+ * the key size limit.
  */
 export function createKeyCalls(
   { client, loading, resolved }: KeyedParts,

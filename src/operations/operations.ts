@@ -40,7 +40,10 @@ export interface Operations {
    * @param deadlineMs null lets the work continue until the node stops
    */
   readonly task: <A>(work: (context: RunContext) => Promise<A>, deadlineMs: number | null) => Promise<A>;
-  /** The monotonic start time of the oldest running operation that has waited in `gather`, or Infinity. */
+  /**
+   * Returns the monotonic start time of the oldest running operation that has waited for replies from replicas (in `gather`), or
+   * Infinity if there is none.
+   */
   readonly oldestMs: () => number;
   /** Delays new operations until the returned function is called. Returns null if they are delayed already. */
   readonly hold: () => (() => void) | null;
@@ -127,7 +130,10 @@ function newOperation(
   };
 }
 
-/** Starts the effect of each operation: usually at once, otherwise after a yield to the event loop or a `hold`. */
+/**
+ * Starts each operation as an `Effect`. It usually starts at once, but may first yield to the event loop, or wait while `hold`
+ * delays new operations.
+ */
 class Scheduler {
   private readonly options: OperationsOptions;
   private readonly root: RunContext;
@@ -163,7 +169,7 @@ class Scheduler {
     );
   }
 
-  /** The wait counts against the deadline. */
+  /** Runs the operation once `resumed` resolves or its deadline passes. The time spent waiting counts against the deadline. */
   private async runAfter<A>(resumed: Promise<void>, operation: PendingOperation, work: Work<A>): Promise<A> {
     const { clock } = this.options;
     await new Promise<void>((resolve) => {

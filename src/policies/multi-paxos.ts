@@ -23,7 +23,10 @@ import { REPLICAS_REACH, type Reach } from "./reach.ts";
 import { createChanges, foundIn } from "./register/changes.ts";
 
 const READS = ["index", "lease"];
-/** These coverage points belong to `QuorumCall`, which this policy does not use. */
+/**
+ * The coverage points (code paths that tests should reach) that this policy never reaches, because they are in `QuorumCall`,
+ * which it does not use.
+ */
 const UNREACHED: ReadonlySet<Reach> = new Set([
   "outdated-answer",
   "outdated-quorum",
@@ -69,8 +72,8 @@ export const multiPaxos: Policy = {
       "if the disks keep what they synced; with reads=lease, clocks whose rates are wrong by 10 % at most",
     lossMax: 0.05,
     failoverMs: 600,
-    // Followers replace a silent leader after the election timeout. A slow leader takes longer: it renews its lease until
-    // followers declare it stalled, and then the lease must expire.
+    // The longest time to replace a leader. Followers replace a silent leader after the election timeout. A slow leader takes
+    // longer: it renews its lease until the followers decide that it has stalled, and then that lease must expire.
     recoveryMs: ({ timing: { retryMs }, parameters }) =>
       Math.max(ELECTION_TIMEOUT * retryMs, STALLED_AFTER * retryMs + leaseMsOf(parameters)),
     // Each of the two steps of a membership change waits for the previous epoch's leases to expire.
@@ -125,8 +128,8 @@ export function createMultiPaxos(kit: PolicyKit, parts: MultiPaxosParts = MULTI_
     },
     delete: (operation) => client.put(operation, () => ({ value: null, expireAtMs: operation.startedMs })),
     async fill(operation, value, ttlMs, seen) {
-      // Ignore the forgotten counter. The leader may have forgotten higher counters in another group, so a record below them can
-      // still be a later write.
+      // Reset the counter of garbage-collected versions, so that it is ignored. The leader may have collected higher versions in
+      // another replica group, so a record with a lower counter can still be a later write.
       operation.forgotten = 0;
       return (await client.change(operation, filled(operation, value, ttlMs, seen))).result;
     },

@@ -57,11 +57,17 @@ export interface KeyCounts {
   of(prefix: string): KeyTally | null;
   /** Returns the key prefixes that have values. Only a large store tracks them. */
   prefixes(): string[];
-  /** Returns the lock and generation keys of a large store. Null if they are many, or it has values outside the given namespaces. */
+  /**
+   * For a large store, returns the internal keys that hold locks and namespace or tag generations. Returns null if there are too
+   * many to track, or if the store has values outside the given namespaces.
+   */
   keysBesides(namespaces: readonly (string | undefined)[]): readonly string[] | null;
   /** Returns the keys of a large store that survive a flush, or null if they are too many to track. */
   unflushable(): readonly string[] | null;
-  /** Calls back once, when a large store holds a value of any namespace. */
+  /**
+   * Calls back once, as soon as a value in any namespace is stored. Only a large store, which keeps an index of its keys, detects
+   * this.
+   */
   onFirstNamespace(callback: () => void): void;
   readonly note: NoteChanges;
 }
@@ -114,7 +120,10 @@ export function createKeyCounts(state: Atom<CacheState>, membership: Membership,
   };
 }
 
-/** Returns the namespace prefix before the caller's key. Null for lock and generation keys. */
+/**
+ * Returns the namespace prefix of a stored key, or "" if the key is in no namespace. Returns null for the internal keys of locks
+ * and generations.
+ */
 export function prefixIn(full: string): string | null {
   if (!full.startsWith(RESERVED)) return "";
   const named = namedKeyOf(full);

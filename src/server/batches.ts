@@ -87,13 +87,17 @@ export class Batches implements TurnParticipant {
 
   /** Queues a job. It takes effect after the jobs that the same client added earlier. */
   add(job: BatchJob, prefix = ""): void {
-    // A client that tracks keys must be able to tell its own writes from those of others.
+    // Do not batch the job with others if its client uses CLIENT TRACKING, because that client's own writes must be
+    // distinguishable from those of other clients.
     const way = job.client.tracker === null ? "together" : "alone";
     this.waiting.push({ job, prefix, way, result: null, hasFailed: false });
     this.host().turns.request(this);
   }
 
-  /** Like `add`, but works for any client. If `takes(client)` is false, the client must have no other command in flight. */
+  /**
+   * Queues a job and resolves with its result. Unlike `add`, this works for any client. If `takes(client)` is false, the client
+   * must have no other command in flight.
+   */
   async run<Result>(
     client: Client,
     plan: Plan<Result>,
@@ -140,7 +144,7 @@ export class Batches implements TurnParticipant {
   }
 
   endTurn(): void {
-    // There is nothing to send yet: replies are sent when a batch ends.
+    // Do nothing at the end of the event loop turn, because each reply is sent when its batch ends.
   }
 
   /** Adds the job to the batch that holds its client or keys, merging batches if needed. Returns false if the job must wait. */

@@ -5,7 +5,10 @@ const REMEDY =
 
 /** Warns about, or rejects, transactions that cannot run atomically. */
 export interface SplitGuard {
-  /** Call it before any key of such a transaction is used. @throws Failure if the server rejects them */
+  /**
+   * Call this before running any part of a transaction that cannot run atomically. It logs a warning the first time.
+   * @throws Failure if the server is configured to reject non-atomic transactions
+   */
   admit(): void;
 }
 

@@ -8,8 +8,8 @@ import { WireError } from "./wire-error.ts";
 /** Written in place of a version's incarnation, which is never 0, to signal that a revision follows. */
 const REVISED = 0;
 /**
- * A revision number that is never real. Some earlier releases wrote it to mark the TTL change of a loaded value, which they
- * encoded separately.
+ * A reserved revision number. Some earlier releases wrote it to mark a loaded value whose TTL had been changed, which they
+ * encoded differently from other revisions.
  */
 const TOUCHED = 0;
 

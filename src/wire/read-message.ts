@@ -91,7 +91,8 @@ function readRequest(
       const key = reader.text();
       const record = readMaybeRecord(reader);
       const body = readJson(reader);
-      // A batch takes more than one byte. A single trailing byte is left for the wire format to read or reject.
+      // An optional batch of records may follow, and it takes more than one byte. If at most one byte remains, there is no batch,
+      // and the caller reads or rejects that byte.
       if (reader.remaining() <= 1) return { type: "policy", incarnation, request, kind, key, record, body };
       const records: CacheRecord[] = [];
       for (let left = readCount(reader); left > 0; left--) records.push(readRecord(reader));

@@ -10,7 +10,10 @@ import { type Unstamped, report } from "./report.ts";
 import { isDefect } from "./result.ts";
 import type { RunOptions } from "./types.ts";
 
-/** Creates a fiber for a run with these options or this context. Returns undefined if they are already cancelled or ended. */
+/**
+ * Creates a fiber from run options or from a parent context. Returns undefined if the options' cancel token is already cancelled,
+ * or if the parent no longer accepts children.
+ */
 export function createFiberIn(parent: RunOptions | Context | undefined): FiberRuntime | undefined {
   if (parent instanceof OperationContext)
     return parent.admitsChildren ? FiberRuntime.childOf(parent) : undefined;

@@ -23,7 +23,10 @@ export type JournalEvent =
   | { type: "journal:append"; id: string; seq: number; size: number; at: Instant }
   | { type: "journal:subscriber:error"; seq: number; id: string; error: unknown; at: Instant }
   | { type: "journal:clear"; previousSize: number; at: Instant }
-  /** `droppedCount` is present if entries were dropped, and absent if an append was rejected. */
+  /**
+   * An append found the journal full. `droppedCount` is present if old entries were dropped, and absent if the append was
+   * rejected.
+   */
   | {
       type: "journal:overflow";
       policy: OverflowPolicy;

@@ -7,7 +7,7 @@ export type GenerateProcessId = (name: string) => ProcessId;
 
 let standaloneCount = 0;
 
-/** Brands the text as a process id or, without one, generates an id that no supervisor uses. */
+/** Casts the text to a `ProcessId`. If no text is given, generates an id that no supervisor uses. */
 export function createProcessId(value?: string): ProcessId {
   return (value ?? `process-standalone-${++standaloneCount}`) as ProcessId;
 }

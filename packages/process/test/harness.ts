@@ -1,7 +1,7 @@
 import { createControlledClock } from "@phyxius/clock";
 import { createRootSupervisor, type ProcessEvent, type SupervisorOptions } from "../src/index.ts";
 
-/** A supervisor on a controlled clock, with its events on record. */
+/** Creates a supervisor with a manually advanced clock, and records the events that it emits. */
 export function createHarness(options: Omit<SupervisorOptions, "clock"> = {}) {
   const clock = createControlledClock(0);
   const events: ProcessEvent[] = [];
@@ -16,7 +16,7 @@ export function createHarness(options: Omit<SupervisorOptions, "clock"> = {}) {
     types: () => events.map((event) => event.type),
     ofType: <T extends ProcessEvent["type"]>(type: T) =>
       events.filter((event): event is Extract<ProcessEvent, { type: T }> => event.type === type),
-    /** Millisecond by millisecond, so that everything set off by one is over before the next. */
+    /** Advances the clock one millisecond at a time, so that the work triggered in each millisecond finishes before the next. */
     advance: async (ms: number): Promise<void> => {
       await clock.flush();
       for (let step = 0; step < ms; step++) {

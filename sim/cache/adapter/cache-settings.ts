@@ -147,7 +147,10 @@ export const THRESHOLDS: Readonly<Record<string, string>> = {
 const {
   /** Never randomized: a replica that remembers too few Paxos promises would reject ballots even when no other proposer competes. */
   promisedKeys: _promisedKeys,
-  /** Never randomized: with a small value, a node catches up through Merkle trees, which takes longer than most scenarios allow. */
+  /**
+   * This limit is never randomized, because a small value makes a restarted node catch up by comparing Merkle trees, which takes
+   * longer than most scenarios allow.
+   */
   recordsPerStep: _recordsPerStep,
   ...DRAWN_SIZES
 } = SIZE_TEXTS;
@@ -214,7 +217,7 @@ export const SMALL_WORLD: SmallWorld = {
     suspectedAfter: { min: 1, max: 3 },
     healthyAfter: { min: 1, max: 3 },
     ...SMALL_SIZES,
-    // This limit is never reached. It is set because a node tracks its size in bytes only if that is limited.
+    // Set a byte limit that no run reaches, because a node tracks its size in bytes only if it has such a limit.
     bytesMax: { min: BYTES_OF_NO_RUN, max: 2 * BYTES_OF_NO_RUN },
     // Requests that find the queue full retry after `retryMs`. With one slot, some readers of a key would miss their deadline.
     requestsWaiting: { min: 2, max: 3 },
@@ -258,13 +261,19 @@ export interface IdleAllowance {
   /** The replication factor, or null if keys have no fixed replicas. */
   readonly replication: number | null;
   readonly fillsDisks: boolean;
-  /** The seed addresses under discovery. A node keeps calling those that are not members, with one timer each. */
+  /**
+   * The seed addresses, if nodes use peer discovery. A node keeps dialing each address that is not a member's, which takes one
+   * timer per address.
+   */
   readonly addresses?: readonly string[];
   /** Whether timers and open requests are compared with the numbers that the built-in background tasks need. Default: true. */
   readonly countsBackgroundWork?: boolean;
   /** Whether every node must have caught up. Default: true. */
   readonly awaitsCatchUp?: boolean;
-  /** How many nodes the plan has. The bounds grow with the number of nodes, so a node's own count must not exceed this. */
+  /**
+   * The number of nodes in the plan. The leak checks allow more resources the more nodes a node knows, so they also check that it
+   * knows no more than this.
+   */
   readonly nodeCountMax?: number;
 }
 
@@ -345,7 +354,7 @@ export function nearCopiesOf({ thresholds = {} }: Pick<Plan, "thresholds">): Nea
  */
 export const OUTSIDE_STALE_MS = 14_000;
 
-/** How long a change feed subscriber may keep a replaced value in a run without faults. */
+/** How long a subscriber to the change feed may keep its copy of a value after that value was overwritten, in a run without faults. */
 export const OUTSIDE_STALE_CALM_MS = 1000;
 
 /** The longest time that a reply takes from the server to a client on the same machine. */

@@ -29,7 +29,7 @@ export interface MemoryWatch {
 /** A request that this node has sent, and the replies received so far. */
 interface Asked {
   readonly heard: Set<string>;
-  /** The quorum call behind the request, which also holds the node's own reply. */
+  /** The quorum call that sent this request. It also holds the node's reply to itself. */
   gathering?: { readonly operation: number; readonly call: QuorumCall };
 }
 
@@ -111,7 +111,8 @@ export function watchMemory(machine: MachineEnv, policy: Policy): MemoryWatch {
     return {
       kept: JSON.stringify([records, present?.incarnations.restarted, sorted(served)]),
       own: JSON.stringify([present?.rpc.lastRequest, sorted(sent), answers, sorted(gone), health]),
-      // Without health checks, even a reply to a finished request changes the node's state: it reveals the sender's incarnation.
+      // If the policy runs no health checks, count finished requests as awaited too. A late reply to one still changes the node's
+      // state, because it reveals the sender's incarnation.
       awaited: (policy.background.includes("health") ? open : all).map(([request]) => request),
     };
   }

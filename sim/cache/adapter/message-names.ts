@@ -17,9 +17,9 @@ function headerOf(stamped: Uint8Array): { readonly request: number; readonly kin
       if (byte < 0x80) return value;
     }
   }
-  varint(); // epoch
-  position++; // type
-  varint(); // incarnation
+  varint(); // Skip the epoch.
+  position++; // Skip the message type.
+  varint(); // Skip the sender's incarnation.
   return {
     request: varint(),
     kind() {

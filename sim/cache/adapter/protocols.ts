@@ -8,7 +8,10 @@ import { generationKeyOf, prefixOf } from "../../../src/base/key-names.ts";
 import { flusherOf } from "../../../src/node/flush.ts";
 import { answerOf, answerOfError, answerOfLoad, perform, runLoader } from "./cache-operations.ts";
 
-/** Whether the operation would look for a copy under the wrong name, because the protocol keeps the plan's keys in namespaces. */
+/**
+ * Whether operation `f` would look for its copy of a value under the wrong key. The `near` and `outside` operations use the plain
+ * key, but some client protocols put keys in namespaces.
+ */
 export function readsMovedKey({ protocol = "" }: Pick<Plan, "protocol">, f: string): boolean {
   return (f === "near" || f === "outside") && ["groups", "flushes", "many"].includes(protocol);
 }
@@ -39,8 +42,9 @@ export function askedKeysOf(plan: Pick<Plan, "protocol">, key: string): readonly
 const groupOf = (key: string): string => `${API_NAMESPACE} in group ${key}`;
 
 /**
- * Implements the "groups" protocol. Each key has its own namespace, and clients delete the key by clearing that namespace. This
- * must behave like a delete, so the same invariants check it. They ignore the stored records, which include cleared ones.
+ * Implements the "groups" client protocol, in which each key has its own namespace and is deleted by clearing that namespace.
+ * This must behave like a normal delete, so the same invariants apply. Those invariants ignore the nodes' stored records, because
+ * cleared values remain stored.
  */
 export function createGroupedPerformer(
   cache: Cache,

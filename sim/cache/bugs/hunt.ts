@@ -56,8 +56,8 @@ export function planOfBug({ bug, scenario, invariants }: Omit<HuntOptions, "seed
 }
 
 /**
- * Runs successive seeds with and without the bug until one exposes it. Only the correct system's guarantees and unconditional
- * invariants count.
+ * Runs successive seeds, each with and without the planted bug, until a seed exposes the bug. A violation counts only if the
+ * bug-free system guarantees that invariant, or if the invariant applies to every system.
  */
 export async function hunt(options: HuntOptions): Promise<Hunt> {
   const { bug, seeds, isStopped = () => false } = options;
@@ -92,8 +92,8 @@ interface Judged {
 }
 
 /**
- * Returns the guarantees of the policy in which the bug is planted, including those that hold only until an event such as a
- * failover. Violations after that event are marked with `endedBy`.
+ * Returns the guarantees of the policy in which the bug is planted. They include guarantees that hold only until some event, such
+ * as a failover. A violation after that event has `endedBy` set.
  */
 export function promisesOf({ sound, base }: Bug): readonly string[] {
   const policy = sound.policies.find(({ name }) => name === base);

@@ -12,7 +12,7 @@ const control = openControl(setup.control);
 // error.
 const loaded = await loadBank(setup.bankModule).catch((error: unknown) => ({ error }));
 
-/** Hunts one defect in one range of seeds, in a worker thread. */
+/** Searches one range of seeds for a run that exposes one planted bug. Runs in a worker thread. */
 export default async function work({ bug: name, scenario, seeds }: HuntTask): Promise<Hunt> {
   if ("error" in loaded) throw loaded.error;
   const { bugs, invariants } = loaded;

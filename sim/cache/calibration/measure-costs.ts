@@ -13,7 +13,7 @@ export interface Costs {
   readonly policies: Readonly<Record<string, HandlerCosts>>;
   /** The mean duration of a sync while three nodes share one disk. */
   readonly syncMs: number;
-  /** The throughput of the reference policy with one client for each node. */
+  /** The throughput of `REFERENCE_POLICY` under light loads, with one client per node. */
   readonly light: readonly { readonly load: Load; readonly rate: number }[];
 }
 

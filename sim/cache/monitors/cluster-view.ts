@@ -49,7 +49,7 @@ export interface ClusterView {
   readonly firstHeld: Map<string, number>;
   /** For each key, the highest version counter of a record that any node dropped. */
   readonly dropped: Map<string, number>;
-  /** Whether the plan lets records vanish without appearing in `dropped`. */
+  /** Whether the plan lets nodes lose records without that being noted in `dropped`, for example through a flush or a damaged log. */
   readonly mayDropUnseen: () => boolean;
 }
 

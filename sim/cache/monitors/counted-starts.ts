@@ -1,6 +1,6 @@
 /**
- * A policy wrapper that saves durable state on creation, like a policy that takes a new epoch at each start. No built-in policy
- * does this.
+ * Tests that a policy can save durable state while it is being created, as a policy that starts a new epoch on each start would.
+ * No built-in policy does this, so this file wraps one.
  */
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -9,7 +9,7 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { mayHaveSpoiledLog } from "../adapter/uses.ts";
 import { reporterOf, wrapped } from "./watching.ts";
 
-/** The last start count that was reported durable, keyed by machine and disk. */
+/** For each machine and disk, the last count of node starts that was confirmed as saved to the disk. */
 const keptCountsIn = sharedInRun(() => new Map<string, number>());
 
 /** Wraps a policy to count its starts in `kit.durable`, and reports a violation if a restart loses a durable count. */

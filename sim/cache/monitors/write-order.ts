@@ -16,13 +16,19 @@ export interface WriteOrder {
   began(operation: string, key: string): void;
   /** Called when a quorum has acknowledged a record. Returns a violation or null. */
   confirmed(record: CacheRecord): string | null;
-  /** Called when a node stores a record. A later write may take effect and be purged without any client learning of it. */
+  /**
+   * Called when a node stores a record. This is tracked because a write may take effect and be purged without any client learning
+   * of it.
+   */
   held(record: CacheRecord): void;
   /** @param change null if the operation changed nothing */
   ended(operation: string, change: WriteEffect | null): string | null;
 }
 
-/** The largest difference between two monotonic clocks, on which relative expiry times are based. Uptimes are less than a year. */
+/**
+ * One year: an upper bound on the difference between two machines' monotonic clocks, because uptimes are shorter. With relative
+ * TTLs, expiry times are based on those clocks.
+ */
 const APART_MS = 31_557_600_000;
 
 export interface ExpiryClock {
@@ -44,7 +50,8 @@ export function createWriteOrder(
   >();
 
   function lostToLoad(key: string): string | null {
-    // A flush may have deleted the write without leaving a tombstone.
+    // Report nothing if a flush of the whole cluster happened after the write began, because it may have deleted the write
+    // without leaving a tombstone.
     if (view.flushedIn > (view.acknowledgedSince.get(key) ?? 0) && isFlushable(key)) return null;
     const written = view.acknowledged.get(key);
     const newest = view.confirmed.get(key)?.record;
@@ -66,7 +73,7 @@ export function createWriteOrder(
     },
     held({ key, version }) {
       const written = view.acknowledged.get(key);
-      // Ignore loads and touches, whose versions have a revision.
+      // Ignore records that come from a load or a TTL extension (touch), which are the ones whose version has a `revision`.
       if (written === undefined || version.revision !== undefined) return;
       if (compareVersions(version, written.version) > 0) view.acknowledged.delete(key);
     },

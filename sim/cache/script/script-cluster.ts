@@ -53,7 +53,7 @@ export function createScriptCluster(policy: Policy, chosen: NodeOptions): Script
 
   const withChosen = (options: CacheOptions): CacheOptions => ({
     ...options,
-    // Use the production limits, because a script can read the audit log, which scenario runs shorten.
+    // Use the default limits. Scenario runs keep a shorter audit log, but a script may want to read that log.
     limits: {},
     ...chosen,
     onEvent(event) {

@@ -105,7 +105,10 @@ export function createScriptOrigin(run: ScriptRun): SimOrigin {
   return handle;
 }
 
-/** Whether the origin database is down now. An outage that begins right after a commit loses the response of that query. */
+/**
+ * Whether the origin database is in an outage that makes queries fail, as opposed to hang. If an outage begins right after a
+ * commit, the response to that query is lost.
+ */
 function isOriginDown({ faults, simulation }: ScriptRun): boolean {
   const nowMs = simulation.kernel.nowUs / 1000;
   return faults.all.some(

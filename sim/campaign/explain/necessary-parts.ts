@@ -9,13 +9,13 @@ export interface PlanPart {
   readonly index: number;
   /** True if the plan passes without this part. */
   readonly isNecessary: boolean;
-  /** For a necessary choice: its effect in the failing run. */
+  /** If the part is a random choice that the failure needs, what that choice caused in the failing run. */
   readonly effect?: ChoiceEffect;
 }
 
 /**
- * Finds the parts that a failure needs by removing each fault, membership change, detour, fixed choice and operation in turn. A
- * removed choice is drawn at random, or takes its mildest value if the plan says so.
+ * Finds which parts of a plan the failure needs, by rerunning the plan without each entry of its `faults`, `changes`, `detours`,
+ * `choices` and `operations` in turn. A removed choice is drawn at random, or takes its mildest value if the plan says so.
  */
 export async function necessaryParts(
   plan: Plan,

@@ -49,9 +49,9 @@ const JUMP_MIN = 0.2;
 type OddsByChoice = Map<number, FailureOdds>;
 
 /**
- * Finds the point of no return by binary search: first the moment, then the choice within it. Under one seed, a redrawn choice
- * gets the same value wherever the redrawing starts, so neighbouring positions differ only by the choices between them.
- *
+ * Finds the "point of no return": the moment, and then the random choice at that moment, that decides whether the run fails. It
+ * does a binary search, rerunning with all choices after a position drawn anew. For a given seed, a redrawn choice gets the same
+ * value wherever the redrawing starts, so neighbouring positions differ only by the choices between them.
  * @param taken the run's choices, in order
  * @param runs the number of runs per position; 50 gives an accuracy of about 15%
  */
@@ -94,7 +94,8 @@ export async function noReturn(
     for (let point = 0; point <= POINTS; point++)
       await oddsAt(moments[Math.round((last * point) / POINTS)] ?? 0);
   } else {
-    // At the end of the list no choice is redrawn, so every seed would repeat the failing run.
+    // If all choices are kept, every seed repeats the failing run. So record a 100% failure rate for the last position without
+    // running it.
     known.set(taken.length, { fromUs: Number.POSITIVE_INFINITY, failures: runs, runs });
     await oddsAt(0, probing.runs);
     if (shareOf(known.get(0)) > 0) await oddsAt(0);
@@ -118,7 +119,10 @@ export async function noReturn(
   };
 }
 
-/** Picks the position at which to split the binary search: next to a suspected choice if possible, and otherwise in the middle. */
+/**
+ * Picks the position at which the binary search splits next. It prefers one beside a random choice that is suspected of causing
+ * the failure, and otherwise takes the middle.
+ */
 function pivotOf(places: readonly number[], suspects: readonly number[]): number {
   const beside = places
     .slice(1, -1)

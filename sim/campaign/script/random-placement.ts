@@ -23,7 +23,10 @@ export class RandomPlacement implements Placement {
   private readonly draw: Draw;
   private unused: Set<Fault>;
   private beginMs = 0;
-  /** When the faults become available again, for a script that runs longer than the plan's fault phase. */
+  /**
+   * The time at which faults that were already injected may be injected again. This matters if a script runs longer than the
+   * plan's fault phase.
+   */
   private refillAtMs = Infinity;
   /** How long the latest successful call took, as an estimate for the next one. */
   private durationMs = 10;
@@ -54,8 +57,8 @@ export class RandomPlacement implements Placement {
       this.durationMs = (call.end.atUs - call.startUs) / 1000;
     const draw = this.drawFor(call);
     const drawn = draw.pick("moment", MOMENTS);
-    // Random runs do not decode the messages of programs, and so cannot tell when a response is sent. Use a random time during
-    // the call.
+    // If the machines run user programs, random runs do not decode their messages and cannot tell when a response is sent. Start
+    // the fault at a random time during the call instead.
     const chosen = drawn === "response" && this.hasPrograms ? "during" : drawn;
     const isNow = moment === (chosen === "during" ? "before" : chosen);
     if (!isNow || draw.uniform("hit") >= this.draw.pick("chance", CHANCES)) return false;
@@ -88,8 +91,8 @@ export class RandomPlacement implements Placement {
       this.refillAtMs = this.faults.nowMs + scenario.phases.safetyMs;
     }
     const draw = this.drawFor(call);
-    // Redirect half of the faults to the called machine. Do not for machine files, where only some machines may be able to lose a
-    // disk.
+    // Move half of the faults to the machine that handles the call. Skip this if the machines run user programs, because then
+    // only some of them may be able to lose a disk.
     const isRedirected = !this.hasPrograms && draw.uniform("direct") < 0.5;
     const victim = isRedirected ? call.machine : undefined;
     const taken = draw

@@ -17,8 +17,8 @@ import { siteLines } from "./timeline.ts";
 import { anchorText, findCall, type TrackedCall } from "./tracked-call.ts";
 
 /**
- * @param unchecked receives what the runs could not check
- * @throws SimulationFailure for the first run that fails, or if all runs together lack evidence
+ * @param unchecked receives a description of each thing that the runs could not check
+ * @throws SimulationFailure for the first run that fails, or if the runs never exercised a required invariant
  */
 export async function runScript<Api>(
   setup: ScriptSetup<Api>,
@@ -60,7 +60,10 @@ async function sweep<Api>(runner: ScriptRunner<Api>): Promise<SimulationCoverage
   ).cover(seed, sweepRunsMax);
 }
 
-/** Runs the script with the user's list of faults. Fails if one no longer happens, even with `onUnchecked`, as that tests nothing. */
+/**
+ * Runs the script with the faults that the user has listed. Fails if a listed fault is never injected, even if `onUnchecked` is
+ * set, because the script then tests nothing.
+ */
 async function runListedFaults<Api>(
   runner: ScriptRunner<Api>,
   faults: readonly PlacedFault[],
@@ -91,10 +94,9 @@ async function runListedFaults<Api>(
 }
 
 /**
- * An edit may add an earlier call with the same name, which would take the fault away from the call that it was meant for. So a fault
- * without `nth` also hits the first such call from each other place in the code.
- *
- * @returns a list for each further run
+ * A fault without `nth` hits the first call with a given name, so editing the script could silently move it to an earlier call.
+ * To guard against that, it is also tried on the first such call from every other line of code.
+ * @returns the list of faults for each extra run
  */
 function movedToOtherLines(faults: readonly PlacedFault[], calls: readonly TrackedCall[]): PlacedFault[][] {
   return faults.flatMap((placed, index) => {
@@ -108,7 +110,8 @@ function movedToOtherLines(faults: readonly PlacedFault[], calls: readonly Track
 }
 
 /**
- * @param listed the request's faults as the user should see them
+ * Runs the script once, and returns the run if it passes.
+ * @param listed the run's faults, in the form to show in a failure message
  * @throws SimulationFailure if the run fails
  */
 async function passingRun<Api>(

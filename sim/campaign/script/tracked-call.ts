@@ -24,7 +24,10 @@ export interface CallDescription {
   readonly isRead?: boolean;
   /** Whether the simulator can make the receiver respond with an error. */
   readonly canBeRejected?: boolean;
-  /** The faults that an external provider's `trouble` settings allow. Only set for a call to a provider, whose machine never crashes. */
+  /**
+   * For a call to a simulated third-party service: the faults that its `trouble` settings allow on the request and on the
+   * response. The machine of such a service never crashes.
+   */
   readonly providerEffects?: { readonly request: MessageEffect[]; readonly response: MessageEffect[] };
   /** Carries the stack trace of the script's code that made the call. */
   readonly at?: { readonly stack?: string | undefined } | undefined;
@@ -42,7 +45,10 @@ export interface TrackedCall extends CallDescription {
   keysResult?: "rejected" | "indeterminate" | undefined;
   /** The line of a program that made the call, as `file:line`. */
   programLine?: string | undefined;
-  /** Set on a script's request if its network messages are tracked as separate calls. Faults are then tried on those instead. */
+  /**
+   * True for a script's request whose network messages are tracked as calls of their own. Faults are then injected into those
+   * messages instead of this call.
+   */
   isTrackedOnWire?: boolean;
 }
 

@@ -16,7 +16,7 @@ export function pageFileName(run: Run): string {
 }
 
 export function shrunkFileName(run: Run, invariant = ""): string {
-  // The name of an invariant may be a path.
+  // Replace slashes, because the name of an invariant may be a file path.
   const ending = invariant === "" ? "" : `-${invariant.replaceAll(/[/\\]/g, "-")}`;
   return `${fitted(nameOf(run) + ending, run.seed)}.shrunk.plan.json`;
 }

@@ -23,11 +23,17 @@ export interface JobDemand {
   readonly weight: number;
   /** The number of seeds per batch. Default: as many as run in about two seconds. */
   readonly batchSize?: number | undefined;
-  /** The virtual time at which the job's first run is due, whatever its weight. A job of weight 1 gets one average run per unit. */
+  /**
+   * When the job's first run is due on the scheduler's virtual clock, whatever the job's weight. The unit is the mean duration of
+   * a first run.
+   */
   readonly firstTurn?: number | undefined;
   /** The behaviour that the job's earlier runs have already covered. Default: none. */
   readonly behaviour?: BehaviourTally | undefined;
-  /** Whether a run is wasted if it never reaches the policy. False for built-in policies, where such a run still tests the cache. */
+  /**
+   * Whether a run counts as wasted if it never executes the policy under test. False for built-in policies, because such a run
+   * still tests the rest of the system.
+   */
   readonly needsPolicy?: boolean | undefined;
   /** Whether the job should run before all others, given its seeds so far and the time per seed. Default: never. */
   readonly goesFirst?: ((takenCount: number, msPerSeed: number) => boolean) | undefined;
@@ -59,7 +65,10 @@ interface JobShare extends Pick<JobDemand, "goesFirst" | "batchSize" | "needsPol
   openCount: number;
   spentMs: number;
   behaviour: BehaviourTally;
-  /** The recent rate of new transitions per second. Null at first, while almost every transition is new. */
+  /**
+   * How many previously unseen state transitions the job has recently found per second. Null during its first runs, in which
+   * almost every transition is new.
+   */
   newPerSecond: number | null;
   /** The average time per seed, or null before the job's first results. */
   msPerSeed: number | null;
@@ -83,7 +92,10 @@ const NOVELTY_MAX = 10;
 /** A job is postponed only after this many runs that tested nothing, because one run may skip all its operations by chance. */
 const WASTED_RUNS_MAX = 3;
 
-/** @param isEndless whether there is no time limit. A low-weight job can then wait until its share of the time covers a whole run. */
+/**
+ * @param isEndless true if there is no time limit. A low-weight job may then be delayed until it has earned enough time for a
+ * whole run.
+ */
 export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, isEndless = false): Schedule {
   const shares = claims.map(
     ({ weight, behaviour = noBehaviour, goesFirst, batchSize, needsPolicy, firstTurn }, index): JobShare => ({
@@ -108,15 +120,15 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
   /** The moving average of the time that jobs' first batches took. */
   let firstRunMs: number | null = null;
   /**
-   * The total time of all jobs' first runs, whose mean sets the pace of later first runs. A moving average would not do, because
-   * one slow run would then let high-weight jobs take over.
+   * The number and total duration of the jobs' first runs. Their mean determines how far apart the remaining first runs start.
+   * With a moving average, one slow run would delay those runs and let high-weight jobs take all the time.
    */
   const firstRuns = { count: 1, totalMs: MS_PER_SEED_FIRST };
 
   function weightOf({ weight, newPerSecond }: JobShare): number {
     if (newPerSecond === null || !(meanNewPerSecond > 0)) return weight;
-    // Never reduce a weight above 1. The scenario's author raised it on purpose, perhaps for bugs that new transitions do not
-    // reveal.
+    // If a job's weight is above 1, never scale it down. The scenario's author raised it on purpose, perhaps to find bugs that do
+    // not show up as new state transitions.
     const least = weight > 1 ? 1 : NOVELTY_MIN;
     return weight * Math.min(NOVELTY_MAX, Math.max(least, newPerSecond / meanNewPerSecond));
   }
@@ -125,8 +137,8 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
   function dueOf(share: JobShare): number {
     if (share.firstTurn !== undefined && share.takenCount === 0)
       return (share.firstTurn * firstRuns.totalMs) / firstRuns.count;
-    // Spread out the first runs of a user's policy. A hundred low-weight jobs would otherwise all start at once, and use up a
-    // one-minute budget.
+    // Stagger the first runs of the jobs that test a user's policy. Otherwise a hundred low-weight jobs would all start at once,
+    // and use up a one-minute time budget.
     if (share.needsPolicy === true && share.takenCount === 0 && firstRunMs !== null)
       return share.clock * firstRunMs;
     const guessedMs = Math.max(MS_PER_SEED_FIRST, isEndless ? (firstRunMs ?? 0) : 0);
@@ -201,11 +213,9 @@ function average(before: number | null, latest: number): number {
 }
 
 /**
- * Divides a time budget among a campaign's jobs. If they ran in sequence, the later ones would get no time.
- *
- * A bound over all runs can only be judged once its job has run every seed, so such a job goes first if there is time to finish
- * it. Trials are the cheapest way to find bugs, so they may use the first three quarters of the budget, in equal parts.
- *
+ * Divides a time budget among a campaign's jobs. If they ran in sequence, the later ones would get no time. A job with an
+ * expectation about all its runs together can only be judged after every seed, so it goes first if there is time to finish it.
+ * Jobs with `trials` are the cheapest way to find bugs, so they may use the first three quarters of the budget, in equal parts.
  * @param leftMs the remaining budget, summed over the workers
  */
 export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () => number): Schedule {

@@ -235,7 +235,8 @@ class ScenarioTest {
     if (unexpected.length === 0) return keptFile === undefined ? null : gapFailure(outcome, keptFile);
     const file = keep();
     const isOfServices = findSubject(registry.systems, plan.policy)?.system.machines !== undefined;
-    // Ignore a failed replay, because the run may be too large to record.
+    // Replay the run to record details for the report. Ignore a failure of the replay, because the run may be too large to
+    // record.
     const replayed =
       file === null && !isOfServices ? null : await replay(judged, runOptions).catch(() => null);
     const stories = replayed !== null && isOfServices ? storiesOf(replayed) : undefined;
@@ -269,8 +270,8 @@ class ScenarioTest {
 }
 
 /**
- * Fails a regression plan that no longer tests anything. An ordinary saved plan only warns, because its failure may not have
- * depended on its faults.
+ * Returns a failure message if a regression plan no longer tests anything. For a plan that was only saved after a failure, this
+ * just prints a warning, because that failure may not have depended on the plan's faults.
  */
 function gapFailure(outcome: Outcome, file: string): string | null {
   const gaps = gapsIn(outcome);

@@ -53,7 +53,8 @@ function withoutCode(scenario: ScenarioInput, { systems }: Registry): ScenarioIn
       const text = JSON.stringify(value);
       return text === undefined && value !== undefined ? {} : value;
     } catch {
-      // A transport or clock may contain circular references, which JSON cannot serialize.
+      // Use an empty object in place of an option that JSON cannot serialize, such as a transport or clock with circular
+      // references.
       return {};
     }
   }
@@ -104,7 +105,8 @@ export function scenarioFileOf(word: string): string {
   const cwd = process.cwd();
   const file = isPath ? word : join("scenarios", `${word}.yaml`);
   const found = shippedFile(file, cwd) ?? file;
-  // For an unknown name, return a path in an existing folder, so that the loader can suggest the closest name there.
+  // If the name is unknown and there is no `scenarios/` folder, return a path among the built-in scenarios, so that the loader's
+  // error can suggest a similar name from there.
   const isHopeless = !isPath && found === file && !existsSync("scenarios");
   return isHopeless ? join(shippedFolder("scenarios", cwd), `${word}.yaml`) : found;
 }

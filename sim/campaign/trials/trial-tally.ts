@@ -17,17 +17,23 @@ export interface TrialCounts {
   /** The total numbers of pairs and interleavings in the whole system, whether tried or not. */
   readonly pairsInAll: number;
   readonly ordersInAll: number;
-  /** The pairs that `--changed` has skipped. They count as seeds, but have not run. */
+  /** The number of request pairs that `--changed` skipped. They are included in the seed count, but were not run. */
   readonly unchanged?: number | undefined;
   /** For scale-out trials: the shortest time that any trial waited for background jobs. */
   readonly watchedMs?: number | undefined;
   readonly skipped?: readonly SkippedRequest[] | undefined;
   /** The data on database servers whose changes the trials cannot see. */
   readonly uncaptured?: readonly string[] | undefined;
-  /** The routes that read and then change a stored amount, but never hit a limit however often they were repeated. */
+  /**
+   * The HTTP routes that read and then change a stored amount, but that never reached a limit on that amount, however often they
+   * were repeated.
+   */
   readonly untestedLimits?: readonly string[] | undefined;
   readonly unreached?: readonly string[] | undefined;
-  /** The labels of all known writes, and of those that were part of a trial with a verdict. Older reports have neither. */
+  /**
+   * `writes` has the labels of all known write requests. `searched` has those for which a trial reached a verdict. Older reports
+   * have neither field.
+   */
   readonly writes?: readonly string[] | undefined;
   readonly searched?: readonly string[] | undefined;
 }
@@ -61,7 +67,7 @@ export const runCountOf = (tally: Counted): number =>
 /** Whether `--changed` skipped all of a tally's seeds. */
 export const isUnchanged = (tally: Counted): boolean => tally.seedCount > 0 && runCountOf(tally) === 0;
 
-/** Whether at least one run has finished or, for trials, at least one pair has a verdict. */
+/** Whether the tally has any result: a finished run or, for a scenario that tests pairs of requests, a pair with a verdict. */
 export const hasResult = (tally: Counted): boolean => (trialCountsOf(tally)?.pairs ?? tally.seedCount) > 0;
 
 export function mergeCounts<T extends RaceCounts | FaultCounts>(a?: T, b?: T): T | undefined {

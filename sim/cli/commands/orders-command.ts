@@ -25,7 +25,10 @@ import { writeProblem } from "../write-problem.ts";
 import { configurationRemarks } from "../../engine/plan/scenario/scenario-configuration.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 
-/** Most bugs appear early in a search, so every row first gets up to this much time before any row is searched exhaustively. */
+/**
+ * Each set of operations is first searched for at most this long, before any set is searched exhaustively, because most bugs
+ * appear early in a search.
+ */
 const FIRST_LOOK_MS = 1000;
 
 /** Runs small sets of operations in every possible interleaving, and prints which sets were searched completely. */
@@ -106,7 +109,8 @@ async function rowsOf(flags: OrdersFlags, scenario: Scenario, cwd: string): Prom
   if (shards > cases.length) {
     throw new UsageError(`--shard: ${shards} shards are too many for ${counted(cases.length, "row")}`);
   }
-  // Give each shard consecutive rows, because neighbouring rows share most of their state transitions.
+  // Give each shard a consecutive range of cases, because neighbouring cases share most of their state transitions, which a shard
+  // computes only once.
   const own = cases.filter((_, at) => Math.floor((at * shards) / cases.length) === index - 1);
   return own.map((each) => createRow(each, { registry, transitions, atOnce, isExact }));
 }

@@ -13,24 +13,26 @@ import { endingWith, runningVitestTest, throwingSoftFailures } from "./vitest-te
 import { warnOnce } from "../../campaign/testing/warn-once.ts";
 
 /**
- * Runs a fault test under the faults of a scenario. First, it makes each call fail, lose its response and be late, in separate
- * runs. Then each seed places several faults at random.
- *
- * @returns how many of the single faults were covered, and why the others were not
+ * Runs a test script under the faults of a scenario. First, it injects one fault per run: each call in turn fails, loses its
+ * response, or is delayed. Then it runs each seed with several faults at random times.
+ * @returns how many of the single faults were tested, and why the others were not
  */
 export function simulate(
   options: SimulateOptions & { readonly scenario: ScenarioGiven },
   script: Script,
 ): Promise<SimulationCoverage>;
 /**
- * Runs a fault test on the programs of a machine file, under the faults of a scenario. The faults also hit the calls that the
- * programs make to each other and to their databases.
+ * Runs a test script on your own programs, as listed in a machine file (which says what each simulated machine runs), under the
+ * faults of a scenario. The faults also hit the calls that the programs make to each other and to their databases.
  */
 export function simulate(
   options: SimulateSystemOptions & { readonly scenario: ScenarioGiven },
   script: (sim: SystemSim) => unknown,
 ): Promise<SimulationCoverage>;
-/** Runs a fault test on the programs of a machine file, once for each seed. The file's invariants are checked, and no program may crash. */
+/**
+ * Runs a test script on your own programs, as listed in a machine file (which says what each simulated machine runs), once for
+ * each seed. The file's invariants are checked, and no program may crash.
+ */
 export function simulate(options: SimulateSystemOptions, script: (sim: SystemSim) => unknown): Promise<void>;
 /**
  * Runs a fault test that is written as ordinary code, once for each seed, on a simulated cluster that has booted. Virtual time advances
@@ -102,7 +104,8 @@ async function runSeeds(
 }
 
 async function setUpSystem(options: SimulateSystemOptions): Promise<ScriptSetup> {
-  // Wait until no simulation is running. These modules keep references to Node's globals, which a run replaces.
+  // Import only while no simulation is running. A simulation replaces Node's globals, and the imported modules would keep
+  // references to the replacements.
   const { setUpSystemScript } = await takeTurn(() => import("../../services/script/system-setup.ts"));
   return setUpSystemScript(registry, options);
 }

@@ -1,4 +1,7 @@
-/** Writes the machine file for recorded tests, replays their requests, and reports which of them the search can use. */
+/**
+ * Takes requests that were recorded from a user's tests, writes the file that describes the simulated machines, replays the
+ * requests on them, and reports which requests the search for bugs can use.
+ */
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { readUserText } from "../../engine/files/env-file.ts";
 import { rewrite } from "../../services/init/existing/rewrite.ts";
@@ -26,7 +29,7 @@ interface Attempt {
 }
 
 /**
- * @param path the machine file's path, as the user would type it
+ * @param path the path of the file that describes the simulated machines, as the user would type it
  * @throws UsageError if the service's entry point is unknown
  */
 export async function replayTests(
@@ -64,7 +67,8 @@ export async function replayTests(
   }
   updateRecording(root, file, best.recording);
   const text = readUserText(join(root, file), file);
-  // Only ever raise the required write counts. CI records afresh each time, and must not weaken what its search requires.
+  // Update the number of writes that the file requires to work only if that number has grown. CI makes a new recording each time,
+  // and a worse recording must not lower the requirement.
   if (best.tried.workedCount > (best.tried.expectedCount ?? 0)) {
     const searchedWrites = hasGuard(file, text, "searchedWrites")
       ? 0

@@ -60,7 +60,8 @@ async function checkHeld(
   const { operations } = read.value.history;
   const isEventual = expect === "eventual";
   const lenient = model === undefined || models.includes(model) ? findWorkload(operations, true) : undefined;
-  // A set, a counter or a queue without `drain` can also be checked by a model, which is stricter than the workload's checker.
+  // If an expected level is given and the history fits a sequential model (such as a set, a counter, or a queue without `drain`),
+  // use that model, because it is stricter than the workload's own checker.
   const wantsModel = model !== undefined || (expect !== undefined && fitsSomeModel(operations));
   const workload = isEventual ? lenient : wantsModel ? undefined : findWorkload(operations, false);
   if (workload !== undefined) return { ok: true, value: checkWorkload(workload, read.value, options) };

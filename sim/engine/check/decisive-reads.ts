@@ -15,9 +15,9 @@ interface DecisiveReads {
   readonly afterOwnWrite: Operation[];
   readonly afterOwnHit: Operation[];
   readonly finalAfterWrite: Operation[];
-  /** Final reads after some client had overwritten its own write. */
+  /** Reads at the end of the run, of keys on which some client had overwritten its own write. */
   readonly finalAfterRewrite: Operation[];
-  /** Final reads after some client had overwritten a value that it had read. */
+  /** Reads at the end of the run, of keys on which some client had overwritten a value that it had read. */
   readonly finalAfterReadAndWrite: Operation[];
 }
 
@@ -27,12 +27,15 @@ export function decisiveReads(run: RunRecord): DecisiveReads {
   return memoized(readsByRun, run, () => classifyReads(run));
 }
 
-/** Builds the `evidence` function for an invariant that checks one class of reads. */
+/** Builds an invariant's `evidence` function, which counts how many reads of the given class the invariant checked in a run. */
 export function countingReads(which: keyof DecisiveReads): NonNullable<Invariant["evidence"]> {
   return (run, isWaived) => countOperations(decisiveReads(run)[which], isWaived);
 }
 
-/** Builds the `evidence` function for an invariant that checks the successful calls of one operation. */
+/**
+ * Builds an invariant's `evidence` function, which counts how many successful calls of the named operation the invariant checked
+ * in a run.
+ */
 export function countingCalls(name: string): NonNullable<Invariant["evidence"]> {
   const isCounted = ({ kind, f = kind, result }: Operation): boolean => f === name && result === "ok";
   return ({ history }, isWaived) => countOperations(history.filter(isCounted), isWaived);

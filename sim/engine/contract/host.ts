@@ -31,7 +31,7 @@ export interface SentOperation {
  * them wait.
  */
 export interface Host {
-  /** Replaces the usual guard against real time and randomness, because hosted programs have no access to either. */
+  /** Replaces the usual detector for uses of real time and real randomness, because hosted programs cannot access either. */
   readonly tripwire: Tripwire;
   readonly quiescence: Quiescence;
   /** The machine on which the client programs run. Null if they run outside the simulation. */

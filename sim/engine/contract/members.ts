@@ -8,7 +8,7 @@ export interface MembersChange {
   readonly drain: readonly string[];
   /** The members to remove without a handover. They are down, or may be treated as down. */
   readonly remove: readonly string[];
-  /** The time after which the operator stops waiting, and does not retry. Default: the system's own limit. */
+  /** How long to wait for the membership change before giving up without a retry. Default: the system's own time limit. */
   readonly withinMs?: number | undefined;
 }
 
@@ -47,7 +47,10 @@ export function movesMachines({ cluster, changes = [] }: Pick<Plan, "cluster" | 
   return cluster.discovery === true && changes.length > 0;
 }
 
-/** Whether some machine is not a member at some time. */
+/**
+ * Whether any machine may be outside the cluster during part of the run, because the plan has spare machines or membership
+ * changes.
+ */
 export function hasOutsiders({ cluster: { spares = [] }, changes = [] }: Members): boolean {
   return spares.length + changes.length > 0;
 }
@@ -100,7 +103,7 @@ export function latestMembers(
   );
 }
 
-/** Appends a change to the plan that removes the machines which ended up as standbys. */
+/** Appends a membership change to the plan that removes the standbys: former members that were replaced while they were absent. */
 export function withoutStandbys(plan: Plan, latest: KnownMembers | null): Plan {
   if (latest?.standbys === undefined) return plan;
   return { ...plan, changes: [...(plan.changes ?? []), { atMs: 0, remove: [...latest.standbys] }] };
@@ -112,7 +115,8 @@ export function withoutStandbys(plan: Plan, latest: KnownMembers | null): Plan {
  */
 export function withMembers(plan: Plan, latest: KnownMembers | null): Plan {
   const isCertain = !(plan.changes ?? []).some(({ givesUpMs }) => givesUpMs !== undefined);
-  // If machines are simply started and stopped, the operator needs no response, so no change is ever abandoned.
+  // If membership changes by starting and stopping machines, no change can time out and be abandoned. So the plan is already
+  // accurate, except for members that were replaced.
   if (movesMachines(plan)) return withoutStandbys(plan, latest);
   if (isCertain || latest === null) return plan;
   const first = membersAtFirst(plan);

@@ -3,11 +3,14 @@
  * state. Without it, a machine's state is assumed to depend on the whole sequence of its events.
  */
 
-/** The state that determines a machine's future behaviour. Only a machine that loses all of it in a crash may report it. */
+/**
+ * A summary of the in-memory state that determines a machine's future behaviour. A machine may report it only if a crash would
+ * erase all of that state.
+ */
 export interface Memory {
   /** The state that determines the machine's responses to other machines' requests. */
   readonly kept: string;
-  /** The remaining state that determines how the machine's own operations proceed. */
+  /** The state, in addition to `kept`, that determines how the operations that this machine has started proceed. */
   readonly own: string;
   /** The numbers of the requests for which the machine awaits responses. A response to any other request has no effect. */
   readonly awaited: readonly number[];
@@ -22,6 +25,6 @@ export interface MessageRole {
 
 /** Optional features that the simulator requests when it boots a node. */
 export interface BootOptions {
-  /** Asks the node to implement `recall`, if it can. */
+  /** Asks the node to provide the `recall` method, which reports a summary of its in-memory state, if it can. */
   readonly recalls?: boolean;
 }

@@ -18,7 +18,7 @@ export function withSharedViews<Result>(history: History, check: () => Result): 
   }
 }
 
-/** Returns `derive(history)`. Within `withSharedViews`, each function is called only once. */
+/** Returns `derive(history)`. Inside `withSharedViews`, the result is memoized for each `derive` function. */
 export function sharedView<View>(history: History, derive: (history: History) => View): View {
   const views = viewsOf.get(history);
   return views === undefined ? derive(history) : (memoized(views, derive, () => derive(history)) as View);

@@ -20,7 +20,7 @@ function chooseFolder(): string {
     try {
       rmSync(folder, { recursive: true, force: true });
     } catch {
-      // Ignore errors, which would change the exit code.
+      // Ignore a failure to remove the folder, because throwing here would change the exit code.
     }
   });
   return folder;

@@ -3,8 +3,9 @@ import { type Guard, guardModule, guardReading, guardUse } from "./guard.ts";
 import { FORBIDDEN_MODULES, FORBIDDEN_TO_READ, FORBIDDEN_TO_USE } from "./real-world.ts";
 
 /**
- * The number of users that keep the guards installed. Installing and removing them takes 0.2 ms, while setting the alarm is free,
- * so code that makes many runs holds the guards throughout. The originals are restored when this reaches zero.
+ * How many callers currently need the guards against real time and randomness. The original functions are restored when this
+ * reaches zero. Installing and removing the guards takes 0.2 ms, while arming installed guards is free, so code that makes many
+ * runs keeps them installed throughout.
  */
 
 let holderCount = 0;
@@ -26,9 +27,9 @@ export function holdGuards(): () => void {
 }
 
 /**
- * Removes the guards even while they are held, for a run whose machines have their own simulated Node.js APIs.
- *
- * @returns a function that installs them again; call it once
+ * Temporarily removes the guards against real time and randomness, even if they are in use. This is for runs whose machines have
+ * their own simulated Node.js APIs.
+ * @returns a function that installs the guards again; call it once
  */
 export function suspendGuards(): () => void {
   if (holderCount === 0) return () => {};
@@ -73,7 +74,8 @@ function makeGuards(): void {
       for (const property of properties) guards.push(guardReading(owner, property, prefix + property));
     }
   }
-  // Only loaded modules can have been imported, and loading the others would take time.
+  // Guard only the built-in modules that are already loaded. No code can have imported the others, and loading them would take
+  // time.
   const { moduleLoadList } = process as unknown as { readonly moduleLoadList: readonly string[] };
   if (moduleLoadList.length === modulesSeen) return;
   modulesSeen = moduleLoadList.length;

@@ -13,7 +13,7 @@ export function standardOutput(nextTick: (done: Done, ...args: unknown[]) => voi
       isStandard(fd) ? writeAll(fd, bytesOf(args)) : FORBIDDEN,
     "fs.write"(fd: number, ...args: unknown[]) {
       if (!isStandard(fd)) return FORBIDDEN;
-      // Call back on a tick, because a timer could be dropped when the script ends, and the logger would then wait forever.
+      // Call `done` through `nextTick`. A timer could be dropped when the script ends, and the logger would then wait forever.
       const done = args.pop() as Done;
       return nextTick(done, null, writeAll(fd, bytesOf(args)), args[0]);
     },

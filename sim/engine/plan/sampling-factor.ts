@@ -8,8 +8,8 @@ const FACTORS = [10_000, 5000, 2000, 1000, 500, 200, 100, 50, 20, 10, 5, 2];
 /** The minimum sizes that a sample needs to be reliable. */
 const LEAST = { keys: 1000, records: 100, queriesPerTimeout: 10, requestsPerSecond: 10 };
 /**
- * The largest error of the hit ratio that sampling may cause. A popular key in the sample gets only some of its requests, so its
- * expiries cause too large a share of misses.
+ * The largest error in the hit ratio that simulating only a sample of the workload may cause. A popular key in the sample gets
+ * only some of its real requests but expires just as often, so its miss rate is too high.
  */
 const HIT_RATIO_ERROR_MAX = 0.005;
 
@@ -57,7 +57,10 @@ export function sampleShortfall(scenario: Scenario, factor: number): string | nu
     : null;
 }
 
-/** How many more keys the sample has because the hottest ones are in smaller groups. */
+/**
+ * How many more keys the sample has than `factor` implies. Each sampled key stands for a group of real keys, and the most popular
+ * keys are in groups smaller than `factor`.
+ */
 function extraKeyCount(scenario: Scenario, factor: number): number {
   let count = 0;
   for (const { size } of keyGroups(scenario.workload.popularity, realKeyCountOf(scenario), factor)) {

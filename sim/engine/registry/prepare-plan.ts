@@ -1,7 +1,7 @@
 /**
- * Turns a scenario into a plan, after fitting it to the system and to the policy's declarations. Every command and library
- * function does it here, so that a seed means the same run everywhere. Most callers use `planOf`, which finds the policy in a
- * registry.
+ * Adapts a scenario to the system under test and to the requirements that its policy declares, and then generates a plan from it.
+ * All commands and library functions use this file, so that a seed gives the same run everywhere. Most call it through `planOf`,
+ * which looks the policy up in a registry.
  */
 import type { Plan } from "../contract/plan.ts";
 import { stepNamesOf, type SubjectGuarantees, type System } from "../contract/system.ts";
@@ -54,7 +54,10 @@ function withOwnKinds(
   return { ...system, messages: [...new Set([...(system.messages ?? []), ...own])] };
 }
 
-/** Programs declare no protocol steps, so this accepts the step names in the scenario, except those that belong to another system. */
+/**
+ * For a system that runs user programs, declares the step names in the scenario's fault triggers as the system's own, because
+ * programs declare none. Names that belong to another system are left out.
+ */
 function withNamedSteps(system: System, { faults }: Scenario, systems: readonly System[]): System {
   if (system.machines === undefined) return system;
   const others = new Set([ANY_STEP, ...Object.values(stepNamesOf(systems)).flat()]);

@@ -42,7 +42,7 @@ export async function readyPlan(
   const isOwn = typeof system === "object" && !(among.systems as readonly GivenSystem[]).includes(system);
   const subjects = isOwn || !isSubjectFile(subjectBaseName(plan.policy)) ? [] : [plan.policy];
   const { releases } = plan;
-  // Load these outside `takeTurn`, because loaders acquire that lock themselves.
+  // Load the files that have a custom loader before calling `takeTurn`, because those loaders take the same lock themselves.
   const ofLoaders = subjects.filter((subject) =>
     among.loaders?.some((loader) => loader.accepts(systemFileOf(subjectBaseName(subject)))),
   );
@@ -72,7 +72,7 @@ export async function readyPlan(
   );
   const named = added.length === 0 ? plan : { ...plan, invariants: [...plan.invariants, ...added] };
   return {
-    // Apply the policy's durability requirement now, because `drawPlan` cannot load a policy file to read it.
+    // Enable the write-ahead log if the policy requires one. `drawPlan` cannot do this, because it cannot load a policy file.
     plan: withRequiredJournal(named, declarationsOf(present, plan.policy)),
     system: found,
     exposePlan: withFormerNames,

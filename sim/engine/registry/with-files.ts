@@ -15,8 +15,7 @@ import { loadReleases } from "./loaded-releases.ts";
 import { findSubject, type Registry } from "./registry.ts";
 
 /**
- * Loads the subjects that are file paths, and adds them to the registry.
- *
+ * Loads the policies and systems under test that are given as file paths, and adds them to the registry.
  * @throws SubjectFileError if a file cannot be loaded, or guarantees an unknown invariant
  */
 export async function withSubjectFiles(registry: Registry, subjects: readonly string[]): Promise<Registry> {
@@ -65,8 +64,7 @@ function withPolicy(
 }
 
 /**
- * The subjects of a system's file, one for each variant. Null if the file contains no system.
- *
+ * Returns a name for each variant of the system that the file defines, or null if it defines no system.
  * @throws SubjectFileError if the file cannot be loaded or its system cannot be used
  */
 export async function systemSubjectsOf(registry: Registry, file: string): Promise<string[] | null> {
@@ -88,8 +86,8 @@ async function systemIn(file: string, module: { readonly system: unknown }): Pro
 }
 
 /**
- * Whether a file's text shows that it exports no system. Such a file may be a program, which importing would start on this
- * computer.
+ * Whether a file certainly does not export `system`, judging by its text alone. The file is not imported to find out, because it
+ * may be a program that would then start running.
  */
 function hasNoSystem(file: string): boolean {
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return false;

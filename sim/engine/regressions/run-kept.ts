@@ -17,7 +17,7 @@ export interface KeptRun {
   readonly broken: readonly { readonly violation: Violation; readonly fingerprint: Fingerprint }[];
   readonly choices: HandSetChoices;
   readonly gaps: Gaps;
-  /** The number of the variation that was judged in place of the plan, or 0. */
+  /** Which variation of the plan produced this result, or 0 for the plan itself. */
   readonly variation?: number;
 }
 
@@ -37,7 +37,8 @@ export async function runKept(
   const broken = outcome.violations.map((violation) => {
     return { violation, fingerprint: fingerprintOf(plan.policy, violation, outcome.record.history) };
   });
-  // A variation shifts the plan's choices on purpose, so unapplied choices do not indicate that the code has changed.
+  // Do not report fixed choices that went unused in a variation. A variation changes the run on purpose, so they do not indicate
+  // that the code has changed.
   const choices = variation > 0 ? { ...outcome.choices, notApplied: [] } : outcome.choices;
   return { broken, choices, gaps: gapsIn(outcome), variation };
 }
@@ -45,7 +46,7 @@ export async function runKept(
 /** Ranks the outcomes of a regression's runs. The run with the highest rank decides the result. */
 const RANK = { untested: 0, passed: 1, failedOtherwise: 2, failed: 3 };
 
-/** Whether `decisiveRun` may also run a longer version or variations of this plan. */
+/** Whether checking this saved regression may take more than one run: a rerun with more time, or runs of variations of the plan. */
 export function hasOtherRuns(plan: Plan): boolean {
   const { regression, trials } = plan;
   if (regression === undefined || trials !== undefined) return false;
@@ -73,7 +74,8 @@ export async function decisiveRun(
   ) {
     const varied = variation === 0 ? longer : variationOf(longer, variation);
     const outcome = await runPlan(varied, variation);
-    // A variation may end the guarantee, for example through an eviction. Its violation is then no failure.
+    // Skip a variation in which an event, such as an eviction, ended the violated guarantee (`endedBy`). Such a violation is not
+    // a failure.
     if (regression.expected === "passes" && outcome.violations.some(({ endedBy }) => endedBy !== undefined))
       continue;
     const rank = rankOf(outcome, regression);

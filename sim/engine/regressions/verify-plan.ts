@@ -1,4 +1,7 @@
-/** Verifies a finding that has timed operations and faults: runs its plan, then similar plans, and then seeds of its scenario. */
+/**
+ * Checks that a failure has been fixed, if it was found with a plan of timed operations and faults. Runs that plan, then similar
+ * plans, and then more seeds of its scenario.
+ */
 import { untestedIn, usualEnds, workedIn } from "../check/untested.ts";
 import { counted } from "../check/wording.ts";
 import { type Operation, REFUSED } from "../contract/history.ts";
@@ -35,7 +38,7 @@ export function verifyPlan(runs: VerificationRuns): Promise<Conclusion> {
 class NearbySearch {
   private readonly runs: VerificationRuns;
   private failure: Conclusion | null = null;
-  /** The first plan whose faults have happened and whose decisive operations have completed. */
+  /** The first plan in whose run the faults were really injected, and the operations that could expose the failure completed. */
   private hitting: Plan | null = null;
   private readonly worked = new Set<string>();
   private readonly succeededIds = new Set<string>();
@@ -55,7 +58,8 @@ class NearbySearch {
     }
     if (this.failure !== null) return this.failure;
     const gaps = gapsIn(first);
-    // Start from the plan with the times at which it really ran, because the recorded steps refer to those times.
+    // Derive the variations from `longerPlan`, which has the timing that really ran, because the recorded protocol steps refer to
+    // that timing.
     let plan = longerPlan;
     const lists: Attempts[] = [];
     let calm = first;
@@ -106,8 +110,8 @@ class NearbySearch {
   }
 
   /**
-   * Runs plans from the lists round-robin, so that the run limit cuts off the least similar of each. Variations of `base` use the
-   * other runs.
+   * Runs plans from the lists round-robin, so that if the run limit is reached, only the end of each list is skipped. Those plans
+   * are the least similar to the original. Variations of `base` run in between.
    */
   private async attemptInTurn(lists: readonly Attempts[], base: Plan): Promise<void> {
     const { options, tried, notes } = this.runs;
@@ -196,8 +200,8 @@ class NearbySearch {
   }
 
   /**
-   * Returns why the runs tested nothing (operations that the failure needs never succeeded), or else null. In a small plan with
-   * faults, every operation counts as needed, because a fault may hide which ones matter.
+   * Returns a message if the runs tested nothing because an operation that the failure needs never succeeded, and otherwise null.
+   * In a small plan with faults, every operation counts as needed, because a fault may hide which ones matter.
    */
   private refusalIn({ record }: Outcome): string | null {
     const { plan, history } = record;
@@ -217,9 +221,9 @@ class NearbySearch {
 }
 
 /**
- * How many seeds to search to confirm a fix. If the original search found the bug at seed N, then 10 N further seeds miss it only
- * about once in 11 times. A seed above 1000 was probably chosen at random, and says nothing about how rare the bug is. Runs of
- * programs are too expensive for more than `runsMax` seeds.
+ * Returns how many seeds to run to confirm a fix. If the bug was first found at seed N, then 10 × N more seeds miss it only about
+ * once in 11 times. A seed above 1000 was probably chosen at random, so it says nothing about how rare the bug is. Plans that run
+ * whole Node.js programs are slow, and get only `runsMax` seeds.
  */
 function seedCountFor(saved: Plan, runsMax: number): number {
   if (runsPrograms(saved)) return runsMax;

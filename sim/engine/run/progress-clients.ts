@@ -8,7 +8,10 @@ export interface ProgressClients {
   /** Runs a client on each quorum machine, which retries each of its operations until it succeeds. @returns whether all succeeded */
   readonly serve: (quorum: readonly string[], outsiders: readonly string[]) => Promise<boolean>;
   readonly hasServed: () => boolean;
-  /** Whether this machine is a primary of every key that some client could use. Such a machine must be in the quorum. */
+  /**
+   * Whether `machine` is a primary for all the keys that one member's client could use. If so, the quorum must include it, or
+   * that client cannot succeed.
+   */
   readonly isNeeded: (machine: string, members: readonly string[]) => boolean;
 }
 
@@ -51,8 +54,8 @@ export function createProgressClients(
   }
 
   /**
-   * Returns a read to send instead of a write if some machine is full, because that machine may reject new keys forever. The read
-   * uses an unwritten key, since reading a written one might require completing the write.
+   * If any machine is full, returns a read to send instead of a write, because that machine may reject new keys forever. The read
+   * is for a key that was never written, because reading a written key may require writing its value to more replicas.
    */
   function readIfFull(): Pick<PlanOperation, "f" | "key"> | undefined {
     const { audit } = system.workload;
@@ -65,8 +68,8 @@ export function createProgressClients(
   }
 
   /**
-   * Picks a fresh key, so that the workload's keys stay as the faults left them. It prefers a key that has a replica outside the
-   * quorum, and its primary inside.
+   * Picks a key that the workload has not used, so that the workload's keys keep the state in which the faults left them. Prefers
+   * a key that has a replica among `outsiders` (the machines outside the quorum), but whose primary is in the quorum.
    */
   function keyOf(machine: string, outsiders: readonly string[]): string {
     if (!system.workload.isKeyed) return plan.operations[0]?.key ?? "k1";

@@ -33,7 +33,7 @@ import { withTrafficListed } from "../plan/draw/draw-traffic.ts";
 
 export interface ShrinkOptions {
   readonly registry: Registry;
-  /** Selects the violations that may be shrunk. Default: all. */
+  /** Returns whether a violation is one for which the plan should be shrunk. By default, every violation is. */
   readonly isMeant?: (violation: Violation) => boolean;
   /** Selects the violation to preserve if there are several. Without a match, the first one is used. */
   readonly preferred?: (violation: Violation) => boolean;
@@ -43,7 +43,7 @@ export interface ShrinkOptions {
   readonly candidatesMax?: number | undefined;
   /** A real-time limit in milliseconds. If it ends the search, `ended` says so, and the shrunk plan may differ the next time. */
   readonly timeMsMax?: number | undefined;
-  /** False to run the first plan only once, and not to repeat the result. Default: true. */
+  /** Whether to check determinism by running the original plan and the shrunk plan a second time. Default: true. */
   readonly checksDeterminism?: boolean | undefined;
   /** Ends the search with the best plan so far. */
   readonly signal?: AbortSignal | undefined;
@@ -149,12 +149,14 @@ export async function shrink(
     ended = error.reason;
   }
 
-  // Tying the plan's times to events takes only a few runs, so it is exempt from the limits that the search may have exhausted.
+  // Run `anchorToEvents`, which ties the plan's times to events, without the search's limits. The search may have used them up,
+  // and this step takes only a few runs.
   const result = new Attempts(outcome, { ...limits, ...UNLIMITED }, attempts);
   if (plan.trials === undefined && ended !== "interrupted")
     await anchorToEvents(result, registry, ended !== "time");
 
-  // Rerun the result with call decoding on: its violation gets printed, and decoding identifies secrets to hide.
+  // Run the shrunk plan once more, this time decoding the calls between programs. This run's violation gets printed, and decoding
+  // finds the secrets that must be hidden in it.
   const { checksDeterminism } = options;
   const last =
     checksDeterminism === false && result.plan.choices === undefined
@@ -202,8 +204,9 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
 }
 
 /**
- * Removes operations and faults. If too many remain, it simplifies the faults and removes again. This must happen before
- * `weakenFaults` and `earlierTimes`, because after them even a small change of a fault tends to hide the failure.
+ * Removes the operations and faults that the failure does not need. If too many remain, simplifies the faults and tries the
+ * removal again. This must happen before `weakenFaults` and `earlierTimes`, because after them even a small change of a fault
+ * tends to hide the failure.
  */
 async function removeParts(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan, violation } = attempts;
@@ -221,7 +224,10 @@ async function removeParts(attempts: Attempts, registry: Registry): Promise<void
 
 type CheckedRun = { readonly kind: "ran"; readonly outcome: Outcome } | Exclude<Shrinking, Shrunk>;
 
-/** Runs a plan twice to check determinism. Differences caused by an installed server are tolerated. */
+/**
+ * Runs a plan twice to check that it is deterministic. A difference is tolerated if it comes from a real server outside the
+ * simulation.
+ */
 async function runChecked(
   plan: Plan,
   { registry, signal, checksDeterminism }: Pick<ShrinkOptions, "registry" | "signal" | "checksDeterminism">,

@@ -35,8 +35,8 @@ export function fingerprintOf(subject: string, violation: Violation, history: Hi
 }
 
 /**
- * The `shape` that older baselines and plans recorded for a violation found by a trial, which was based on its routes. Null for
- * other violations.
+ * Returns the fingerprint `shape` that earlier versions saved for this violation, so that old baselines and plans still match. It
+ * differs only for violations found by request trials, where it was based on the routes. Null for other violations.
  */
 export function formerShapeOf(violation: Violation): readonly string[] | null {
   if (violation.rule === undefined) return null;

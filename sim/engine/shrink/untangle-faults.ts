@@ -35,7 +35,10 @@ async function joinOverlapping(attempts: Attempts): Promise<void> {
   }
 }
 
-/** Gives an `aimed` fault a fixed time, or else merges it into the previous fault with the same effect and target. */
+/**
+ * Simplifies each fault that a protocol step triggers (kind `aimed`). Gives it a fixed time if possible, and otherwise merges it
+ * into the previous fault with the same effect and target.
+ */
 async function rewriteAimed(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan } = attempts;
   if (!plan.faults.some(({ kind }) => kind === "aimed")) return;

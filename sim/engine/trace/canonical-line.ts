@@ -11,7 +11,7 @@ export function canonicalLine({ index, timeUs, machine, kind, cause, activity, d
   try {
     return JSON.stringify(event);
   } catch {
-    // The value has a bigint or contains itself.
+    // `JSON.stringify` failed because `data` has a bigint or a circular reference, so write a placeholder instead.
     return JSON.stringify({ ...event, data: "cannot be written as JSON" });
   }
 }

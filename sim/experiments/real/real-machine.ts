@@ -167,7 +167,7 @@ export class RealMachine {
     this.disk?.fill(isFull).catch((error: unknown) => kernel.fail(error));
   }
 
-  /** Flips a bit on the disk as soon as the process has ended. */
+  /** Simulates bit rot: flips one bit on the machine's disk as soon as its process has ended. */
   rot(): void {
     const { kernel } = this.options;
     const { diskFolder: folder } = this;
@@ -253,8 +253,8 @@ export class RealMachine {
   }
 
   /**
-   * Waits until the program is ready, and then creates its clients. Until then they go to other machines, as after a refused
-   * connection.
+   * Waits until the program is ready, and then creates the clients that connect to it. Until then, client operations go to other
+   * machines, as they would after a refused connection.
    */
   private async letClientsIn(started: ProcessIncarnation, isWanted: () => boolean): Promise<void> {
     const { programs, plan } = this.options;

@@ -24,7 +24,7 @@ export interface BoundVerdict {
 export interface Unseen {
   readonly bound: string;
   readonly measure: string;
-  /** The upper 95% confidence limit of the rate, in the condition where that is highest. */
+  /** The upper 95% confidence limit of the measured rate, taken from the study condition in which that limit is highest. */
   readonly atMost: number;
 }
 
@@ -70,7 +70,10 @@ export interface JudgedBound {
 }
 
 export interface Elimination {
-  /** The text of the bound. Null if the candidate is excluded for unfinished runs, `unsupported` or `failure`. */
+  /**
+   * The text of the requirement that eliminated the candidate. Null if it was eliminated because runs did not finish, or for a
+   * reason in `unsupported` or `failure`.
+   */
   readonly bound: string | null;
   readonly condition: string;
   readonly value: number | null;
@@ -227,7 +230,10 @@ function judgeBound(study: Study, bound: Bound, rows: readonly StudyRow[]): Judg
   );
 }
 
-/** The estimates that must meet a bound. Yearly figures replace those of single conditions, unless the bound names an incident. */
+/**
+ * Returns the estimates that are compared with a study's requirement (`bound`). These are the estimates over a whole year, if the
+ * requirement covers all the conditions that make up that year, and otherwise those of the single conditions.
+ */
 export function boundedEstimates(
   study: Study,
   bound: Bound,

@@ -53,8 +53,8 @@ function entriesOf({ faults, workload, sweep, point }: StudyCondition): string[]
 }
 
 /**
- * The single entry in which two conditions differ, or undefined if they differ in several. Incidents are assumed never to
- * coincide.
+ * Returns the name of the one setting (faults, workload or sweep point) in which two study conditions differ, or undefined if
+ * they do not differ in exactly one. A study assumes that two incidents never happen at once.
  */
 function onlyDifference(condition: StudyCondition, other: StudyCondition): string | undefined {
   if (condition.cluster !== other.cluster || condition.network !== other.network) return undefined;

@@ -32,7 +32,7 @@ export function measuresToTake({ measures }: Study): string[] {
   return [...new Set([...measures, "read-p50", "write-p50"])];
 }
 
-/** A candidate under a condition. All cells of a table have the same consecutive seeds. */
+/** The runs of one candidate policy under one study condition. All cells of a study use the same consecutive seeds. */
 export interface StudyCell {
   readonly condition: StudyCondition;
   readonly candidate: StudyCandidate;
@@ -78,7 +78,10 @@ export function tabulate(
     const base = cells.find(
       ({ condition, candidate }) => condition === cell.condition && candidate.name === study.baseline,
     ) as StudyCell;
-    /** The figures of `ours`, with no value for the seeds that `theirs` could not finish, so that both cover the same seeds. */
+    /**
+     * Returns the measurements of `ours`, but leaves out the value for each seed that `theirs` could not finish, so that both are
+     * compared on the same seeds.
+     */
     const paired = (ours: StudyCell, theirs: StudyCell, index: number): readonly Figure[] =>
       theirs.runs.every(({ error }) => error === null)
         ? figures(ours, index)

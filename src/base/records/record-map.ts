@@ -37,7 +37,7 @@ interface Lineage {
 interface Hidden {
   /** The filters of pending `keepOnly` calls. A key that is written after such a call is exempt from its filter. */
   readonly rules: readonly { readonly isKept: (key: string) => boolean; readonly exempt: Set<string> }[];
-  /** No hidden record has a key hash below this. */
+  /** The key hash at which `sweep` continues. All hidden records with lower hashes have already been freed. */
   readonly from: number;
 }
 
@@ -50,7 +50,10 @@ const UNDO_BYTES_MAX = 16_777_216;
 const NO_ENTRIES = new TrieVersion();
 const SWEPT_TOGETHER = 1024;
 const ITERATED_TOGETHER = 128;
-/** Each key has a numeric mark. Its lowest bit says that the node voted for the record, and the other bits hold the eviction slot. */
+/**
+ * A bit mask for the number that is stored with each key. The lowest bit is set if the node cast a Paxos vote for the record. The
+ * other bits hold the key's eviction slot.
+ */
 const VOTED = 1;
 
 /**
@@ -189,7 +192,8 @@ class TrieMap extends ImmutableMap {
     if (before !== undefined) next.#count(before, -1);
     next.#count(record, 1);
     next.#counterMax = Math.max(this.#counterMax, version.counter);
-    // Exempt the key from the `keepOnly` filters even if the sweep has passed it, because a new filter would restart the sweep.
+    // If a pending `keepOnly` filter would hide this key, exempt the key so that the new record stays visible. Do so even if the
+    // sweep has already passed the key, because a new filter would restart the sweep.
     if (this.#isHidden(key, HASH_MAX)) {
       const { rules, from } = this.#hidden as Hidden;
       next.#hidden = {
@@ -205,7 +209,8 @@ class TrieMap extends ImmutableMap {
   }
 
   set(key: string, record: CacheRecord): this {
-    // A caller may put any value into its snapshot. Anything but a valid record falls back to an ordinary `Map`.
+    // Callers may call `set` on their snapshot of this map with any value. If it is not a valid record for the key, return an
+    // ordinary `Map` instead.
     if (record?.key === key && record.version !== undefined) return this.put(record);
     return (asRecordMap(this) as Map<string, CacheRecord>).withMutations((draft) =>
       draft.set(key, record),

@@ -107,7 +107,8 @@ async function requireNoRecovery(
   const isInterrupted =
     life !== null &&
     (await readOwnRecovery(computer, folder))?.leftClusterId === (life.cluster?.id ?? null) &&
-    // A standalone server has no cluster identity before or after a recovery, so matching identities prove nothing for it.
+    // Trust matching cluster ids only if the node was part of a cluster. A standalone server has no id before or after a
+    // recovery, so its ids always match.
     (life.cluster !== undefined || (life.membership?.configuration.members.length ?? 1) > 1);
   if (isInterrupted) return;
   throw new UsageError(
@@ -141,7 +142,10 @@ function risksOf({ node, isWhole, membership }: IncarnationState, replication: n
   ];
 }
 
-/** Yields the log's live values. Without a quorum, only the node's own records can show which namespaces and tags were cleared. */
+/**
+ * Yields the live values among a write-ahead log's records. No other nodes can be asked here, so these same records decide which
+ * namespaces and tags count as cleared.
+ */
 function liveValues(records: RecordMap, clock: Clock): AsyncGenerator<SnapshotEntry> {
   const generationOf: GenerationLookup = async (group) => {
     const record = records.get(group);

@@ -44,8 +44,8 @@ export class Survey {
     const { membership } = this.node;
     const all = this.members();
     const suspects = all.filter((name) => this.isSuspected(name));
-    // Skip nobody if the suspects could include all replicas of a key, or if this node suspects most members and so may be cut
-    // off itself.
+    // Skip no member if the suspected ones could include all replicas of a key. Also skip none if the unsuspected ones are not a
+    // majority, because this node may then be the one that is cut off.
     if (suspects.length >= membership.replication || all.length - suspects.length < majorityOf(all.length))
       return;
     for (const name of suspects) this.silent.add(name);

@@ -19,16 +19,19 @@ export type PaxosReply =
       readonly outcome: "holds";
       /** True if the acceptor voted for the record, and false if it only received a copy. */
       readonly isVoted: boolean;
-      /** If there is no record: records up to this counter may have been dropped, and no ballot up to it is accepted any more. */
+      /**
+       * Used if the acceptor has no record of the key. It may have purged records with version counters up to this value, and it
+       * rejects all ballots up to this value.
+       */
       readonly forgotten: number;
       /** The acceptor is too full to add the key. */
       readonly isFull: boolean;
-      /** The acceptor is too full for a larger record than the one that it holds. */
+      /** True if the acceptor has too little capacity left to replace its record with a larger one. */
       readonly isShort?: boolean;
     }
   | {
       readonly outcome: "accepts";
-      /** The acceptor is too full for a larger record than the accepted one. */
+      /** True if the acceptor has too little capacity left to replace the accepted record with a larger one. */
       readonly isShort?: boolean;
     }
   | { readonly outcome: "full" }

@@ -22,7 +22,10 @@ export interface SilenceOptions {
   readonly ask: () => void;
 }
 
-/** The number of quick retries. After these, the repair process resends the request. */
+/**
+ * How many times the timer resends the request, at intervals of `retryMs`. After that, only the background repair process resends
+ * it.
+ */
 const TICKS_MAX = 20;
 /** The minimum number of resends before a peer counts as silent. Time alone is not enough, since this process may have been paused. */
 const ASKED_AGAIN_MIN = 2;

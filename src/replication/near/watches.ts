@@ -22,11 +22,13 @@ export interface Watches {
   /** Called when a record is stored. Notifies the peers that watch an older version of it. O(channels). */
   noteHeld(record: CacheRecord): void;
   /**
-   * Removes the watches of a key whose copies no longer depend on this node, to free their capacity. O(channels).
-   * @param upTo remove only watches up to this version, since a replica can also back a version that it has not received
+   * Stops tracking which peers hold copies of the key, to free capacity. Call it when those copies no longer depend on this node.
+   * O(channels).
+   * @param upTo stop tracking only copies up to this version, since a peer may hold a newer version that this replica has not
+   * received
    */
   forget(key: string, upTo?: Version): void;
-  /** Discards all channels. Peers notice the new channel ids, and drop their copies. */
+  /** Stops tracking the copies of all peers. Each peer then gets a new channel id, notices the change, and drops its copies. */
   forgetAll(): void;
 }
 
@@ -105,7 +107,8 @@ export function createWatches(options: WatchesOptions): Watches {
   return {
     answerWatch(from, request) {
       const { key, version } = request;
-      // An earlier incarnation may have acknowledged a write that this one does not have yet.
+      // Do not reply while this node is still catching up on the key, because it may lack a write that it acknowledged before it
+      // restarted.
       if (!catchUp.mayVote(key)) return null;
       const record = options.store().get(key);
       const order = record === undefined ? -1 : compareVersions(record.version, version);

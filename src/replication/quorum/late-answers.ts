@@ -11,7 +11,7 @@ export interface LateListener {
   onSilent(targets: readonly string[]): void;
 }
 
-/** Takes over the listening from completed quorum calls that have `lingers` set. */
+/** Keeps waiting for the remaining replies to quorum calls that have already completed. Only calls with `lingers` set are tracked. */
 export interface LateAnswers {
   size(): number;
   /** @param sinceMs when the call's operation began, on the monotonic clock */
@@ -120,7 +120,8 @@ class AwaitedCall implements PendingCall {
   }
 
   onReply(from: string, reply: ReplyMessage): void {
-    // After a process pause, a very late response can arrive before the timer fires. Its record may have been collected by now.
+    // Check the time explicitly, because after a process pause a very late response can arrive before the timeout fires. The
+    // record in such a response may have been garbage collected by now.
     if (!this.silent.includes(from) || this.isTooLate()) return;
     this.silent = this.silent.filter((target) => target !== from);
     if (this.silent.length === 0) this.end();
@@ -128,7 +129,8 @@ class AwaitedCall implements PendingCall {
   }
 
   onReset(): void {
-    // The peer may return in time. Otherwise it is reported as silent.
+    // Keep waiting after a connection reset, because the peer may still reconnect and respond. If it does not, it is reported to
+    // `onSilent`.
   }
 
   giveUp(): void {

@@ -38,7 +38,7 @@ export class ReadRepair implements LateListener {
   }
 
   onSilent(): void {
-    // Silent replicas are left to hinted handoff and background repair.
+    // Do nothing: hinted handoff and background repair will update the replicas that did not respond.
   }
 
   private repair(): void {

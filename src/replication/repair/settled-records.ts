@@ -9,7 +9,10 @@ export interface Settled extends HeldVersion {
   readonly sinceMs: number;
 }
 
-/** The map is split into parts, because growing one map of 100,000 entries blocks for 10 ms or more. */
+/**
+ * The number of maps over which the entries are spread. Growing a single map of 100,000 entries would block the event loop for 10
+ * ms or more.
+ */
 const PARTS = 64;
 
 /**

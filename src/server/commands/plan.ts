@@ -10,7 +10,7 @@ export interface KeyUse {
   readonly key: string;
   /** How the key is used: see `KeyStep.kind`. An `overwrite` must happen regardless of the values of the other keys. */
   readonly kind: "read" | "time" | "write" | "overwrite";
-  /** True if a script has read the key in addition to changing it. */
+  /** True if a Lua script has read the key in addition to changing it. */
   isSeen?: boolean;
 }
 

@@ -31,7 +31,10 @@ const STEPS_MAX = 200_000;
 /** The number of Lua instructions between two checks of a script's limits. */
 const STEPS = 10;
 const BYTES_MAX = 16_777_216;
-/** The bytes charged against the script's limit each time the pattern matcher reads its pattern. */
+/**
+ * Each time Lua's pattern matcher reads from its pattern, this many bytes are counted towards the script's byte limit, which
+ * bounds the matcher's work.
+ */
 const READ_BYTES = 4;
 /** Shorter strings are not counted against the byte limit, because the step limit already bounds their total size. */
 const COUNTED_LENGTH_MIN = 256;

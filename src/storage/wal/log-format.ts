@@ -23,23 +23,29 @@ import { keyText } from "../../base/key-names.ts";
 
 /** The newest log version. It is written only if the policy has saved state of its own. */
 const LOG_VERSION = 7;
-/** The version written if the node has made Paxos promises. Its records may also name the changes that they contain. */
+/**
+ * The log format version that is written if the node has made Paxos promises. In this version, a record may also list the changes
+ * that were applied to it.
+ */
 const LOG_VERSION_PROMISED = 6;
 /** The version written if the node has dropped records. The previous release can read it, so a rollback is possible. */
 const LOG_VERSION_FORGOTTEN = 4;
 /** The last version without the `forgotten` counter. It is written if that counter is 0. */
 const LOG_VERSION_REVISIONS = 3;
-/** The last version in which a revision may lack the name of the node that made it. */
+/** The last log format version in which the `Revision` part of a record's version may lack the name of the node that made it. */
 const LOG_VERSION_MEMBERS = 2;
 /** The first version, which has no membership state. */
 const LOG_VERSION_FIRST = 1;
 
 /**
- * A patch is written as an incarnation entry with this version. An earlier release then rejects the log with a clear error,
- * whereas it would take an unknown entry type for damage.
+ * A record that is stored as a patch is written as an incarnation entry with this version number. An earlier release then reports
+ * an unsupported version, whereas it would take an unknown entry type for damage.
  */
 const LOG_VERSION_PATCH = 100;
-/** A change of the policy's durable log is written as an incarnation entry with this version, for the same reason as a patch. */
+/**
+ * A change to the policy's durable log is written as an incarnation entry with this version number. An earlier release then
+ * reports an unsupported version, whereas it would take an unknown entry type for damage.
+ */
 const LOG_VERSION_ENTRIES = 101;
 
 /**
@@ -71,7 +77,10 @@ export interface IncarnationState {
   readonly membership: MembershipState | null;
   /** The highest version counter of any dropped record (`CacheState.forgotten`). A rewritten log has it in its first entry. */
   readonly forgotten: number;
-  /** The highest counter that the node may have promised: see `promise-log.ts`. Earlier releases included it in `forgotten`. */
+  /**
+   * The highest Paxos ballot counter that the node may have promised: see `promise-log.ts`. Earlier releases included it in
+   * `forgotten`.
+   */
   readonly promised?: number | undefined;
   /** The signatures (`signOf`) of earlier records in the log that the node has voted for. Only present with `promised`. */
   readonly votes?: readonly number[] | undefined;
@@ -249,8 +258,9 @@ function createDecoder(): (frame: Uint8Array) => LogEntry {
 }
 
 /**
- * Rejects a log with a revision in the format of some early releases (log versions 1 and 2), which lacks its base write and its
- * author. Such a revision cannot be ordered among other writes, and skipping it would lose an acknowledged write.
+ * Throws if a record has a revision (from a load or a TTL change) in the format of log versions 1 and 2, which names neither the
+ * revised write nor the revising node. Such a record cannot be ordered among other writes, and skipping it would lose an
+ * acknowledged write.
  */
 function requireNoUnnamedRevision(reader: FrameReader, version: number): void {
   reader.byte();
@@ -274,9 +284,10 @@ function requireNoUnnamedRevision(reader: FrameReader, version: number): void {
 }
 
 /**
- * Encodes `forgotten` and the votes as extra entries of the incarnation list: the votes, their count, and then `forgotten`. The
- * previous release has one counter for both `forgotten` and `promised`, and ignores list entries with the node's own name, so it
- * can still read the log. A real list has at most one such entry, so two or more are unambiguous.
+ * Encodes the votes and the `forgotten` counter as extra entries in the list of known incarnations, under the node's own name:
+ * first the votes, then their count, then `forgotten`. The previous release ignores entries with the node's own name, and uses
+ * one counter for both `forgotten` and `promised`, so it can still read the log. An ordinary list has at most one entry with that
+ * name, so a reader can recognize the extra ones.
  */
 function countersAsEntries(
   node: string,
@@ -303,7 +314,7 @@ function withStamp(incarnationState: IncarnationState): IncarnationState {
     string,
     ...(PeerLog | string)[],
   ];
-  // The earliest logs with a stamp list only the peers' names.
+  // Older logs list only each peer's name in their `ClusterStamp`, so use 0 for the peer's log position.
   const peers = listed.map((peer): PeerLog => (typeof peer === "string" ? [peer, 0, 0] : peer));
   const cluster = { id, sequence: first.incarnation, peers };
   return { ...incarnationState, known: incarnationState.known.slice(1), cluster };

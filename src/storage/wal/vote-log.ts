@@ -1,9 +1,8 @@
 /**
- * Persists which records this node has voted for. After a restart, the node treats every other record as a mere copy. Reading
- * such a key then needs a write, which is impossible while disks are full.
- *
- * A vote is logged only after it was cast, so the log never claims a vote that a later promise would not report. A lost entry
- * only costs that extra write. So votes are written in batches, and nothing waits for them.
+ * Persists which stored records this node has cast a Paxos vote for. After a restart, the node treats any other record as one
+ * that it received without voting. Reading such a key needs a write, which is impossible while disks are full. A vote is logged
+ * only after it was cast, so the log never claims a vote that a later Paxos promise would not report. Losing an entry only costs
+ * that extra write, so votes are written in batches and nothing waits for them.
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { hashWords } from "../../base/hash.ts";
@@ -15,9 +14,12 @@ import type { RecordMap } from "../../base/records/record-map.ts";
 
 export interface VoteLog {
   readonly has: (record: CacheRecord) => boolean;
-  /** Records a vote for a stored record. The vote is dropped with the record, so the same record counts as a copy if it returns. */
+  /**
+   * Notes that the node voted for a stored record. The note is removed together with the record, so if the same record is stored
+   * again later, it counts as received without a vote.
+   */
   add(record: CacheRecord): void;
-  /** Drops the vote for the key's record, which then counts as a copy. */
+  /** Forgets that the node voted for the key's record. The record is then treated as one that was received without a vote. */
   forget(key: string): void;
   stop(): void;
 }

@@ -3,7 +3,8 @@ import type { Message } from "../../base/messages.ts";
 
 /** A message to one or more peers. It is encoded once, unless the peers use different wire versions. */
 export class Outgoing {
-  // `declare` and assignment: V8 defines class fields slower than it assigns them.
+  // The fields use `declare` and are assigned in the constructor, because V8 is slower at defining class fields than at assigning
+  // them.
   declare private readonly codec: Codec;
   declare readonly message: Message;
   declare private readonly epoch: number;

@@ -47,7 +47,7 @@ function watch({ clock }: TimedCluster, cache: Cache) {
   return () => (end(), { ...seen, tookMs: clock.now().monoMs - startMs });
 }
 
-/** The batches contain duplicate and invalid keys, and the deadline may be too short for all of them. */
+/** Checks batch calls that contain duplicate and invalid keys, with a deadline that may be too short to process all keys. */
 export function checkBatches(pick: RandomInt): Promise<string | null> {
   const timing = { ...QUIET, deadlineMs: USUAL_MS };
   const options = { policy: oneOf(pick, SAFE_POLICIES), timing, connect: createLinks(ONE_WAY_MS).connect };

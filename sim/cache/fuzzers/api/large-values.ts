@@ -18,7 +18,7 @@ import { lookUpOrLoad } from "../../workload/api/load-methods.ts";
 import type { RandomInt } from "../harness/random.ts";
 
 const POLICIES = ["abd", "quorum", "async-primary", "paxos", "paxos"];
-/** The keys, all of equal length. Only "old" and "two" are given values. */
+/** The keys, all of equal length. The test stores values only under "old" and "two". */
 const KEYS = ["old", "two", "new", "del"] as const;
 const NAME = "part";
 const SMALL_BYTES = 12;
@@ -111,8 +111,8 @@ async function tryWrites(
     const heldBytes = key === "old" ? oldBytes : smallBytes;
     const bytes = (evicts ? bytesMax : heldBytes) + 1 + pick(2) * pick(bytesMax);
     const [value, [way, write]] = [sized(bytes, "x"), anyWay()];
-    // Sometimes overwrite the key with a value of the same size first. Run the large write concurrently, unless it could finish
-    // first.
+    // Sometimes start another write first, which overwrites the key with a value of its current size. The oversized write may run
+    // concurrently with it, except for methods that could overtake it.
     const isSecond = held.has(key) && pick(3) > 0;
     const first = isSecond ? endOf(store(key, sized(heldBytes, String(time)), WRITES["set"])) : null;
     if (way === "compareAndSet" || way === "setMany" || pick(2) === 0) await first;

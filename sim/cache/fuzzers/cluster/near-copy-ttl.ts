@@ -39,7 +39,8 @@ export async function endWithValue(fuzzCall: FuzzCall): Promise<void> {
       await Promise.all(KEYS.map((key) => reader.get(key)));
       return sinceMs;
     };
-    // Warm up first, because the first response from a node invalidates all near copies.
+    // Write and read the keys once as a warm-up, because the first response from a node invalidates all of the reader's locally
+    // held (near) copies.
     await keep(LASTING_MS);
     await clock.sleep(ms(2 * LATE_MS));
     const endsMs = (await keep(TTL_MS)) + TTL_MS;

@@ -1,4 +1,4 @@
-/** Another operation runs between the start of a loader and the end of its load. */
+/** Tests races in which another operation runs after a key's loader has started and before the load has finished. */
 import { ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { type FuzzCall, createPick, endOf, must } from "../../workload/api/api-call.ts";

@@ -44,7 +44,8 @@ export function checkPerCallerDeadlines(pick: RandomInt): Promise<string | null>
       links.delayOf = () => 0;
       const place = await drawNamespace(pick, cluster.caches);
       const part = place.at(named(cluster.caches, GUEST));
-      // Without this write, the node may first learn that the namespace was cleared during the calls under test.
+      // In half of the tests, write a key first. Without that write, the node may not learn that the namespace was cleared until
+      // the calls under test are running.
       if (pick(2) === 0) await part.set("other", 0, TTL_MS);
       await cluster.pass(1);
       const what = `nothing came after ${answeredTrips} round trips in ${place.text}`;
@@ -71,7 +72,7 @@ function tryCalls(scene: Scene, calls: readonly NamedCall[]): Promise<string[]> 
   const { pick, clock, shift, pass, links, answeredTrips } = scene;
   const lostMs = clock.now().monoMs + answeredTrips * 2 * ONE_WAY_MS;
   links.delayOf = () => (clock.now().monoMs < lostMs ? ONE_WAY_MS : Infinity);
-  // Real clocks return fractions of a millisecond.
+  // In half of the tests, shift the clocks by half a millisecond, because real clocks return fractional milliseconds.
   const partMs = pick(2) / 2;
   void pass(1).then(() =>
     Object.assign(shift, { monoMs: shift.monoMs + partMs, wallMs: shift.wallMs + partMs }),

@@ -13,7 +13,10 @@ const HANDOVER_MS = 10 * TRIP_MS;
 const LONG_MS = 60_000;
 const ONCE = { waitForOthersMs: 5000, negativeTtlMs: LONG_MS, ttlMs: LONG_MS };
 
-/** One node loads at a time. If it stores nothing, the next one begins at once. If it stores its result, all others get that. */
+/**
+ * Checks that only one node at a time loads a key. If that node stores no value, the next node must start loading at once. If it
+ * stores a value, all waiting nodes must receive it.
+ */
 export function checkLoadQueues(pick: RandomInt): Promise<string | null> {
   // The state of the first replica of `KEY`.
   const replica = oneOf(pick, ["there", "there", "suspected", "just gone"] as const);

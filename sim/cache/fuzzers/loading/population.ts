@@ -24,7 +24,7 @@ const FATES = [
 export interface Inhabitant {
   readonly place: Place;
   readonly key: string;
-  /** A unique text built from the place and the key. */
+  /** The stored value, which is unique because it is built from `place` and `key`. */
   readonly value: string;
   readonly fate: (typeof FATES)[number];
   readonly tags: readonly string[];

@@ -15,7 +15,10 @@ export interface Story extends Cast {
   /** How far a competing change has progressed. `rivalTo` is its target membership. */
   readonly rival: "nowhere" | (typeof RIVALS)[number];
   readonly rivalTo: readonly string[];
-  /** Whether the node requests its own change. If false, it only completes the competing change. */
+  /**
+   * Whether the node under test requests a membership change of its own. If false, it only completes the competing change
+   * described by `rival`.
+   */
   readonly isAsked: boolean;
   readonly deadlineMs: number;
 }

@@ -1,4 +1,4 @@
-/** Draws the fake members for a node that starts with empty memory. */
+/** Generates random fake peers, for testing how a node starts when it has no saved state. */
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import { neededOf } from "../../../../src/replication/quorum/catch-up.ts";
 import { FIVE } from "../harness/settings.ts";
@@ -50,15 +50,17 @@ export function drawSetting(pick: RandomInt): Setting {
 export const fallsSilent = ({ role, before }: Peer): boolean => role === "silent" && before !== null;
 
 /**
- * Whether the setting is worth testing: the node cannot recover by simply copying its peers' records, and the rules allow exactly
- * one other outcome.
+ * Whether this combination of peers is worth testing. It is if too few peers have their data for the starting node to simply copy
+ * it, and the startup rules allow exactly one outcome.
  */
 export function hasOneOutcome({ peers, replication }: Setting): boolean {
   const lacking = peers.filter(({ role }) => role !== "voter");
   if (lacking.length <= replication - 1 - neededOf(replication)) return false;
-  // Ambiguous: a member that comes back while the node is polling the members may or may not count as silent in that round.
+  // The outcome is ambiguous if one peer stops responding while another, which had been declared dead, comes back: the starting
+  // node may or may not count the latter as unresponsive in that round of polling.
   if (peers.some(fallsSilent) && peers.some(({ before }) => before === "over")) return false;
-  // At least one peer must respond, to report which incarnations have been declared dead.
+  // If any peer has been declared dead, the outcome is certain only if another peer responds, so that the starting node can learn
+  // of that.
   const hasEnds = peers.some(({ role, before }) => role === "over" || before === "over");
   return !hasEnds || peers.some((peer) => answers(peer) && peer.before === null);
 }

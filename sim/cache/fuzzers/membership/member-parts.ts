@@ -98,7 +98,7 @@ export function playTimes(times: number, story: () => void): string | null {
   }
 }
 
-/** Like `playTimes`, for an asynchronous scenario. */
+/** Runs an asynchronous test `times` times in sequence. Returns a description of the first failure, or null. */
 export async function playInTurn(times: number, story: () => Promise<void>): Promise<string | null> {
   try {
     for (let time = 0; time < times; time++) await story();

@@ -1,7 +1,7 @@
 /**
- * A member may vote only on the next configuration, and only while it remembers its earlier votes. It must reject ballots below
- * its promise, report what it has accepted, and send its configuration to outdated peers. It may confirm a takeover only after it
- * has taken over.
+ * Checks how a member votes on membership changes. It may vote only on the next configuration, and only if it has not lost its
+ * earlier votes. It must reject ballots below the one that it promised, report the proposal that it accepted, and send its
+ * configuration to outdated peers. It may confirm that it has copied its newly assigned keys only after it has done so.
  */
 import type { Clock } from "@phyxius/clock";
 import { compareVersions } from "../../../../src/base/version.ts";
@@ -27,7 +27,7 @@ interface Voter {
   votes: Votes;
   remembers: boolean;
   hasTakenOver: boolean;
-  /** How many requests to confirm the takeover arrived before the member had taken over its new keys. */
+  /** How many requests to confirm that the member has taken over its new keys arrived before it had done so. */
   awaited: number;
 }
 

@@ -9,7 +9,10 @@ const NODES = ["a", "b", "c", "d"];
 const GRACE_MS = 4000;
 const REPAIRED_MS = 1500;
 
-/** The node misses some of the changes, or restarts from its write-ahead log afterwards, or both. */
+/**
+ * Checks a node that hands keys to a new member and gets them back when that member leaves. The node misses some of these
+ * membership changes, or restarts from its write-ahead log afterwards, or both.
+ */
 export function checkReturningReplicas(pick: RandomInt): Promise<string | null> {
   const [returning = "", first = "", second = "", added = ""] = shuffled(pick, NODES);
   const away = oneOf(pick, ["never", "for both changes", "until the second change has begun"]);

@@ -1,4 +1,7 @@
-/** A minority of the members is unreachable. A non-member that starts must not wait for them. */
+/**
+ * Checks that a node which is not a cluster member can start while a minority of the members is unreachable, without waiting for
+ * them.
+ */
 import { must } from "../../workload/api/api-call.ts";
 import { named, votes } from "../harness/node-states.ts";
 import { FIVE, KEY } from "../harness/settings.ts";

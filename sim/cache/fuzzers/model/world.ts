@@ -61,7 +61,10 @@ export const DEFAULT_TTL_MS = 900;
 export const BACKING_MS = 25;
 const SKEW_MS = 10;
 export const STALE_MS = 120;
-/** With small sizes, replicas stop tracking a node's near copies after it has been silent for this long. */
+/**
+ * In tests that use small limits, replicas stop tracking the copies that a node keeps locally (near copies) after that node has
+ * been silent for this long.
+ */
 export const SILENCE_MS = 300;
 export const TIMING = {
   retryMs: 20,
@@ -75,7 +78,10 @@ export const SLEEP_MS_MAX = 2 * TIMING.graceMs;
 /** A grace period longer than any test, so that tombstones are purged only because of memory pressure. */
 const LONG_GRACE_MS = 100_000;
 const ALWAYS_SHORT_PERCENT = 400;
-/** The record limit with tight capacity. Nodes purge tombstones when half full, so only the fill events reach the limit. */
+/**
+ * The record limit of a node when `capacity` is "tight". Nodes purge tombstones when half full, so only the test events that
+ * deliberately fill a node reach the limit.
+ */
 export const TIGHT_RECORDS = 32;
 export const TIGHT_BYTES = 4000;
 /** Three values of this length do not fit in one message. */
@@ -105,7 +111,10 @@ export interface World {
   readonly hasNear: boolean;
   /** Whether invalidation messages are dropped, so that nodes must detect outdated near copies themselves. */
   readonly losesInvalidations: boolean;
-  /** Whether replicas confirm near copies late, so that a write can race with the confirmation. */
+  /**
+   * Whether replicas are slow to confirm the copies that other nodes keep locally (near copies), so that a write can race with
+   * the confirmation.
+   */
   readonly backsLate: boolean;
   /** Whether nodes are told that they are new or rejoining. If false, they must find that out from their peers. */
   readonly isStartGiven: boolean;
@@ -138,13 +147,15 @@ export function drawWorld(policy: string, draw: Draw): World {
     // Sometimes skip events that need a spare node, or a one-member cluster would rarely be tested on its own.
     if (memberCount === 1 && WITH_SPARE.has(name) && isSo("alone")) return false;
     if (name === "fill" || name === "oneFull") return capacity === "tight";
-    // Cleared values occupy space until their original expiry, so tests with tight capacity have no clears.
+    // The `loseClearing` event applies only to `async-primary`. Events that clear a namespace are skipped when capacity is
+    // "tight", because cleared values occupy space until their original expiry.
     if (name === "loseClearing" && policy !== "async-primary") return false;
     if (CLEARING.has(name) && capacity === "tight") return false;
     if (WITH_JOURNAL.has(name)) return hasJournal && isSo(name);
     return isSo(`event ${name}`, name === "outage" ? 0.6 : share);
   });
-  // Vary the names, because they determine which nodes replicate the keys and the record of the namespace's clears.
+  // Randomize the key names, because a name determines which nodes replicate the key. The same holds for the internal key that
+  // records when the namespace was cleared.
   const firstKey = draw.int("first key", 10, 90);
   const hasSpare = events.some((name) => WITH_SPARE.has(name));
   const nodes = NODES.slice(0, memberCount + (hasSpare ? 1 : 0));

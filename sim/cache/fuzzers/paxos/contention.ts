@@ -85,7 +85,7 @@ function linksOf(pick: RandomInt): Links {
   return links;
 }
 
-/** Messages are lost, and the nodes may be full or have write-ahead logs. */
+/** Checks concurrent Paxos operations on one key while messages are lost. The nodes may also be full or have write-ahead logs. */
 export function checkContendedKeys(pick: RandomInt): Promise<string | null> {
   const [links, isFull] = [linksOf(pick), pick(3) === 0];
   const limits = isFull ? { bytesMax: KEY_BYTES + 3 } : {};
@@ -104,7 +104,10 @@ export function checkContendedKeys(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** The only member, which uses the single-node fast path, hands its keys to another node during the calls. */
+/**
+ * Checks concurrent calls while the cluster's only member, which uses the single-node fast path, hands its keys over to another
+ * node.
+ */
 export function checkContendedHandover(pick: RandomInt): Promise<string | null> {
   const links = linksOf(pick);
   const options = { policy: "paxos", members: ["a"], timing: TIMING, connect: links.connect };

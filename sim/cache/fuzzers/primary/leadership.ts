@@ -1,6 +1,7 @@
 /**
- * A node may lead a key without a takeover only if it cannot have missed an acknowledged write. It must be the first replica, be
- * in its first incarnation, and either be a founding member or have pulled from every previous member.
+ * Checks when a node may become a key's primary without first fetching the key from other replicas. That is safe only if it
+ * cannot have missed an acknowledged write: it must be the key's first replica, must never have restarted, and must be a founding
+ * member or have copied the records of every previous member.
  */
 import type { Configuration } from "../../../../src/base/configuration.ts";
 import { createRights } from "../../../../src/policies/primary/rights.ts";

@@ -24,7 +24,7 @@ export function checkRepeatedRequests(pick: RandomInt): string | null {
     const known = ledger.look(from, incarnation, { number, oldestOpen, attempt: 1 });
     const found = typeof known === "string" ? known : known.name;
     if (found !== expected) return `a primary took ${name} for "${found}", and not for "${expected}"`;
-    // Record the outcome even if the sender has restarted, as can happen on a real primary.
+    // Record the outcome even if the request's sender has restarted since, because a real primary may do so too.
     ledger.note(from, incarnation, number, { name });
     done.add(name);
   }

@@ -13,7 +13,7 @@ import { recordOf } from "./fake-messages.ts";
 
 const KEYS = keysOf(120);
 const TIMING = { expiryMs: 4000, graceMs: 6000 };
-/** The longest allowed step. The documentation says about 2 ms. */
+/** The longest time for which one purge step may block the event loop in this test. The documentation promises about 2 ms. */
 const TURN_MS_MAX = 6;
 const LOOK_MS = 0.1;
 /** An upper bound on the total duration of all steps and the pauses between them. */
@@ -33,7 +33,8 @@ export function checkPurgePacing(pick: RandomInt): Promise<string | null> {
     const { put, held } = new FakeReplicas(stage, { treat, incarnationOf: () => 1, onDrop() {} });
     for (const key of KEYS) put(recordOf(key, 1, null, kit.ttl.nowMs() - 3 * TIMING.graceMs));
     slowDown(() => LOOK_MS);
-    // One round gets the replicas' confirmation, and one of the next two purges the records.
+    // Wait for three rounds of expiry. The first gets the replicas' confirmation that they have the records, and one of the next
+    // two purges them.
     await pass(3 * TIMING.expiryMs + STEPS_MS);
     must(held.size === 0, `${KEYS.length} records had ended, and ${held.size} were left after three rounds`);
     must(

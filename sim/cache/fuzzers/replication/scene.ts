@@ -18,7 +18,10 @@ export interface ReplicationScene extends ScriptedCluster {
   readonly replicas: readonly ScriptedNode[];
   /** The replicas that respond. They always form both a read quorum and a write quorum. */
   readonly voters: readonly ScriptedNode[];
-  /** A version counter above those of earlier scenarios. It may be ahead of the clocks, within the allowed limit. */
+  /**
+   * A version counter that is higher than any used by earlier tests on this cluster. It may be ahead of the nodes' clocks, but
+   * only by the allowed amount.
+   */
   readonly counter: number;
   readonly notes: string[];
 }

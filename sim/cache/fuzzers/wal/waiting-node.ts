@@ -10,7 +10,10 @@ import { textOf } from "./entries.ts";
 export interface Write {
   /** The records being written, except those whose keys have since moved to other nodes. */
   records: readonly CacheRecord[];
-  /** The number of the incarnation state being written, or 0 for a write of records. */
+  /**
+   * If this write saves the node's durable state other than records, the number of that state change. It is 0 for a write of
+   * records.
+   */
   readonly incarnation: number;
   readonly done: (end: WriteEnd) => void;
   /** The write's outcome, or null while pending. `no-room` means that the log stored a record that did not fit in memory. */

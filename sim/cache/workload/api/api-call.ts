@@ -17,7 +17,7 @@ export const API_NAMESPACE = "errands";
 export const FOREVER_MS = DEFAULT_LIMITS.ttlMsMax;
 /** Extra time allowed after a timeout, because one timer may have to trigger another. */
 export const SPARE_MS = 5;
-/** The timeout after which a message between programs is considered lost and is sent again. */
+/** How long to wait for the response to a request before treating it as lost and sending it again. */
 export const ANSWER_MS = 200;
 /** A deadline long enough for any call to succeed in a fault-free run. */
 export const PATIENT_MS = 3000;
@@ -28,7 +28,10 @@ export interface ApiCall {
   readonly cache: Cache;
   /** The shared file store to which all nodes export their values. Null if each node has only local files. */
   readonly files: SnapshotFiles | null;
-  /** The name of the cache's policy. Null on real processes, whose timing the model cannot predict. */
+  /**
+   * The name of the cache's policy. Null if the nodes run as real processes, because the `model` fuzzer cannot predict
+   * their timing.
+   */
   readonly policy: string | null;
   readonly clock: Clock;
   readonly key: string;
@@ -52,7 +55,7 @@ export interface ApiCall {
   readonly setBackMs: number;
   /** Whether the plan allows the cluster to have purged a tombstone by now. Default: false. */
   readonly mayHaveLostTombstones?: (() => boolean) | undefined;
-  /** The number of members and the replication factor, if the plan keeps the cluster in its first epoch. */
+  /** The number of members and the replication factor. Set only if the plan never changes the cluster's configuration. */
   readonly fixedCluster?: { readonly memberCount: number; readonly replication: number } | undefined;
   /** Whether the plan gives the node a reason to suspect a peer now. Default: true. */
   readonly maySuspect?: (() => boolean) | undefined;
@@ -80,11 +83,14 @@ export function problemOf(error: unknown): string {
   return isWrong ? error.message.slice(WRONG.length) : String(error);
 }
 
-/** The limit on retries within one millisecond. A request that really crosses the network never reaches it. */
+/**
+ * The maximum number of consecutive retries within one millisecond. Requests that really cross the network take too long to reach
+ * this limit.
+ */
 const AT_ONCE_MAX = 1000;
 /**
- * The limit on all retries of a request. Concurrent retries multiply, because each one to a dead node fails all the other open
- * requests.
+ * The maximum number of attempts for one request. Concurrent requests make each other retry, because each attempt to reach a dead
+ * node also fails all other open requests.
  */
 const TRIES_MAX = 3000;
 
@@ -101,8 +107,8 @@ export async function repeated<Result>(
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
       atOnce = left().deadlineMs === deadlineMs ? atOnce + 1 : 0;
-      // Give up eventually, because requests to a node that has left fail immediately. In a fault-free run, this error is a
-      // violation.
+      // Limit the retries, because requests to a node that has left fail immediately and would loop forever. In a fault-free run,
+      // the rethrown error counts as a violation.
       if (atOnce >= AT_ONCE_MAX || tries >= TRIES_MAX) throw error;
     }
   }
@@ -149,8 +155,8 @@ export async function inTime<Result>(
 }
 
 /**
- * Picks a choice by the sum of the numbers in the operation's ID. Two calls with the same ID give correlated results, so use
- * `createPick` if the operation itself was selected with this function.
+ * Picks one of `choices`, based on the sum of the numbers in the operation's ID. Two calls with the same ID give correlated
+ * results, so use `createPick` instead if the operation itself was selected with this function.
  */
 export function choiceOf<Choice>(choices: readonly Choice[], { id }: Pick<ApiCall, "id">): Choice {
   const sum = (id.match(/\d+/g) ?? []).reduce((all, number) => all + Number(number), 0);

@@ -29,7 +29,8 @@ const CALLS: { readonly [Name in keyof KeyedOperations]?: (result: never) => Par
   remainingMs: isThere,
   read: ({ value }: { readonly value: unknown }) => isThere(value),
   lookup: ofLookup,
-  // Expect nothing for "hit": the lookup may have counted a miss before the load found another client's write.
+  // Do not check the counters if the status is "hit": the lookup may have counted a miss, after which the load found another
+  // client's write.
   lookupOrLoad: ({ status }: Loaded) => (status === "hit" ? {} : hits(status === "stale")),
   set: oneWrite,
   delete: oneWrite,
@@ -57,7 +58,8 @@ export function countedCalls(cache: Cache, part: Namespace, check = must): Names
           requireLoading(check, value, loading, cache.getStateSnapshot().stats.loading);
         } else if (isCounted(error)) {
           const { getErrors, writeErrors } = differenceOf(before, part.getStats());
-          // A load may have looked the key up before it failed.
+          // A failed call must count exactly one error. `lookupOrLoad` is exempt, because its lookup may have been counted
+          // normally before the load failed.
           const isRight = getErrors + writeErrors === 1 || name === "lookupOrLoad";
           check(isRight, `a ${name} that failed counts as ${getErrors + writeErrors} errors`);
         }

@@ -85,7 +85,7 @@ async function changedOutside({ cache, clock, id, number, left }: ApiCall): Prom
   const writing = part.set(key, value, FOREVER_MS, left());
   change(value);
   await writing;
-  // The second read may find a near copy.
+  // Read several times, because later reads may be served from the node's local (near) copy, which must not be affected either.
   for (let reads = 0; reads < 3; reads++) {
     const found = await part.get<typeof value>(key, left());
     must(

@@ -34,8 +34,8 @@ export function keyHistories(
       ({ id }) => !exemptIds.has(id) || proof?.operations.some((each) => each.id === id) === true,
     );
     const { found, isOfProof } = search(judged, proof?.operations ?? [], allowanceUs);
-    // The key has a violation although its reads and writes can be ordered, as with a conditional write. Showing that order would
-    // mislead.
+    // Show no order if the key has a violation even though its reads and writes can be linearized, as can happen with a
+    // conditional write. The order would suggest that nothing is wrong.
     if (proof !== undefined && found.verdict === "order")
       return unordered(key, placesOf(record.history.filter((each) => each.key === key)));
     const blocked = new Set(placesOf(found.blocked));

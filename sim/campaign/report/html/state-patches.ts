@@ -16,7 +16,7 @@ export function statePatches(
 ): PageStates {
   const most = Math.max(1, ...machines.map((machine) => states.changes(machine).length));
   for (let every = 1; ; every *= 2) {
-    // Once only the first and last states remain, keep them whatever their size.
+    // Drop the size limit once `every` is so large that only each machine's first and last states are kept.
     const charactersLeft = every >= most ? Number.POSITIVE_INFINITY : charactersMax;
     const changes = patchesWithin(machines, states, every, charactersLeft);
     if (changes !== null) return { every, changes };

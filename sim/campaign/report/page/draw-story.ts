@@ -57,7 +57,10 @@ export function drawOdds(context: CanvasContext, { model, layout, view, colours,
   context.restore();
 }
 
-/** Draws a vertical line through the whole diagram at the point of no return. */
+/**
+ * Draws a vertical line through the whole diagram at the "point of no return": the moment whose random choices decided that the
+ * run would fail.
+ */
 export function drawNoReturn(
   context: CanvasContext,
   { model, axis, layout, view, colours, top, bottom }: Scene,

@@ -14,7 +14,7 @@ import { listed, named, placed, quoted } from "../wording.ts";
 import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 export interface LinearizableOptions {
-  /** Default: `strict`. */
+  /** How gets that return no value are judged. Default: `strict`. */
   readonly misses?: MissMode;
 }
 
@@ -148,7 +148,10 @@ function describeRemoval(source: Operation): string {
   return source.kind === "delete" ? named(source) : `${named(source)} (by expiring)`;
 }
 
-/** Describes the interval in which the key must have held a cluster's value. */
+/**
+ * Describes the time interval in which the key must have held the value of a `Cluster`, which is a write together with the reads
+ * that returned its value.
+ */
 function describeZone(cluster: Cluster): string {
   const { write, earliestEnd, earliestEndUs, latestCall, latestCallUs } = cluster;
   if (isForward(cluster)) {
@@ -157,7 +160,8 @@ function describeZone(cluster: Cluster): string {
       `to the call of ${named(latestCall)}.`
     );
   }
-  // If the last call is a read, name that read: the write itself may have taken effect before the interval began.
+  // If the last operation to be called is a read, mention that read instead of the write, because the write may have taken effect
+  // before the interval began.
   const event =
     cluster.links === undefined && latestCallUs > write.callUs
       ? `the key held ${content(write)}, which ${named(latestCall)} read`

@@ -21,7 +21,10 @@ function workOf({
   );
 }
 
-/** All work in the window, including background work and failed operations, divided by the successes. */
+/**
+ * Builds a measure that divides the total cost in the measurement window by the number of successful operations. The total
+ * includes background work and failed operations.
+ */
 export function costPerSuccess(cost: Cost): (outcome: Outcome) => Figure {
   return (outcome) => {
     const { statistics, record } = outcome;
@@ -57,7 +60,7 @@ export function recordsHeld({ record: { machines } }: Outcome): Figure {
   return ratio(count, up.length);
 }
 
-/** Successes per second, from the first due time until the last operation has ended. */
+/** Successful operations per second, measured from the scheduled start of the first operation to the end of the last. */
 export function throughput({ record }: Outcome): Figure {
   const operations = workloadOperations(record);
   const fromUs = operations.reduce((first, each) => Math.min(first, dueUsOf(each)), record.endUs);

@@ -62,9 +62,9 @@ export interface Measure {
   readonly isOfRun?: true;
   /** The features that a scenario must have for this measure to apply. */
   readonly needs?: readonly Need[];
-  /** @deprecated No measure sets this: without evidence, no bound is met. */
+  /** @deprecated No measure sets this any more. A measure that has no value never counts as meeting a requirement. */
   readonly isBestUnmeasured?: true;
-  /** The additional run that the figure needs: see `withCompanionRuns`. */
+  /** The kind of extra run that is needed to compute this measure, if any. See `withCompanionRuns`. */
   readonly companion?: "probed-writes" | "idle" | "control" | "control-with-origin";
   /** Whether a run has no value because the measured period, such as a recovery, never ended. */
   readonly isEndless?: (outcome: Outcome) => boolean;

@@ -52,7 +52,7 @@ export function isOptional({ returnAt }: SearchedOperation): boolean {
  */
 export function optionalKinds(operations: readonly SearchedOperation[]): {
   readonly kinds: readonly number[];
-  /** The call number of each kind. */
+  /** For each group of interchangeable operations, the `call` value that they share. */
   readonly calls: readonly number[];
 } {
   const byCall = new Map<number, number>();

@@ -20,7 +20,10 @@ export function breakTies(
   }));
 }
 
-/** An offset that grows with the rank, and is too small to change a printed time. */
+/**
+ * Converts an event's rank within its microsecond to a fraction of a microsecond. The fraction grows with the rank, but is too
+ * small to change a printed time.
+ */
 function fractionUs(rank = 0): number {
   return rank / (rank + 1) / 4;
 }

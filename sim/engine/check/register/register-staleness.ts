@@ -56,7 +56,10 @@ export function measureStaleness(operations: readonly RegisterOperation[]): Stal
   };
 }
 
-/** Finds Δ by binary search. A larger Δ never adds a conflict, and the age of the oldest read is large enough. */
+/**
+ * Finds the smallest Δ, in microseconds, such that the history has no conflict if every read is called Δ earlier. Binary search
+ * works because a larger Δ never adds a conflict, and the age of the oldest value read is an upper bound.
+ */
 function smallestDelta(clusters: readonly Cluster[]): number {
   // The initial value's write has no finite time, so clamp ages to the first time in the history.
   const moments = clusters.flatMap(({ write, earliestEndUs }) => [write.callUs, earliestEndUs]);
@@ -82,7 +85,8 @@ export function staleReads(operations: readonly Operation[]): StaleRead[] {
   const writes = operations.filter(({ kind, result }) => kind !== "get" && result !== "fail");
   const writeOf = new Map<string | null, Operation>();
   for (const write of writes) if (write.kind === "set") writeOf.set(write.value, write);
-  // Negating the times turns the query into "among the writes called after a time, which ended first".
+  // Finds the write that ended first among those called after a given time. `runningBest` finds a maximum below a limit, so both
+  // times are negated.
   const firstToEnd = runningBest(
     writes,
     ({ callUs }) => -callUs,

@@ -5,7 +5,10 @@ export interface Span {
   readonly untilUs: number;
 }
 
-/** Disjoint windows, and all the sources that overlap any of them. There is one source fewer than there are windows. */
+/**
+ * Proof that the time windows cannot all be given a source: a set of disjoint windows, and all the sources that overlap any of
+ * them, of which there is one too few.
+ */
 export interface Shortage<Window, Source> {
   readonly windows: readonly Window[];
   readonly sources: readonly Source[];

@@ -16,7 +16,8 @@ export const monotonicReads = defineInvariant({
   name: "monotonic-reads",
   evidence: countingReads("afterOwnHit"),
   summary: "No client reads a value that is older than one it has already read from the same key.",
-  // A tombstone is dropped after its grace period, which each machine measures by its own clock.
+  // Wrong clocks can break this invariant, because each machine uses its own clock to decide when a tombstone's grace period has
+  // ended.
   dependsOnClocks: true,
   check: ({ history }) => keySessions(history).flatMap((key) => findReversal(key) ?? []),
 });

@@ -22,7 +22,8 @@ export const readYourWrites = defineInvariant({
   name: "read-your-writes",
   evidence: countingReads("afterOwnWrite"),
   summary: "No client reads a value that is older than its own write to the key.",
-  // A tombstone is dropped after its grace period, which each machine measures by its own clock.
+  // Wrong clocks can break this invariant, because each machine uses its own clock to decide when a tombstone's grace period has
+  // ended.
   dependsOnClocks: true,
   check: ({ history }) => keySessions(history).flatMap((key) => findStaleRead(key) ?? []),
 });

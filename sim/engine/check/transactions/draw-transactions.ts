@@ -9,7 +9,10 @@ import type { TransactionReport } from "./transaction-report.ts";
 
 const DRAWN_MAX = 150;
 
-/** Draws the transactions of the findings and those around the first of them. Without findings, draws the first transactions. */
+/**
+ * Draws the transactions that are involved in anomalies, and those that began around the same time as the first of them. If there
+ * are no anomalies, draws the first transactions.
+ */
 export function drawTransactions(judged: JudgedTransactions, { findings }: TransactionReport): Drawing {
   const { log, isCommitted } = judged.evidence;
   const wrong = new Set(findings.flatMap(({ transactions }) => transactions.map(({ line }) => line)));

@@ -91,7 +91,10 @@ class ListLinker {
     this.lastReaders = listOrders.map(() => undefined);
   }
 
-  /** Orders the transactions whose appends no read returned after all others on the key. Call it after linking all reads. */
+  /**
+   * Adds edges that place the `unseen` transactions, whose appends no read returned, after all other transactions on the key.
+   * Call this after the edges of all reads have been added.
+   */
   linkUnseen(key: number, unseen: readonly number[]): void {
     const readers = this.lastReaders[key];
     if (readers !== undefined) {

@@ -7,7 +7,7 @@ export interface Choice {
   readonly isOneFirst: boolean;
 }
 
-/** An ordering edge that a choice implies, between two nodes of the `PlaceGraph`. */
+/** An edge of the `PlaceGraph` that follows from choosing which of two writes comes first. */
 export interface ChoiceEdge {
   readonly from: number;
   readonly to: number;
@@ -92,7 +92,8 @@ export function orderWrites(
     let left = open;
     while (left.length > 0) {
       const [pair, ...others] = left as [WritePair, ...WritePair[]];
-      // Both orders are possible here, or propagation would have decided this pair.
+      // Take the pair's likely order. Neither order creates a cycle yet, or constraint propagation would already have decided
+      // this pair.
       choose(reach, { pair, isOneFirst: pair.isOneLikelyFirst });
       const next = propagate(reach, others, []);
       if (!Array.isArray(next)) return false;

@@ -48,7 +48,8 @@ export function reportTransactions(
       describeFlaw(flaw.within ?? judged, flaw, expected, namesIn((flaw.within ?? judged).evidence.log)),
     ),
   ];
-  // List fractured reads last, because each also causes a cycle, which explains more.
+  // Sort findings by the isolation level that they break. Fractured reads go last, because each one also causes a dependency
+  // cycle, whose finding explains more.
   const rank = ({ anomaly, breaks }: TransactionFinding): number =>
     anomaly === "fractured-read"
       ? isolationLevels.length

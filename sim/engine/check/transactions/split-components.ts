@@ -16,7 +16,7 @@ export function wholeGraph({ transactionCount, nodeCount, from, to, kind, key }:
   const { length } = from;
   return {
     nodeCount,
-    // Fix the lengths, so that edges added to the graph later are not included.
+    // Capture the columns' current length, so that edges added to the graph later are not included.
     from: { data: from.data, length },
     to: { data: to.data, length },
     kind: { data: kind.data, length },

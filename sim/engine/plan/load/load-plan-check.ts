@@ -111,7 +111,7 @@ function checkFaults(plan: Plan, given: KnownNames): ContentProblem[] {
   return found.length > 0 ? found : checkForgetting(plan);
 }
 
-/** Rejects `term` faults that share an id, because they would send the same operations twice. */
+/** Reports faults of kind `term` that share an id, because they would send the same client operations twice. */
 function checkTermIds({ faults }: Plan): ContentProblem[] {
   const ids = new Map<string, number>();
   return faults.flatMap((fault, index) => {
@@ -258,7 +258,10 @@ export function checkFault(plan: Plan, fault: Fault, index: number): ContentProb
   return found;
 }
 
-/** The path at which a fault names a machine, whatever the kind calls that field. */
+/**
+ * Returns the path of the field in which a fault names the machine, for an error message. The field's name depends on the kind of
+ * fault.
+ */
 function placeOf(fault: Fault, machine: string, isSecond: boolean): (string | number)[] {
   const places = Object.entries(fault).flatMap(([field, value]): (string | number)[][] => {
     if (field === "kind") return [];

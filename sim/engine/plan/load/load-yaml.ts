@@ -143,7 +143,8 @@ function offsetOfPath(document: Document, path: Path, at: "key" | "value"): numb
       : null;
     if (!pair) return offset;
     node = pair.value;
-    // If a part is missing in a mapping, the problem is reported at the name of the mapping.
+    // Move to the value's position only at the end of the path. Until then use the key's position, so that a missing field is
+    // reported at the name of the mapping that lacks it.
     const isWanted = depth === path.length - 1 && at === "value" && node !== null;
     offset = offsetOf((isWanted ? node : pair.key) as Node);
   }

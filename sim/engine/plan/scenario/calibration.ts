@@ -1,4 +1,7 @@
-/** The file that `calibrate --cpu` writes: what the code of some policies costs on one computer, and how well that predicts. */
+/**
+ * The format of the file that `calibrate --cpu` writes. It holds the CPU costs of some policies as measured on one computer, and
+ * how accurately those costs predict throughput.
+ */
 import { z } from "zod";
 import { isSubjectFile } from "../../contract/subject-file.ts";
 import { subjectBaseName, subjectIdentity } from "../../contract/subject-text.ts";
@@ -18,7 +21,7 @@ export const calibrationSchema = z.strictObject({
     /** The error of the throughput ratio between two policies. `pairs` is the number of ratios that were compared. */
     ratios: error,
     pairs: z.int().min(1),
-    /** The error of the absolute throughput. */
+    /** The relative error of the predicted throughput itself, as opposed to ratios between policies. */
     values: error,
   }),
   system: systemCostsSchema,

@@ -24,9 +24,8 @@ export function partsOf(seed: number): SeedParts {
 }
 
 /**
- * Returns the seed of a variation of the given seed's plan. If that plan already has the maximum number of variations, the new
- * one replaces the last.
- *
+ * Returns a seed that encodes the given seed plus one more variation of its plan. If the seed already encodes the maximum number
+ * of variations, the new one replaces the last.
  * @param share a number in [0, 1) that selects the variation
  */
 export function variedSeed(seed: number, share: number): number {

@@ -121,7 +121,10 @@ export interface OwnCall {
   readonly f: string;
   readonly key: string;
   readonly input: Data;
-  /** How long this operation may take, in whole milliseconds. Impatient clients give less than `setup.deadlineMs`. */
+  /**
+   * How long this operation may take, in whole milliseconds. It is less than `setup.deadlineMs` if the simulated client gives up
+   * early.
+   */
   readonly deadlineMs: number;
 }
 

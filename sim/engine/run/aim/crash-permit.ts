@@ -1,14 +1,17 @@
-/** Enforces the fault budget for crashes by aimed faults and leader terms, which are not known when the plan is drawn. */
+/**
+ * Keeps crashes within the limit that the system is meant to tolerate. It covers crashes that a protocol step or a leader change
+ * triggers, whose times are not known when the plan is generated.
+ */
 import { clusterOf } from "../../contract/plan.ts";
 import { minorityOf } from "../../plan/scenario/scenario.ts";
 import { kindOfFault, outagesOf } from "../../world/faults/index.ts";
 import type { Simulation } from "../simulation.ts";
 
 /**
- * A crash must not overlap another outage of its machine. Without a journal, the number of machines that lose their memory during
- * the whole run must stay within the budget, because the simulator cannot see when a policy's own recovery has ended.
- *
- * @returns whether the victims may crash now. If so, their outage is recorded
+ * Decides whether the machines may crash now. A crash must not overlap another outage of the same machine. Without a write-ahead
+ * log, only a limited number of machines may lose their memory in the whole run, because the simulator cannot see when a policy
+ * has finished recovering.
+ * @returns whether the crash is allowed. If so, the outage is recorded
  */
 export function mayCrash(simulation: Simulation, victims: readonly string[], untilUs: number): boolean {
   const { plan, kernel, world, budget, observed } = simulation;

@@ -13,7 +13,7 @@ export interface Behaviour {
 
 interface MachineState {
   isUp: boolean;
-  /** 1 for its first incarnation, 2 for all later ones. */
+  /** 1 until the machine first restarts, and 2 from then on. */
   incarnation: number;
   readonly health: Map<string, string>;
   /** The current state of each state machine that the system reports, by its name. */
@@ -132,7 +132,10 @@ export class BehaviourRecorder {
     this.clusterHash = clusterHash;
   }
 
-  /** Stores a state, and records the change as a feature. @returns whether the state has changed */
+  /**
+   * Stores the new state under `key`, and records the transition from the previous state as observed behaviour.
+   * @returns whether the state has changed
+   */
   private enter(known: Map<string, string>, key: string, value: string, aspect: string): boolean {
     const before = known.get(key);
     if (before === value) return false;

@@ -1,6 +1,6 @@
 /**
- * Notices random ids that do not depend on the seed alone. A script's modules are loaded only once, before the guards. So the state
- * and the functions that they keep cannot be replaced, and the user is warned instead.
+ * Warns about random ids that do not depend on the seed alone. A script's modules are loaded only once, before the simulator
+ * replaces the random number functions. Any random state or function that a module has saved by then cannot be replaced.
  */
 // oxlint-disable-next-line no-restricted-imports -- The real random bytes are never used.
 import { randomFill } from "node:crypto";
@@ -10,7 +10,7 @@ import { placeOf, type ScriptLoop } from "./script-loop.ts";
 /** A buffer of this size is taken to be a pool, because no single id or key needs that many bytes. */
 const POOL_BYTES_MIN = 128;
 
-/** The run that first filled each buffer. */
+/** For each buffer, the simulation run that first filled it with random bytes. */
 const firstRuns = new WeakMap<object, symbol>();
 
 type Fill = (buffer: ArrayBufferView, ...rest: never[]) => unknown;

@@ -45,7 +45,10 @@ type Callee = (...args: never[]) => unknown;
 
 const LIMIT_MS = 3_600_000;
 const STEPS_MAX = 20_000;
-/** A script without timers may still wait for an event of the system, such as an expiry. */
+/**
+ * How many minutes a script may stay idle. Even without timers of its own, it may be waiting for an event in the system, such as
+ * an expiry.
+ */
 const IDLE_MINUTES_MAX = 10;
 const STEPS_SHOWN = 5;
 /** How long open work may go on after the script has returned. Background loops always reach one of these limits. */
@@ -83,7 +86,10 @@ export class ScriptLoop {
   latenessUs: ((timer: DueTimer) => number) | undefined;
   /** How many calls of `sim.eventually` have neither passed nor failed yet. */
   openAssertions = 0;
-  /** Describes what the script evidently forgot to await, if its open work did not settle. */
+  /**
+   * Describes the calls that the script seems to have forgotten to await. Set only if they did not finish after the script
+   * returned.
+   */
   unawaited: string | null = null;
   unsettled: string[] = [];
   readonly warnings = new Set<string>();
@@ -151,7 +157,10 @@ export class ScriptLoop {
     });
   }
 
-  /** Runs work that may execute machine code. If the machines have their own runtime, the work is deferred until the script's current event has ended. */
+  /**
+   * Runs a function that may execute code of the simulated machines. If they have their own JavaScript runtime, the function is
+   * deferred until the script's current event has ended.
+   */
   outside(work: () => void): void {
     if (this.beginTurn === undefined) work();
     else this.kernel.schedule(this.kernel.nowUs, NEXT, WORLD_LANE, this.cause, work);

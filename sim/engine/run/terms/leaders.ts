@@ -1,4 +1,7 @@
-/** Tracks the leaders of a run, and derives from them the roles and the partition of each term. */
+/**
+ * Tracks which machines become leader during a run. Faults of kind `term` use this to assign roles (such as leader and deposed
+ * leader) to machines, and to choose a network partition.
+ */
 import { membersAtFirst } from "../../contract/members.ts";
 import { minorityOf } from "../../plan/scenario/scenario.ts";
 import type { During, TermFault } from "../../world/faults/term.ts";
@@ -33,8 +36,8 @@ export class Leaders {
   }
 
   /**
-   * Records any machine that has begun to lead, and returns whether there was one. In a faulty protocol, its term may not be the
-   * highest.
+   * Records the machines that have newly become leader, and returns whether there were any. A new leader counts even if its term
+   * is not the highest, which can happen in a faulty protocol.
    */
   findNew({ key }: TermFault): boolean {
     const { kernel, nodes, observed } = this.simulation;
@@ -55,7 +58,10 @@ export class Leaders {
     return elected.length > 0;
   }
 
-  /** If no machine has ever claimed to lead, the peer takes the leader's role: it coordinates the next operations. */
+  /**
+   * If no machine has ever claimed to be the leader, appoints the machine in the `peer` role, which then coordinates the next
+   * operations.
+   */
   rotateIfLeaderless(fault: TermFault): void {
     if (this.terms.size === 0) this.appoint(this.roles(fault).peer);
   }
@@ -67,7 +73,7 @@ export class Leaders {
     return { leader: this.latest ?? rival, deposed: this.deposed ?? peer, peer, rival };
   }
 
-  /** The partition for a term. Null before the first leader is known, and for a term without a partition. */
+  /** Returns the network partition that the fault asks for. Null if it asks for none, or if no leader is known yet. */
   cut(fault: TermFault): Cut | null {
     if (this.latest === undefined || fault.cut === undefined) return null;
     const { leader, peer } = this.roles(fault);

@@ -14,9 +14,12 @@ export interface HardwareClock {
   /** Called after each change of the clock's rate or offset. There is only one listener. */
   onChange: () => void;
   monoUsAt(us: number): number;
-  /** The current reading of the wall track, in microseconds since the start of the run. */
+  /** The current reading of the wall clock, in microseconds since the start of the run. */
   wallUs(): number;
-  /** The first moment of virtual time at which the track shows `trackUs` or more, if nothing changes. */
+  /**
+   * Returns the first virtual time at which the monotonic or wall clock will show `trackUs` or more, unless its rate or offset
+   * changes.
+   */
   dueUs(track: "mono" | "wall", trackUs: number): number;
   /** Adds an error to the clock until `lift` is called with the same owner, usually a fault. Errors of several owners add up. */
   impose(owner: object, error: ClockError): void;
@@ -28,9 +31,9 @@ export interface HardwareClock {
 }
 
 export interface ClockError {
-  /** How far the wall track is ahead, in whole microseconds. Negative if it is behind. */
+  /** How far the wall clock is ahead, in whole microseconds. Negative if it is behind. */
   readonly aheadUs?: number;
-  /** How much too fast both tracks run, in parts per million. Negative if they run too slow. */
+  /** How much too fast the wall clock and the monotonic clock run, in parts per million. Negative if they run too slow. */
   readonly ppm?: number;
 }
 
@@ -45,11 +48,11 @@ interface ImposedError extends ClockError {
   readonly sinceUs: number;
 }
 
-/** @param uptimeUs what the monotonic track shows at the start of the run */
+/** @param uptimeUs the reading of the monotonic clock at the start of the run */
 export function createHardwareClock(kernel: Kernel, uptimeUs = 0): HardwareClock {
   const runs: RatePeriod[] = [{ fromUs: 0, monoUs: uptimeUs, ppm: 0 }];
   const errors = new Map<object, ImposedError>();
-  /** The wall track minus the monotonic one. */
+  /** The wall clock's reading minus the monotonic clock's. */
   let differenceUs = -uptimeUs;
 
   const last = (): RatePeriod => runs.at(-1) as RatePeriod;

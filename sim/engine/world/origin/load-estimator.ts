@@ -9,7 +9,7 @@
  * and `expected` applies where a change is likely.
  */
 const THRESHOLD = { anyTime: 16, expected: 2 };
-/** A change counts as recent for this many queries. */
+/** A change of the query rate counts as recent until this many more queries have been observed. */
 const RECENT_QUERIES = 150;
 /** The average covers at most this many queries, so that it follows a slow drift. */
 const WINDOW_QUERIES = 1000;
@@ -59,8 +59,8 @@ export function createLoadEstimator(expectedTicks: readonly number[]): (count: n
     now++;
     const change = findChange();
     if (change !== undefined) {
-      // If the rate was steady for long before this change, the estimate's earlier errors are only noise, so stop making up for
-      // them.
+      // If the rate was steady for a long time before this change, the differences between earlier estimates and observations are
+      // only noise. Do not compensate for them in later estimates.
       if (since(changedAt) - since(change) > RECENT_QUERIES) balancedFrom = change;
       changedAt = windowFrom = change;
     }

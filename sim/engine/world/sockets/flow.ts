@@ -35,11 +35,9 @@ const CUT_SHARE = 0.1;
 
 /**
  * One direction of a TCP connection. Bytes arrive in order, or stop arriving from some point on. Each write travels separately
- * with its own random choices, so they do not depend on what else was written. A segment that arrives early waits for its
- * predecessors, and is then handled in its own cause.
- *
- * If the link is cut or the receiver has no power, the sender retransmits at growing intervals. After too long without an
- * acknowledgement it gives up, and the other side is not notified.
+ * with its own random choices, so these do not depend on other writes. A segment that arrives early waits for its predecessors,
+ * but stays attributed to the work that sent it. If the link is cut or the receiver has no power, the sender retransmits at
+ * growing intervals. After too long without an acknowledgement it gives up, and the other side is not notified.
  */
 export class Flow {
   private readonly wire: Wire;
@@ -140,7 +138,7 @@ export class Flow {
       void kernel.schedule(kernel.nowUs + 1, 0, this.there.to.lane + ARRIVALS, cause, arrive);
     const arrive = (): void => {
       if (this.passage.isForgotten) return;
-      // The reset travels behind the earlier pieces.
+      // The TCP reset must not overtake data that was sent before it, so delay it until that data has arrived.
       if (this.underWay.size > 0) this.early = arriveLater;
       else if (this.landedUs === kernel.nowUs) arriveLater();
       else this.to.lose("ECONNRESET");

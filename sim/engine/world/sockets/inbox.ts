@@ -23,10 +23,13 @@ export interface InboxOptions {
   readonly bytesPerSecond: () => number;
 }
 
-/** A slow program reads at most this much at a time. */
+/** The most bytes that a program reads at a time while a fault limits its read rate. */
 const SLOW_BYTES = 4096;
 
-/** Data and events that a program has not read yet. Each item stays attributed to the work that sent it, however long it waits. */
+/**
+ * The data and socket events that a program has not read yet. Each item keeps the `Cause` under which it was sent, however long
+ * it waits.
+ */
 export class Inbox {
   private readonly kernel: Kernel;
   private readonly options: InboxOptions;

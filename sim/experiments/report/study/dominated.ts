@@ -5,7 +5,7 @@ import { type Dominance, dominancesOf } from "../../study/dominance.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { lossText } from "./promises.ts";
 
-/** A group of policies that all beat another group in the measurements, in the same way. */
+/** States that every policy in `better` has better measurements than every policy in `worse`, under the same conditions. */
 interface Outperformance {
   readonly better: readonly string[];
   readonly worse: readonly string[];

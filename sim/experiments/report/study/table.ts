@@ -185,7 +185,10 @@ function differenceText(name: string, row: StudyRow, index: number): string {
   return estimate === undefined || estimate.value === null ? "" : difference(name, estimate);
 }
 
-/** Broken guarantees come first, then those that were waived in their runs, then invariants that are not guaranteed. */
+/**
+ * Lists a policy's violations: first of its guarantees, then of guarantees that did not apply in those runs, and then of
+ * invariants that it does not guarantee.
+ */
 function brokenNotes({ policy, broken, promises }: StudyRow): string[] {
   const promised = broken
     .filter(({ isPromised }) => isPromised)
