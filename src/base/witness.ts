@@ -10,7 +10,7 @@ import type { CacheState } from "./state.ts";
 type Records = CacheState["records"];
 
 export interface Witness {
-  /** Called by each part of a node with the functions that inspect it. */
+  /** Each component of a node calls this to register the functions that let the simulator inspect its state. */
   meet(insight: Insight): void;
   /** Called when a quorum has acknowledged the record or a newer one. No later read may miss it. */
   confirmed(record: CacheRecord): void;
@@ -18,7 +18,7 @@ export interface Witness {
   changed(before: CacheRecord | undefined, after: CacheRecord | undefined): void;
   /**
    * Called when a node starts an anti-entropy round with a peer. Returns a function to call once the node has fetched all
-   * differences. `isNamed` is false if the peer's list was truncated, so that some may be missing.
+   * differing records. Its argument `isNamed` is false if the peer's list of differences was truncated.
    */
   compares(peer: string): (isNamed: boolean) => void;
   /**
@@ -35,9 +35,9 @@ export interface Witness {
 
 /** Read-only views of a node's state, which may be called at any time. */
 export interface Insight {
-  /** Returns what the node would report for a key as its replica, or null if it would not respond. */
+  /** Returns the response that the node would give as a replica if it were asked for this key, or null if it would not respond. */
   readonly voteOn?: (key: string) => Vote | null;
-  /** Returns the node's record of a key, whether or not it may vote. */
+  /** Returns the node's record of a key, even if the node is still catching up and does not count towards quorums. */
   readonly heldOf?: (key: string) => CacheRecord | undefined;
   /** Returns all records that the node holds. */
   readonly held?: () => Records;
@@ -49,12 +49,15 @@ export interface Insight {
   };
   /** Returns the node's near copy of a key, if it may be served. */
   readonly nearCopyOf?: (key: string) => BackedCopy | undefined;
-  /** Returns the node's watch state for a peer's near copy of a key, or null if it has no channel to that peer. */
+  /**
+   * Returns what this replica tracks in order to invalidate a peer's locally cached value of a key. Null if it has no
+   * invalidation channel to that peer.
+   */
   readonly watchOf?: (peer: string, key: string) => ReportedWatch | null;
 }
 
 export interface Standing {
-  /** The node's current incarnation. A node starts a new one when others have declared it over. */
+  /** The node's current incarnation number. A node starts a new incarnation if its peers have declared it dead. */
   readonly incarnation: number;
   readonly epoch: number;
   readonly isChanging: boolean;
@@ -62,7 +65,7 @@ export interface Standing {
 
 export interface BackedCopy {
   readonly version: Version;
-  /** When the copy stops being servable, on the node's monotonic clock. */
+  /** The time after which the node may no longer serve its locally cached value, on the node's monotonic clock. */
   readonly untilMs: number;
 }
 
@@ -83,6 +86,9 @@ export interface Vote {
   readonly record: CacheRecord | null;
   /** If there is no record: the highest version counter that the replica may have garbage collected. */
   readonly forgotten: number;
-  /** Like `forgotten`, but across all incarnations of the replica. This is the counter that it reports for a write. */
+  /**
+   * Like `forgotten`, but including the records that the replica purged before it last restarted. The replica reports this
+   * counter when it responds to a write.
+   */
   readonly forgottenEver?: number;
 }

@@ -23,8 +23,8 @@ export function createClusterTransport(
   const peersCallbacks: ((peers: readonly string[]) => void)[] = [];
   const gone = new Set<string>();
   /**
-   * Null until `know` is first called. That call always notifies the node, because its write-ahead log may list peers that have
-   * since left.
+   * The current peers, or null until `know` is first called. That first call always notifies the node, because its write-ahead
+   * log may list peers that have since left.
    */
   let peers: readonly string[] | null = null;
 

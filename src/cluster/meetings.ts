@@ -1,4 +1,7 @@
-/** Runs the handshakes of outgoing and incoming connections. A peer that belongs to the cluster, and has no link yet, gets one. */
+/**
+ * Runs the handshakes of outgoing and incoming connections. If the peer belongs to the cluster and is not connected yet, the
+ * connection becomes this node's link to it.
+ */
 import type { Clock } from "@phyxius/clock";
 import { type Hooks, NO_HOOKS, sizeOf } from "../base/hooks.ts";
 import { admit } from "./admission.ts";

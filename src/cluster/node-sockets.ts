@@ -31,7 +31,10 @@ export interface TlsIdentity {
 }
 
 export interface NodeSocketsOptions {
-  /** A function is called for each new connection. Return another object from it to renew the certificate. */
+  /**
+   * The TLS key and certificate. If this is a function, it is called for each new connection, and can renew the certificate by
+   * returning a different object.
+   */
   readonly tls?: TlsIdentity | (() => TlsIdentity) | undefined;
   /** Receives a message about a failed TLS handshake, at most once a minute for each cause. */
   readonly onHandshakeFailure?: ((message: string) => void) | undefined;

@@ -8,7 +8,7 @@ export interface Problem {
   readonly message: string;
 }
 
-/** A problem that ends the start, and that the caller of `joinCluster` must fix. */
+/** An error that aborts startup, and whose cause the caller of `joinCluster` must fix. */
 export class ProblemError extends Error {
   readonly problem: Problem;
 

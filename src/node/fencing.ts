@@ -31,8 +31,8 @@ const STATUS_TOPIC = "cache.fence.status";
  */
 const STUB_SHARE = 2 / 3;
 /**
- * How long a node may be absent before it is fenced (excluded), in units of `healthMs`. A node needs this time to restart,
- * because without eviction a few tombstones in a nearly full store already reach `STUB_SHARE`.
+ * How long a node may be absent before it is excluded from the cluster, in units of `healthMs`. This gives it time to restart.
+ * `STUB_SHARE` alone would not: without eviction, a nearly full store reaches that threshold with only a few tombstones.
  */
 const ABSENT_HEALTH_ROUNDS = 5;
 /** The time limit for each membership change that excludes absent nodes. After that, the change watchdog completes the change. */
@@ -146,7 +146,7 @@ class Fencing {
       const proposed = group;
       const responses = await Promise.all(group.map((node) => questions.askAside(node, TOPIC, proposed)));
       if (responses.includes("declined") || !responses.includes("raised")) return;
-      // Another node is already making the membership change that excludes the absent nodes.
+      // Do nothing if the membership has changed or is changing, because another node is then already excluding the absent nodes.
       if (membership.epoch !== epoch || reconfiguration.isPending()) return;
       await operations.aside(CHANGE_MS, (context) =>
         reconfiguration.change(context, { from: members, to: members, drained: [] }),
@@ -156,8 +156,9 @@ class Fencing {
   }
 
   /**
-   * Called when all nodes respond again. Stops excluding nodes (lifts the fence), unless another node of the group still needs
-   * the fence. Otherwise this node's tombstone collection could wait for a fence that restarted nodes have no reason to set up.
+   * Called when all nodes respond again. Stops excluding the absent nodes, unless another node of `group` still needs them
+   * excluded. If this node stopped too early, its tombstone collection could wait for a new exclusion that restarted nodes have
+   * no reason to begin.
    */
   private async liftUnlessNeeded(group: readonly string[]): Promise<void> {
     const { fence, questions } = this.parts;
@@ -177,8 +178,8 @@ class Fencing {
     this.absentSinceMs ??= monoMs;
     if (monoMs < this.absentSinceMs + this.patienceMs) return false;
     if (store.stubShare() >= STUB_SHARE) return true;
-    // If only non-members are absent, exclude them as soon as tombstone collection waits for them, since they have no data to
-    // copy again.
+    // If all members respond, only non-members are absent. Exclude those as soon as they hold up tombstone collection, since
+    // exclusion does not force them to copy any data again.
     return this.parts.fence.hasWaitingBarrier && membership.others.every((node) => this.responds(node));
   }
 

@@ -6,7 +6,10 @@ import { replicaOf } from "./replica.ts";
 
 export const WATCH_LINKS = Symbol("watch links");
 
-/** A cache of `joinCluster` knows its connections, which show a problem sooner than pings and test reads do. */
+/**
+ * A cache created by `joinCluster` also exposes the state of its connections, which shows a problem sooner than pings and test
+ * reads do.
+ */
 export interface WithLinks {
   readonly [WATCH_LINKS]?: () => () => string | null;
 }

@@ -1,6 +1,6 @@
 /**
- * The steps that turn a client's call into an operation: validate it, number it, run it as an effect, audit its start and end,
- * and record its outcome and latency.
+ * The steps that turn a client's call into an operation: validate it, give it a number, run it as an `Effect`, report its start
+ * and end as events, and record its outcome and latency.
  */
 import { countRefusal, failureKind } from "../base/observe/counting.ts";
 import type { Latencies } from "../base/observe/latencies.ts";
@@ -22,7 +22,10 @@ export interface Read {
 }
 
 export interface ClientOperations {
-  /** Runs the argument check and verifies that the node is running. If either throws, counts the rejection and rethrows. */
+  /**
+   * Calls `check` to validate the arguments, and verifies that the node is running. If either step throws, counts the call as
+   * rejected and rethrows.
+   */
   admit(check: () => void): void;
   begin(kind: OperationKind, key: string, deadlineMs: number): PendingOperation;
   /** Converts a time of the TTL clock, such as `Operation.startedMs`, to wall time. */
@@ -41,7 +44,7 @@ export interface ClientOperations {
   /** Drops the key's near copy, because this node is writing the key or has just written it. */
   dropNear(key: string): void;
   readonly write: RunWrite;
-  /** Converts an operation's failure into the caller's error, and audits the replicas that did not respond. */
+  /** Converts an operation's failure into the error that the caller sees, and records which replicas did not respond. */
   explain(operation: PendingOperation, thrown: unknown): unknown;
 }
 
@@ -120,7 +123,10 @@ function createSharedSteps(
   { self, state, operations, emit, clock }: OperationHost,
   latencies: Latencies,
 ): SharedSteps {
-  /** Operations that complete synchronously are cheap, so only some of them yield to the event loop. */
+  /**
+   * Counts the operations that completed synchronously. They are cheap, so only one in every `SYNCHRONOUS_RUN_MAX` yields to the
+   * event loop.
+   */
   let synchronousCount = 0;
   function yieldIfDue(): Promise<void> | null {
     return ++synchronousCount % SYNCHRONOUS_RUN_MAX === 0 ? operations.giveWay() : null;

@@ -23,7 +23,10 @@ export interface GenerationViews {
   readonly present: (deadlineMs?: number, waitsForGone?: boolean) => Promise<GenerationView>;
   /** Whether a read may use `latest` without a lookup. With near copies, the generation may be as stale as they are. */
   readonly mayBeOutdated: () => boolean;
-  /** Operations on a placeholder generation that never holds values, for when the real one cannot be read. */
+  /**
+   * The operations to use when the namespace's current generation cannot be read. They act on a dummy generation that never holds
+   * values.
+   */
   readonly unknown: KeyedOperations;
   /** Validates a call's arguments, which does not depend on the generation. */
   readonly check: KeyCalls["check"];
@@ -40,7 +43,7 @@ export function createGenerationViews(parts: KeyedParts, name: string, count: Co
   const unknown = keyedOf("?");
   /** The monotonic start time of the last lookup that confirmed the known generation. */
   let askedMs = Number.NEGATIVE_INFINITY;
-  /** How many `clear` calls had finished on this node when that lookup started. */
+  /** How many `clear` calls had finished on this node at the time `askedMs`. */
   let endsThen = 0;
 
   function latest(): GenerationView {
@@ -77,7 +80,8 @@ export function createGenerationViews(parts: KeyedParts, name: string, count: Co
     cleared.meet(group, generation, asked);
     const view = latest();
     const isLatest = compareMaybeVersions(generation, view.generation) === 0;
-    // A lookup that overlapped a local `clear` may have returned the cleared generation, so it confirms nothing.
+    // Record that the generation was confirmed, unless a local `clear` finished during the lookup. In that case the lookup may
+    // have returned the cleared generation.
     if (isLatest && cleared.endsOf(group) === before) {
       askedMs = Math.max(askedMs, monoMs);
       endsThen = before;

@@ -255,7 +255,8 @@ export class ClientConnection implements Client, TurnParticipant, InputClient {
       this.next++;
       const started = this.run(request);
       pipeline.add(started, overlap, host.turns.now().monoMs, this.noteStarted(request));
-      // Yield when the turn's time is up, but not within a batch, because the rest would wait for its round trips.
+      // Yield to other clients when this client's time slice is used up. Do not yield within a batch, because its remaining
+      // commands would have to wait for the round trips of those already started.
       if (host.turns.isOver && (overlap.isBatched !== true || pipeline.length === 0)) return this.advance();
     }
   }

@@ -35,7 +35,7 @@ const TICK_MS = ms(500);
 const IDLE_TICKS_MAX = 4;
 /** An upload that grows by less than this within `IDLE_TICKS_MAX` ticks counts as stalled. */
 const PROGRESS_BYTES_MIN = 1_048_576;
-/** Each further stall in a row disconnects this many times more clients. */
+/** With each consecutive stall, the number of clients to disconnect is multiplied by this factor. */
 const ESCALATION = 8;
 
 export class InputBuffers {
@@ -44,7 +44,10 @@ export class InputBuffers {
   readonly bytesMax: number;
   private readonly ceilingBytes: number;
   private readonly clock: Clock;
-  /** The counted bytes of each client. The client that has finished nothing for the longest time comes first. */
+  /**
+   * The bytes of input that each client holds, ordered so that the client that has gone longest without finishing a request comes
+   * first.
+   */
   private readonly held = new Map<InputClient, number>();
   /** The throttled clients, in order of arrival. Only the first one may read. */
   private readonly queue = new Set<InputClient>();
@@ -55,7 +58,7 @@ export class InputBuffers {
   private isEvicting = false;
   private timer: TimerHandle | null = null;
 
-  /** @param commandBytesMax the size of the longest command, for which the ceiling leaves space */
+  /** @param commandBytesMax the size of the longest allowed command. The hard memory limit is at least this much above `bytesMax`. */
   constructor(clock: Clock, bytesMax: number, commandBytesMax: number) {
     this.clock = clock;
     this.bytesMax = bytesMax;

@@ -9,7 +9,10 @@ import { InvalidArgumentError } from "../base/errors.ts";
 import type { Json } from "../base/messages.ts";
 
 export interface Outbox {
-  /** Resolves with the number of subscribers that the peer has reached, or with 0 if it is late. */
+  /**
+   * Sends a published message to the peer. Resolves with the number of subscribers that the peer delivered it to, or with 0 if
+   * the peer does not respond in time.
+   */
   send(topic: string, channel: string, message: string): Promise<number>;
 }
 
@@ -79,7 +82,7 @@ export function createOutbox(clock: Clock, ask: (topic: string, body: Json) => P
           remove(1, [answer]);
         }
       } catch (error) {
-        // The batch is over `limits.valueBytesMax`, and was not sent.
+        // The batch exceeded `limits.valueBytesMax` and was not sent, so retry with half as many messages.
         if (error instanceof InvalidArgumentError && count > 1) countMax = count >> 1;
         else {
           const oldestMs = clock.now().monoMs - AGE_MS_MAX;

@@ -9,7 +9,10 @@ export interface Overlap {
   readonly kind: "read" | "write" | "exclusive";
   /** The approximate number of cache operations that the command needs. */
   readonly cost: number;
-  /** The command's key, set if clients of other nodes must also see the pipeline's order. See `cluster-order.ts`. */
+  /**
+   * The command's key. It is set only if clients of other nodes must also see this client's commands take effect in order. See
+   * `cluster-order.ts`.
+   */
   readonly orderedKey?: string;
   readonly isBatched?: boolean;
 }

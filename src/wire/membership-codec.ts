@@ -29,7 +29,7 @@ export function readMaybeConfiguration(reader: FrameReader): Configuration | nul
   return reader.flag() ? readConfiguration(reader) : null;
 }
 
-/** Takes only one byte in the usual case of no votes. */
+/** Encodes a node's promised ballot and accepted proposal. This takes only one byte in the usual case that it has neither. */
 export function writeVotes(writer: FrameWriter, { promised, accepted }: Votes): void {
   writer.byte((promised === null ? 0 : 1) + (accepted === null ? 0 : 2));
   if (promised !== null) writeVersion(writer, promised);

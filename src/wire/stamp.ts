@@ -7,7 +7,7 @@
 import { checksumOf } from "./checksum.ts";
 import { WireError } from "./wire-error.ts";
 
-/** The peer's clock, for one of its incarnations. */
+/** What this node knows about the clock of one incarnation of a peer. */
 export interface PeerClock {
   readonly incarnation: number;
   /**
@@ -20,7 +20,7 @@ export interface PeerClock {
 export interface Stamp {
   /** The sender's monotonic time in milliseconds when it sent the frame. */
   readonly sentMs: number;
-  /** The receiver's clock as the sender knows it; null if it does not. */
+  /** What the sender knows about the receiver's clock, or null if it knows nothing. */
   readonly receiver: PeerClock | null;
 }
 

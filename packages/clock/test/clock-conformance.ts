@@ -95,7 +95,8 @@ export function describeClock(
           void clock[method](ms(10)).then(() => (wokeAt = clock.now().monoMs));
           expectPending(1);
           await harness.advance(1);
-          // A real clock may have been held up for longer than that.
+          // Check that the sleep is still pending only if it is not due yet. A real clock may have advanced by much more than 1
+          // ms.
           if (clock.now().monoMs - start < 10) expect(wokeAt).toBeUndefined();
           await harness.advance(9);
           expect(wokeAt).toBeDefined();
@@ -178,10 +179,10 @@ export function describeClock(
         const handle = every(5, () => void ticks.push(clock.now().monoMs - start));
         expectPending(1);
         await harness.advance(30);
-        // A busy machine may let a real clock skip almost all of them.
+        // On a busy machine, a real clock may skip almost all ticks, so keep waiting until there have been two.
         for (let more = 0; ticks.length < 2 && more < 50; more++) await harness.advance(30);
         expect(ticks.length).toBeGreaterThan(1);
-        // However late, each tick has a beat of its own: there are never more of them than beats so far.
+        // Ticks may be late but never early: the nth tick comes no sooner than n intervals after the start.
         for (const [index, at] of ticks.entries()) expect(at).toBeGreaterThanOrEqual(5 * (index + 1));
         if (isExact) expect(ticks).toEqual([5, 10, 15, 20, 25, 30]);
 
@@ -212,7 +213,7 @@ export function describeClock(
           return undefined;
         });
         await harness.advance(9);
-        // A real clock may have skipped beats.
+        // Advance further than three ticks need, because a real clock may skip ticks.
         await harness.advance(9);
         await harness.advance(9);
         expect(ticks).toBeGreaterThanOrEqual(3);

@@ -1,6 +1,4 @@
-/**
- * Runs something where real time and randomness are forbidden, as in a simulated run: what is touched throws.
- */
+/** The sources of real time, randomness and I/O that `withoutRealWorld` makes throw when they are used, as in a simulated run. */
 const FORBIDDEN: readonly [owner: object, property: string][] = [
   [globalThis, "Date"],
   [globalThis, "setTimeout"],

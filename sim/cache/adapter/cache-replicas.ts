@@ -14,7 +14,10 @@ import type { ReplicaEntry } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { storedKeyOf } from "./protocols.ts";
 
-/** The cache tolerates message delays up to this fraction of the grace period, so replicas may end that period this far apart. */
+/**
+ * The cache tolerates message delays of up to this fraction of the grace period for which it keeps tombstones. The times at which
+ * replicas purge a record may therefore differ by as much.
+ */
 const ENDING_SHARE = 1 / 8;
 
 interface Ends {
@@ -42,7 +45,8 @@ export function replicasOf(
     // The cache treats a record as absent once its grace period is over, even before it is removed.
     if (isForgotten(record, nowMs, graceMs)) continue;
     const named = namedKeyOf(record.key);
-    // Skip records that are not the plan's keys: API operations may reuse their names, and the "groups" protocol moves them.
+    // Skip records that do not belong to the plan's keys. Other test operations may store keys with the same names elsewhere, and
+    // the "groups" protocol stores the plan's keys under other names.
     if (named === null || plan.protocol === "groups" || storedKeyOf(plan, named.key) !== record.key) continue;
     const json = record.value === null ? null : decodeStored(record.value).json;
     const value = json === null ? null : decode<string>(json);

@@ -31,7 +31,7 @@ export function createStatusWatch(): StatusWatch {
   let withoutSpace = { latest: 0, earlier: 0 };
 
   function count(writing: Promise<void>): Promise<void> {
-    // Ignore failures during startup, because the node then exits with that error.
+    // Count failed disk writes only once the node is running. A failure during startup makes the node exit with that error.
     if (running !== null)
       writing.catch((error) => (isDiskFull(error) ? withoutSpace.latest++ : rejectedWrites++));
     return writing;

@@ -131,8 +131,8 @@ class SimulatedApplication implements Application {
   }
 
   /**
-   * Returns the client's retry policy. In a sampled run, each client sends too few requests for its own retry budget, so all
-   * share one.
+   * Returns the client's retry policy. If the run simulates only a sample of the traffic, each client sends too few requests for
+   * a retry budget of its own, so all clients share one policy.
    */
   private retryPolicyOf(client: string): RetryPolicy | undefined {
     const { plan, retryPolicies, retryDraw } = this;

@@ -14,7 +14,8 @@ export function countHits(whole: RunRecord): Pick<RunEvidence, "hits" | "unexpla
   const run = sampleOf(whole);
   const loads = run.history.filter(({ kind }) => kind === "getOrLoad");
   const loadedUs = new Map(loads.map(({ value, returnUs }) => [value, returnUs]));
-  // Compare-and-set calls and shared loads also see values, but they do not prove that reads work.
+  // Count only values that a read got from the cache. Compare-and-set calls, and callers that shared another caller's load, also
+  // see values, but do not prove that reads work.
   const isServed = ({ asked, value, callUs }: RegisterOperation): boolean =>
     asked?.kind === "getOrLoad" ? (loadedUs.get(value) ?? 0) <= callUs : asked?.kind !== "compareAndSet";
   // Also count the reads inside scripted calls. `decisiveReads` omits a hit if several writes could have produced its value.
@@ -34,7 +35,8 @@ export function countHits(whole: RunRecord): Pick<RunEvidence, "hits" | "unexpla
     !hasRead && fruitless.length >= MANY_MISSES
       ? fruitless
       : fruitless.filter(({ read }) => read.result === "ok");
-  // A short script may show on purpose that a fault or an eviction loses a write.
+  // If there are only a few misses, count only those that no fault or eviction explains. A short script may show on purpose that
+  // one of these loses a write.
   const isUndisturbed = ({ write, read }: Miss): boolean =>
     storeEventsOf(run).evictionAfter(read.key, write.callUs) > read.returnUs &&
     !faults.some(({ startMs, endMs }) => startMs * 1000 <= read.returnUs && endMs * 1000 >= write.callUs);

@@ -33,27 +33,31 @@ export const excuses = defineInvariant({
           "The policy reported an event that waives its guarantees, although no fault had been injected yet.";
         return [{ summary: `${waiver}, and nothing had gone wrong before`, notes: [note] }];
       }
-      // Once the guarantees are waived, a later event excuses nothing more.
+      // Only the earliest waiver needs a plausible cause, because the guarantees are already waived when a later one is reported.
       if (atUs > earliestUs || fitsFaults(run, excuse)) return [];
       return [{ summary: `${waiver}, which none of the earlier faults explains` }];
     });
   },
 });
 
-/** Only the probes of the built-in policy have known causes. Another policy may notice a fault much later. */
+/**
+ * Whether an earlier fault can have caused the event for which the policy waived its guarantees. Only `async-primary` is checked,
+ * because another policy may notice a fault much later.
+ */
 function fitsFaults(run: RunRecord, { probe, atUs }: Excuse): boolean {
   const { policy, cluster } = run.plan;
   if (subjectBaseName(policy) !== "async-primary") return true;
   // A node with a write-ahead log can lose its memory only in a restart.
   if (probe === "memory-lost" && cluster.durability === "journal" && cluster.discovery !== true)
     return [...run.crashedAtUs.values()].some((crashUs) => crashUs <= atUs);
-  // A script changes the members without listing that in its plan.
+  // A membership change is also a valid cause. Look for it in the history, because a script's plan does not list its membership
+  // changes.
   return mayHaveSuspectedAt(run, atUs) || run.history.some(({ f }) => f === "changeMembers");
 }
 
 /**
- * Returns how long after startup a failover needs no fault to explain it. A node misses pings while it opens its log, and in some
- * plans one missed ping is enough for its peers to suspect it.
+ * Returns how long after startup a failover is acceptable without any injected fault. A node misses pings while it opens its log,
+ * and in some plans one missed ping makes its peers suspect it.
  */
 function startingUs({ cluster, thresholds, timing }: Plan): number {
   if (cluster.durability !== "journal" || thresholds?.["suspectedAfter"] !== 1) return 0;

@@ -24,7 +24,8 @@ export function countingHolders(
 ): Policy {
   const { replication } = plan.cluster;
   const needed = policy.acknowledgedBy?.(replication, parametersOf(plan, policy.parameters) ?? {}) ?? 0;
-  // Skip plans in which replicas change or drop records. Nodes of other releases do not report their records either.
+  // Skip plans in which the membership changes, or nodes evict or reject records. Also skip plans that run other releases, whose
+  // nodes do not report their records.
   const isStored = plan.changes === undefined && !evicts(plan) && !refuses(plan);
   if (needed === 0 || !isStored || plan.releases !== undefined) return policy;
   const incarnations = incarnationsIn(plan, machine);
@@ -68,8 +69,8 @@ function holdersOf(
     .filter((record) => record.value === value)
     .toSorted((one, other) => compareVersions(one.version, other.version));
   if (oldest === undefined) return null;
-  // A later change may have a lower version, if a competing proposer repeated this write under a higher ballot. So check
-  // `changes` too.
+  // If a competing proposer repeated this write under a higher ballot, a record that came after the write may have a lower
+  // version. So also look for the write in each record's `changes` list.
   const write = lastChange(oldest);
   return records.filter(
     ({ version, changes = [] }) =>

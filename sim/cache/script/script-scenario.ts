@@ -33,7 +33,8 @@ export function scriptScenario(
   const own = ownScenario(options, deployment, base, registry);
   const { budget, thresholds = {} } = base ?? own;
   const { clockDriftPpm = budget.clockDriftPpm } = deployment;
-  // Remove the limits from the thresholds. They reach the nodes through `nodeOptionsOf`, like limits given in the `cache` option.
+  // Remove the cache's limits from the scenario's `thresholds`. The nodes already get them through `nodeOptionsOf`, like limits
+  // given in the `cache` option.
   const { limits } = settingsIn(base ?? own);
   const others = Object.entries(thresholds).filter(([name]) => !(name in limits));
   return {

@@ -27,7 +27,7 @@ export interface KeyContext {
   readonly ordersLoads: boolean;
   /** The value of each version, and when a client first received it. Empty if no compareAndSet needs versions. */
   readonly versions: ReadonlyMap<string, { readonly value: string; readonly seenUs: number }>;
-  /** Whether each value also serves as its own version until it is touched. */
+  /** Whether a value's text is also used as its version, until a `touch` changes the value's TTL. */
   readonly areValuesVersions: boolean;
   /** Returns the time of the key's first eviction at or after `us`, or `Infinity`. */
   evictionAfter(us: number): number;

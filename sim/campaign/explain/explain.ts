@@ -71,8 +71,8 @@ export interface ExplainOptions {
 
 const RUNS = 50;
 /**
- * Reruns per moment for Node.js programs, whose runs take about 100 times as long. Few suffice, since all moments use the same
- * seeds.
+ * How many reruns test each point in time when the system consists of Node.js programs, whose runs take about 100 times as long.
+ * A few suffice, because all points are tested with the same seeds.
  */
 const RUNS_OF_PROGRAMS = 8;
 const PROBES_OF_PROGRAMS = 3;

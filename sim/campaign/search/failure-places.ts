@@ -1,4 +1,7 @@
-/** Matches failures by place. A place is a policy, scenario and invariant, plus the failure's cause and route if it has them. */
+/**
+ * Decides whether two failures occur in the same place: the same policy, scenario and invariant, and also the same cause and HTTP
+ * route if the failures have them.
+ */
 import { IDENTIFIED_BY_MESSAGE, trialCauseOf } from "./finding-causes.ts";
 import { routeNames } from "./failure-extent.ts";
 import { damageIdentities, isKnownIn } from "./finding-groups.ts";
@@ -6,7 +9,7 @@ import type { Finding } from "./findings.ts";
 
 /** The wildcard route of a failure that lists no routes. It matches every route. */
 const ANY_ROUTE = "*";
-/** A placeholder route that is added to every failure, so that failures without routes can still be matched by scenario. */
+/** A placeholder route that is added to every failure, so that failures that list no HTTP routes can still be matched by scenario. */
 const SOME_ROUTE = "";
 
 /** Whether a finding's fingerprint identifies its cause. If not, it describes a counterexample, which changes with the seed. */

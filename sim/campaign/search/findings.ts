@@ -49,7 +49,7 @@ export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "is
   readonly violation: Violation | null;
   /** For services: the explanation and source line, if this finding is the example for its cause. */
   readonly diagnosis?: Diagnosis;
-  /** Why the failure is new or known, if it was compared with a base. */
+  /** Explains why the failure counts as new or as already known. Set only if the campaign was compared with a baseline. */
   readonly comparison?: string | undefined;
   /** The first event that differed when the run was repeated, if it is known. */
   readonly divergence: Divergence | null;
@@ -117,7 +117,7 @@ export function findingsOf(report: Pick<CampaignReport, "rows">, isExpected: IsE
   return [...untestedFindings(report.rows), ...report.rows.flatMap((row) => rowFindings(row, isExpected))];
 }
 
-/** The reasons why a row did not test its policy. Empty if it did. */
+/** Returns the reasons why the runs in this tally did not really test their policy. Empty if they did. */
 export function untestedReasons(tally: JobTally): readonly ProblemKind<string>[] {
   const idle = idleReasons(tally);
   return idle.length > 0 ? idle : missingEvidence(tally.evidence).map((each) => problemOf(each, tally));
@@ -140,8 +140,8 @@ export function idleReasons({
   tested,
 }: JobTally): readonly ProblemKind<string>[] {
   const count = [...untested, ...errors].reduce((sum, problem) => sum + problem.seedCount, 0);
-  // A long campaign inspects the requests of only some runs. If those show a problem that blocks all requests, assume that all
-  // runs had it.
+  // A long campaign inspects the requests of only some runs. If those runs show a problem that blocks all requests, report it as
+  // if every run had it.
   const reasons = count < seedCount ? untested.filter(({ name }) => isBlocked(name, tested)) : untested;
   return reasons.toSorted((a, b) => b.seedCount - a.seedCount);
 }
@@ -180,7 +180,8 @@ function idleFindings(rows: readonly CampaignRow[]): Finding[] {
   const tested = new Set(
     ran.filter(({ tally }) => idleReasons(tally).length === 0).map(({ policy }) => policy),
   );
-  // A scenario that happened to generate no writes must not hide that all writes failed in the other scenarios.
+  // Also check each policy across all its scenarios together. Otherwise a scenario that happened to generate no writes would hide
+  // that all writes failed in the others.
   for (const subject of tested) {
     const own = ran.filter((row) => row.policy === subject).map(({ tally }) => tally);
     const all = own.map((tally) => tally.tested).reduce(mergeTested);
@@ -225,7 +226,10 @@ function findingIn(
   };
 }
 
-/** Lists the findings of one row. @param scope "whole" if the row has all seeds, which bounds over all runs require */
+/**
+ * Lists the findings of one row of a campaign report.
+ * @param scope "whole" if the row includes all seeds. Only then are the bounds that apply to all runs together checked.
+ */
 export function rowFindings(
   row: CampaignRow,
   isExpected: IsExpected,
@@ -252,8 +256,8 @@ export function rowFindings(
 }
 
 /**
- * Returns the tally's run count and first seed. A tally does not store that seed, so use the lowest one that discovered a
- * transition.
+ * Returns the tally's run count and first seed. A tally does not store its first seed, so this uses the lowest seed in its
+ * coverage data.
  */
 function allRuns({ seedCount, behaviour }: JobTally): Pick<ProblemKind<unknown>, "seedCount" | "seed"> {
   const seeds = behaviour.transitions.map(([, seed]) => seed);

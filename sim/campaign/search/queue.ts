@@ -6,10 +6,10 @@ import type { Ledger } from "./ledger.ts";
 
 /** The batches that no worker has taken yet. */
 export interface Queue {
-  /** Takes the next batch. For a guided job, waits until the generation that it learns from has finished. */
+  /** Takes the next batch of seeds. If its job learns from earlier runs, first waits until those runs have finished. */
   take(): Promise<Batch | undefined>;
   putBack(batches: readonly Batch[]): void;
-  /** Call this when results have reached the ledger. */
+  /** Call this after new results have been recorded, because `take` may be waiting for them. */
   noteResults(): void;
   /** For a job that mutates earlier plans: which plans this batch's seeds may mutate. Undefined for other jobs. */
   generationsOf(batch: Batch): readonly Generation[] | undefined;
@@ -42,7 +42,10 @@ export function createQueue({ batches, jobs, seeds, ledger }: QueueOptions): Que
     news = new Promise<void>((resolve) => (wake = resolve));
   }
 
-  /** Takes the part of a batch that lies in the current generation. Returns null if that generation cannot start yet. */
+  /**
+   * A guided job runs its seeds in generations, each of which learns from the previous ones. Takes the part of the batch that
+   * lies in the current generation, or returns null if that generation cannot start yet.
+   */
   function takeOpen(batch: Batch): Batch | null {
     const guide = guides[batch.jobIndex];
     if (guide === null || guide === undefined) {

@@ -139,7 +139,10 @@ function recordValues({ variables, preparation, commands }: RecordedState): Valu
   };
 }
 
-/** The commands that recreate recorded state on GitLab, where a job is a single script. */
+/**
+ * Returns the shell commands that recreate the project's recorded service state on GitLab. A job there is a single script, so
+ * they change folders only in a subshell.
+ */
 function recordCommands({ folder, state }: ProjectSetup): string[] {
   if (state === undefined) return [];
   const commands = [...state.preparation, ...state.commands];

@@ -33,7 +33,7 @@ export interface ExperimentOptions {
   /** The root folder of the base commit's checkout, which must already be installed and built. */
   readonly base: string;
   readonly baseline: CampaignDocument | null;
-  /** The campaign's seed range, excluding seeds that `hunt` ran. */
+  /** The campaign's seed range, without the extra seeds that its open-ended search for failures (`hunt`) ran. */
   readonly seeds: SeedRange;
   readonly budgetMs: number;
 }
@@ -64,7 +64,8 @@ export async function runExperiment(
   const lent = [...new Set(document.rows.flatMap(({ system }) => system ?? []))]
     .filter((file) => isServiceFile(file) && !existsSync(resolve(found.folder, file)))
     .flatMap((file) => copyMachineFileToBase(file, cwd, found));
-  // If the base has neither a machine file nor cache-sim, run it with this checkout's cache-sim. One change usually adds both.
+  // If the base commit has neither the file that describes the service nor cache-sim, run it with this checkout's cache-sim. A
+  // single change usually adds both.
   const base = lent.length > 0 && found.bin === undefined ? ownSide(found.folder) : found;
   const session: Session = {
     ...options,
@@ -90,7 +91,8 @@ export async function runExperiment(
     await repeatCampaign(session, excused, COMMAND_MS_MIN);
     await replayFailingSeeds(session);
     await addSeeds(session);
-    // The remaining rows have no failures, but rerunning them reveals dropped guarantees, lost coverage and changed costs.
+    // Without a baseline report, also run the jobs that had no failures on the base commit. That reveals dropped guarantees, lost
+    // coverage and changed costs.
     if (baseline === null)
       await repeatCampaign(
         session,
@@ -138,7 +140,8 @@ async function repeatCampaign(
   );
   for (const [index, batch] of batches.entries()) {
     const [row] = batch;
-    // Divide the time among the remaining batches. For seeded runs, keep one more share for the later steps of the comparison.
+    // Divide the remaining time equally among the remaining batches. If the batch runs random seeds rather than pairs of
+    // requests, set aside one extra portion for the later steps of the comparison.
     const shares = batches.length - index + (floorMs > 0 && !isOfTrials(row) ? 1 : 0);
     const shareMs = (): number => Math.max(floorMs, session.leftMs() / shares);
     if (shareMs() < COMMAND_MS_MIN) continue;
@@ -222,7 +225,10 @@ function msPerSeed({ rows: all, timings }: CampaignDocument, rows: readonly Docu
   return Math.max(1, busyMs / Math.max(1, timings.workers));
 }
 
-/** Runs a batch in one checkout, and returns the rows that ran. Records an obstacle for each row that the command rejects. */
+/**
+ * Runs a batch of jobs in one checkout, and returns the report rows of those that ran. For each job that the command rejects,
+ * records the reason in `experiment.obstacles`.
+ */
 async function runBatch(
   session: Session,
   side: ComparedCheckout,
@@ -236,14 +242,16 @@ async function runBatch(
   const words = [
     ...batch.map(wordOf),
     ...jobFlags(batch[0], cwd),
-    // In trials, a seed is the index of a request pair. The base may have different pairs, so pass no seeds.
+    // In a scenario that tests pairs of requests, a seed is the index of a pair. The base commit may have different pairs, so
+    // pass it no seeds.
     ...(isOfTrials(batch[0]) ? [] : ["--seeds", `${seeds.first}..${seeds.last}`]),
     ...(document.campaign.isStrict ? ["--strict"] : []),
     ...(document.timings.workers === 1 ? ["--workers", "1"] : []),
   ];
   const report = await campaignIn(side, words, budgetMs);
   if (typeof report !== "string") return report.rows.filter(({ tally }) => tally.seedCount > 0);
-  // An older version may reject one scenario, and still run the others.
+  // The command failed. Find the scenarios that its error message names, because an older version may reject one scenario and
+  // still be able to run the others.
   const named = batch.filter(
     (row) => report.includes(`"${row.scenario}"`) || report.startsWith(resolve(cwd, wordOf(row))),
   );

@@ -1,4 +1,7 @@
-/** After a campaign on services, finds an explanation and a source line for each finding, within a fraction of the campaign's time. */
+/**
+ * After a campaign that tests services, finds an explanation and a source line for each finding. This work is limited to a
+ * fraction of the time that the campaign took.
+ */
 import { join } from "node:path";
 import { shownWarnings } from "../../campaign/report/campaign/check-warnings.ts";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
@@ -30,8 +33,8 @@ const FAILURES_MAX = 10;
 /** This many warnings are diagnosed even if the time for diagnosis has run out. */
 const WARNINGS_MIN = 3;
 /**
- * The costs of diagnosis, in plain runs: one to start shrinking, three to track source lines, and four for shrinking to be
- * worthwhile.
+ * Time estimates, as multiples of one ordinary run: to start shrinking (`first`), to track source lines (`story`), and the least
+ * that makes shrinking worthwhile (`worthShrinking`).
  */
 const RUNS = { first: 1, story: 3, worthShrinking: 4 };
 /** Extra time before a diagnosis is aborted. A limit is needed because a shrunk plan may loop forever. */
@@ -48,7 +51,7 @@ interface Symptom extends Pick<Finding, "scenario" | "policy" | "seed" | "name" 
   } | null;
 }
 
-/** The names of the requests in all trials that showed a finding. */
+/** Returns the names of the requests that were part of any test run that showed one of the findings. */
 function affectedRequests(findings: readonly Finding[], plans: FindingPlans): string[] {
   const names = findings.flatMap(({ scenario, policy, routes = [] }) =>
     routes.flatMap(({ seed }) => {
@@ -62,8 +65,9 @@ function affectedRequests(findings: readonly Finding[], plans: FindingPlans): st
 }
 
 /**
- * Explains the findings of a campaign on services. Findings from trials already have an explanation. Other failures and the first
- * warnings get one unless the time budget ends. Any time left goes to shrinking and further warnings.
+ * Explains the findings of a campaign that tests services. Findings from the systematic tests of requests (trials) already have
+ * an explanation. Other failures and the first warnings get one unless the time budget ends. Any time left goes to shrinking and
+ * further warnings.
  */
 export async function diagnoseFindings(
   { process, takeOver }: CliContext,
@@ -128,7 +132,7 @@ class Diagnoser {
   readonly problems = new Set<string>();
   private readonly options: DiagnoserOptions;
   private readonly store: PlanStore;
-  /** When the time for shrinking and for further warnings ends. */
+  /** The deadline for optional work: shrinking plans, and diagnosing more than `WARNINGS_MIN` warnings. */
   private readonly endMs: number;
 
   constructor(options: DiagnoserOptions) {
@@ -213,8 +217,8 @@ class Diagnoser {
   }
 
   /**
-   * Returns the time limit for diagnosing one finding. The first few failures and warnings have none. Further warnings get the
-   * remaining time, and further failures are not diagnosed.
+   * Returns the time limit for diagnosing one finding. The first few failures and warnings have no limit. Further warnings get
+   * the remaining time, and further failures get 0, so they are not diagnosed.
    */
   private timeLimitMsOf(symptom: Symptom): number {
     const { failures, warnings } = this.options;

@@ -1,4 +1,7 @@
-/** Implements `init service`, which writes or extends the machine file, tests it, and asks the user for anything missing. */
+/**
+ * Implements `init service`, which writes or extends the file that tells the simulator how to run the user's service. It then
+ * tests that file, and asks the user for anything missing.
+ */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { cache } from "../library/cache-machine.ts";
@@ -118,7 +121,7 @@ async function initService(
 
 /**
  * Merges the user's new answer with the earlier ones, because an account and a header may only work together. Drops the answers
- * that have already been written into the machine file.
+ * that have already been written into the generated file that describes the service.
  */
 function withAnswer(earlier: Answers, given: Answers, hasFile: boolean): Answers {
   const used = hasFile ? { build: undefined, curl: undefined, from: undefined, setup: undefined } : {};
@@ -167,7 +170,8 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
   const isBlocked = verdict.status === "blocked";
   const needs = isBlocked ? [] : await needsOfNewCheckout(path, isAllowed ? text : (before ?? ""), proof);
   status.clear();
-  // Record how many writes work. Add that count to an existing file only if the file is being changed anyway.
+  // Record in the service's definition file how many write requests work. Add that count to an existing file only if the file is
+  // being changed anyway.
   const notesWrites =
     isAllowed &&
     !isBlocked &&
@@ -197,7 +201,8 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
         : commandLine(["npx", "cache-sim", "run", "--system", path, "--time-budget", "2m"]),
   };
   print(trialLines(result));
-  // For compatibility, `init service FILE` exits with 0 whenever it writes a new machine file.
+  // For compatibility, `init service FILE` exits with 0 whenever it creates a new definition file for the service, even if the
+  // service cannot be tested yet.
   const isOk = !isBlocked || (program !== undefined && before === undefined);
   return {
     result,
@@ -262,7 +267,10 @@ async function write(
   if (before === undefined) writeNew(context, relative(context.process.cwd(), path), text);
 }
 
-/** Records the counts of working and searched writes in the machine file. Returns the changes, unless the file is new. */
+/**
+ * Records in the service's definition file how many write requests work, and how many the search tests. Returns the changes made,
+ * unless the file is new.
+ */
 async function noteGuards(
   { root, context }: Conversation,
   { file, before, text }: Proposal,
@@ -283,7 +291,7 @@ async function noteGuards(
   return before === undefined || noted.text === text ? [] : noted.changes;
 }
 
-/** The `init` command line that selects the same machine file again. */
+/** Returns the `init` command line that continues the setup of the same service. */
 function commandOf({ flags, program }: Conversation, answers: Answers, path = flags.system): string {
   const words = [
     ...(program === undefined ? [] : ["service", program]),

@@ -1,6 +1,6 @@
 /**
- * Prepares a system of services in a worker, which keeps the compiled code for the search that follows. The main thread reads the
- * results from the disk cache, so it never has to load the programs.
+ * Prepares the services under test in a worker thread, which keeps their compiled code for the search that follows. The main
+ * thread reads the results from the disk cache, so it never has to load the programs.
  */
 import { SubjectFileError } from "../../engine/contract/subject-file.ts";
 import type { TrialScenario } from "../../campaign/trials/trials.ts";
@@ -25,7 +25,7 @@ export type PrepareTask = { readonly kind: "prepare" } & (
       readonly scenarios: readonly TrialScenario[];
       /** The wall-clock time limit for trying out the service's requests. */
       readonly limitMs: number;
-      /** Whether some requests may be left untried to finish in time. */
+      /** Whether some of the service's requests may be skipped in order to finish within `limitMs`. */
       readonly mayCut?: boolean;
       readonly tracksCode?: boolean;
     }
@@ -40,7 +40,7 @@ export interface Prepared {
   readonly firstStart?: (FirstStart & { readonly disturbedEvery: number }) | null;
   readonly firstStartError?: string | undefined;
   readonly isCut?: boolean;
-  /** The request pairs that `--changed` skips, for each trial scenario. */
+  /** For each scenario that tests pairs of requests, the pairs that `--changed` skips. */
   readonly unchanged?: ReadonlyMap<TrialScenario, Unchanged>;
 }
 

@@ -1,4 +1,4 @@
-/** Saves the plans of findings, along with their HTML pages and shrunk plans. Used by campaigns, corpora and hunts. */
+/** Saves the plans of findings, along with their HTML pages and shrunk plans. All commands that search for failures use this. */
 import { join } from "node:path";
 import { findingCommand } from "../../campaign/report/campaign/cases.ts";
 import { renderFailures } from "../../campaign/report/campaign/findings.ts";
@@ -57,7 +57,7 @@ export function findingPlans(
       try {
         return job === undefined ? null : planOf(registry, job, finding.seed, finding.violation?.suspect);
       } catch {
-        // Failing to generate the plan is why the run failed, and the finding already reports that.
+        // Ignore the error. It is the same error that made the run fail, and the finding already reports it.
         return null;
       }
     },
@@ -148,12 +148,15 @@ export interface CauseOptions {
   readonly done: Set<string>;
 }
 
-/** A hunt shrinks at most this many plans per round, because no seeds run meanwhile. The rest wait for later rounds. */
+/**
+ * A long search (`hunt`) shrinks at most this many plans per round, because it runs no new seeds while it shrinks. The other
+ * plans wait for later rounds.
+ */
 const SHRUNK_AT_ONCE = 3;
 
 /**
- * Saves a plan, an HTML page and a shrunk plan for each distinct failure of a hunt, and prints the new failures. Existing files
- * are kept, so an interrupted hunt continues where it stopped.
+ * Saves a plan, an HTML page and a shrunk plan for each distinct failure of a long search (`hunt`), and prints the new failures.
+ * Existing files are kept, so an interrupted search continues where it stopped.
  */
 export async function keepCauses(
   { process: { stdout, stderr, env } }: CliContext,

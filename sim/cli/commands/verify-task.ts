@@ -23,7 +23,7 @@ export interface VerifyTask {
 
 export interface Verified {
   readonly verification: Verification;
-  /** The explanation of the failure, or null unless the finding still fails. */
+  /** The explanation of the failure if it still occurs, and otherwise null. */
   readonly story: FindingStory | null;
 }
 

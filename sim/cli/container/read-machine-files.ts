@@ -1,4 +1,7 @@
-/** Finds the backends and programs of machine files by parsing them, since the host may be unable to run them. */
+/**
+ * Finds the backends and programs that a user's system definitions (machine files) refer to. It parses the files instead of
+ * importing them, because the host may be unable to run them.
+ */
 import { dirname, resolve } from "node:path";
 import { parseSync } from "rolldown/utils";
 import { readUserText, UnreadableError } from "../../engine/files/env-file.ts";
@@ -8,7 +11,7 @@ import { asUsageError, UsageError } from "../usage-error.ts";
 
 export interface MachineFiles {
   readonly backends: Set<BackendName>;
-  /** The folders of the machine files, and of the programs that they reference with a literal path. */
+  /** The folders of the parsed files, and of the programs that they reference with a literal path. */
   readonly folders: Set<string>;
 }
 
@@ -24,7 +27,10 @@ interface Node {
   readonly arguments?: readonly Node[];
 }
 
-/** Parses the machine files at these absolute paths, following their relative imports. @throws UsageError if one is unreadable */
+/**
+ * Parses the system definitions at these absolute paths, following their relative imports.
+ * @throws UsageError if one is unreadable
+ */
 export function readMachineFiles(files: readonly string[]): MachineFiles {
   const found: MachineFiles = { backends: new Set(), folders: new Set() };
   for (const file of files) {

@@ -35,7 +35,10 @@ export interface Alternative<T = Judged> {
   readonly because: string;
   /** The name and command-line flag of the default interpretation, then those of the alternative. */
   readonly ways: readonly [Way, Way];
-  /** If true, the alternative is only mentioned in a note, and only if the default interpretation finds a violation. */
+  /**
+   * If true, this interpretation never affects the verdict. It is only mentioned in a note when the default interpretation finds
+   * a violation.
+   */
   readonly isUnlikely?: boolean;
   /** @throws HistoryProblem if the history is invalid under this interpretation */
   judge(): T;

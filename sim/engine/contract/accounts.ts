@@ -16,7 +16,7 @@ export interface Tally {
   readonly entries?: readonly string[];
   /** The client operations whose number must equal `count`. */
   readonly answers?: {
-    /** An operation of one of these kinds that received no response may or may not be counted. */
+    /** The kinds of operation to count. An operation that received no response may or may not be included in `count`. */
     readonly kinds: readonly OperationKind[];
     /** Whether a completed operation must be counted, or `perhaps` if its response does not show that. */
     readonly counts: (answered: Operation) => boolean | "perhaps";
@@ -56,7 +56,7 @@ export interface Accounts {
   note(machine: string, incarnation: number, note: SystemNote): void;
   /** Reads a machine's gauges, and updates their peaks. */
   look(machine: string, incarnation: number, node: Accountable, atUs: number): void;
-  /** Reads the counters of an incarnation that ends, or that is up when the run ends. */
+  /** Reads a machine's final counters, when its process ends or when the run ends while it is still up. */
   close(machine: string, incarnation: number, node: Accountable, atUs: number): void;
   /** Returns the account of each incarnation, in the order in which they were first seen. */
   incarnations(): readonly IncarnationAccount[];

@@ -1,10 +1,13 @@
-/** The evidence that a passing verdict needs. Every entry point sums the evidence of its runs, and then calls `missingEvidence`. */
+/**
+ * Defines what runs must have exercised before they count as a pass. Every entry point sums these counts over its runs, and then
+ * calls `missingEvidence`.
+ */
 import type { Evidence } from "./invariant.ts";
 import { compareTexts } from "../kernel/collections.ts";
 
 export interface GuaranteeEvidence extends Evidence {
   readonly name: string;
-  /** Set if a scenario, an option or a flag names the invariant. */
+  /** True if the user asked for this invariant by name, in a scenario, an option or a flag. */
   readonly isRequested?: true | undefined;
 }
 
@@ -17,7 +20,7 @@ export interface FaultEvidence {
    * omit this for the package's own scenarios.
    */
   readonly triggered?: Readonly<Record<string, number>> | undefined;
-  /** Set if the faults come from the user's own scenario. */
+  /** True if the faults come from a scenario that the user wrote, rather than from a built-in one. */
   readonly isRequested?: true | undefined;
 }
 
@@ -147,8 +150,8 @@ export interface MissingEvidence {
 }
 
 /**
- * Lists the reasons why runs still do not pass although nothing was violated. It is not a reason by itself that a guarantee
- * applied to no operation.
+ * Lists the reasons why runs do not pass even though nothing was violated, such as planned faults that never happened. A
+ * guarantee that applied to no operation is not enough on its own to fail them.
  */
 export function missingEvidence(evidence: RunEvidence | undefined): MissingEvidence[] {
   if (evidence === undefined) return [];

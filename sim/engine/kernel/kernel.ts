@@ -68,7 +68,7 @@ export interface Kernel {
    * @param caller the function whose call site the error reports
    */
   goOn(caller: (...args: never[]) => unknown): Promise<void>;
-  /** Runs code of the system with the tripwire set, also outside any event. */
+  /** Runs code of the system under test with the checks for nondeterminism switched on, even when no event is running. */
   inspect<T>(code: () => T): T;
   /** A hash of the time, machine (lane) and cause of all events so far. Identical runs have the same digest. */
   digest(): string;
@@ -146,7 +146,8 @@ class EventLoop extends EventQueue implements Kernel {
   }
 
   inspect<T>(code: () => T): T {
-    // Releasing the tripwire now would leave the following events unguarded.
+    // During a run, the checks for nondeterminism are already on. Switching them off in the `finally` below would leave later
+    // events unchecked.
     if (this.isRunning) return code();
     this.tripwire.engage();
     try {
@@ -181,7 +182,8 @@ class EventLoop extends EventQueue implements Kernel {
               end(resolve);
               return;
             }
-            // The run has already failed, and further events would add nothing to its error.
+            // Stop once `LEAKS_MAX` uses of nondeterministic APIs are recorded. The run has already failed, and further events
+            // would add nothing to its error.
             if (this.tripwire.leaks.length >= LEAKS_MAX) throw new NondeterminismError(this.tripwire.leaks);
             if (this.eventCount >= nextYield) {
               nextYield = this.eventCount + EVENTS_PER_YIELD;
@@ -213,7 +215,7 @@ class EventLoop extends EventQueue implements Kernel {
 
       this.isRunning = true;
       this.tripwire.engage();
-      // Work before the run may also have left promise jobs behind.
+      // Wait before the first event too, because work done before the run may have left promise jobs pending.
       this.quiescence.whenSettled(step);
     });
   }

@@ -28,7 +28,10 @@ const PROBE: AimedFault = {
   lastsMs: 50,
 };
 
-/** Returns the plan with the given faults plus the probe, so that its run records the steps of its programs. */
+/**
+ * Returns the plan with the given faults plus `PROBE`, a fault that never fires, so that the run records the steps of its
+ * programs.
+ */
 export function probing(plan: Plan, faults: readonly Fault[]): Plan {
   return lastingUntil({ ...plan, faults: [...faults, PROBE] }, plan.phases.healMs + LATER_STEPS_MS);
 }
@@ -47,7 +50,7 @@ export const withoutProbe = (plan: Plan): Plan => ({
 export function atSteps(plan: Plan, index: number, steps: readonly StepKind[]): Plan[] {
   const fault = plan.faults[index] as Fault;
   const fromUs = fault.startMs * 1000;
-  // Steps before the fault's time count as farther away, because they mostly belong to another request or to startup.
+  // Steps before the fault's start count as four times as far away, because they mostly belong to another request or to startup.
   const distanceOf = (atUs: number): number => (atUs >= fromUs ? atUs - fromUs : 4 * (fromUs - atUs));
   const moments = steps
     .filter(({ effects }) => fault.kind !== "aimed" || effects.includes(fault.effect))
@@ -68,8 +71,8 @@ export function atSteps(plan: Plan, index: number, steps: readonly StepKind[]): 
 }
 
 /**
- * For a plan that failed without faults, by a race: returns plans that each hold a request at one step, so the next can overtake
- * it.
+ * For a plan that failed through a race, without any fault: returns plans that each delay a request at one step, so that the next
+ * request can overtake it.
  */
 export function overlapping(plan: Plan, steps: readonly StepKind[]): Plan[] {
   const startMs = plan.operations.reduce((first, { atMs }) => Math.min(first, atMs), plan.phases.healMs);
@@ -97,8 +100,8 @@ export function shifted(plan: Plan, index: number): Plan[] {
   const { when, startMs } = fault;
   if (fault.kind === "term") return [];
   if (fault.kind === "aimed") {
-    // Slower code reaches the fault's step later, so extend the fault's wait and move everything after it. For programs,
-    // `atSteps` does this.
+    // Slower code reaches the awaited step later, so let the fault wait longer and delay everything after it. Plans that run
+    // Node.js programs get such variants from `atSteps` instead.
     const waiting = runsPrograms(plan) ? [] : WAITS_MS.map((ms) => cut(plan, fault.endMs, -ms));
     return waiting.filter((each) => isFair(plan, each));
   }

@@ -1,6 +1,7 @@
 /**
- * Variations of a saved plan. An edit that leaves a bug in still changes when timers fire and which random numbers are drawn. A
- * variation keeps the operations and faults in their order, and changes their pace and the random choices.
+ * Generates variations of a saved failing plan. A code change can make the plan pass without fixing the bug, because it alters
+ * when timers fire and which random numbers are drawn. A variation keeps the order of the operations and faults, but changes
+ * their timing and the random choices.
  */
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { without } from "../kernel/collections.ts";
@@ -13,7 +14,10 @@ import { wholeMicros } from "../world/quantities/quantity-text.ts";
 
 /** The relative amounts by which successive variations may change the pace of the plan. Most are small. */
 const SPREADS = [0, 0.2, 0.1, 0.5, 0.05, 0.2, 2];
-/** The maximum time added to a pause, at a spread of 1. Scaling alone would hardly change a pause of 1 ms. */
+/**
+ * The most time that a variation adds to a gap between two events, when its entry in `SPREADS` is 1. Scaling alone would hardly
+ * change a gap of 1 ms.
+ */
 const PAUSE_MS = 60;
 
 /** @param number counts from 1. The same number always gives the same variation */
@@ -31,7 +35,10 @@ export function variationOf(plan: Plan, number: number): Plan {
   return { ...without(timed, "otherChoices"), seed };
 }
 
-/** Shifts the ordinals in the identities of the plan's choices, as happens when changed code sends or draws one more time. */
+/**
+ * Each random choice that a plan records has a name that ends in a sequence number. This shifts those numbers, to imitate changed
+ * code that sends one more message or draws one more random number.
+ */
 function withChoicesMoved(plan: Plan, draw: Draw): Plan {
   const common = draw.pick("offsets", [
     [1],
@@ -46,14 +53,18 @@ function withChoicesMoved(plan: Plan, draw: Draw): Plan {
   const choices = Object.entries(plan.choices ?? {}).flatMap(([identity, quantile]) => {
     const place = identity.replace(/\d+$/, "");
     const ordinal = Number(identity.slice(place.length));
-    // Later choices may shift further, because more new choices can have been inserted before them.
+    // Allow a larger shift for choices with higher sequence numbers, because changed code could have inserted more new choices
+    // before them.
     const offsets = common ?? [Math.floor(draw.uniform(place) * (2 + ordinal / 2))];
     return offsets.map((offset) => [`${place}${Math.max(0, ordinal + offset)}`, quantile] as const);
   });
   return { ...plan, choices: Object.fromEntries(choices) };
 }
 
-/** Makes the machines draw their random numbers from the seed, while the network keeps the plan's choices. */
+/**
+ * Makes the machines derive their random numbers from the seed instead of replaying the recorded ones. The network still replays
+ * the choices that the plan records.
+ */
 function withOtherRandomNumbers(plan: Plan): Plan {
   const choices = Object.entries(plan.choices ?? {}).filter(([identity]) => !identity.startsWith("random/"));
   return {
@@ -64,23 +75,26 @@ function withOtherRandomNumbers(plan: Plan): Plan {
 }
 
 /**
- * Sometimes isolates the leader again. Shrinking removes that partition if the leader changed anyway, but with other timeouts it
- * may not.
+ * Sometimes adds a partition that isolates the leader, to force an election. Shrinking removes that partition if the leader
+ * changed without it, but with different timeouts the leader might not change.
  */
 function withForcedElection(term: TermFault, draw: Draw): TermFault {
   return term.cut === undefined && draw.uniform("cuts") < 0.3 ? { ...term, cut: "leader" } : term;
 }
 
 /**
- * Sometimes lets a term wait for more responses. A fix can reorder them, so that the term would end before the operations that
- * matter.
+ * Sometimes makes a `term` fault wait for more responses before it ends. A code change can reorder the responses, so that the
+ * fault would otherwise end before the operations that expose the bug.
  */
 function withMoreResponses(term: TermFault, draw: Draw): TermFault {
   if (term.responses === undefined || draw.uniform("keeps responses") < 0.7) return term;
   return { ...term, responses: Math.min(MESSAGES_MAX, term.responses + draw.int("responses", 1, 3)) };
 }
 
-/** Varies a term's message count and lingering time, because changed code may need more of either to reach the same state. */
+/**
+ * Varies the `messages` and `lingerMs` fields of a `term` fault, because changed code may need more messages or more time to
+ * reach the same state.
+ */
 function variedTerm(term: TermFault, draw: Draw): TermFault {
   const { messages } = term;
   const lingerMs = term.lingerMs + draw.pick("linger", [0, 0, 1, 10]);
@@ -113,8 +127,8 @@ function atOtherPace(plan: Plan, spread: number, draw: Draw): Plan {
   }
   function moveOperation(operation: PlanOperation): PlanOperation {
     const moved = { ...without(operation, "after"), atMs: move(operation.atMs) };
-    // Sometimes drop the think time. A `term` fault skips an operation if the term moves on while the client is still waiting to
-    // send it.
+    // Sometimes remove the client's delay before the operation (`afterMs`). An operation that belongs to a `term` fault is
+    // skipped if the term reaches its next stage during that delay.
     return moved.during !== undefined && draw.uniform(moved.id) < 0.3 ? without(moved, "afterMs") : moved;
   }
   function moveFault(fault: Fault, index: number): Fault {

@@ -15,7 +15,10 @@ import { buildSimulation } from "./simulation.ts";
 const SPARE = "earlier-spare";
 const CLIENT = "earlier";
 const KEYS_MAX = 4;
-/** The time limit for the earlier cluster's run. Its wall clock starts this long before that of the real run. */
+/**
+ * The time limit for the preliminary run that produces the foreign disks. Its wall clock starts this long before that of the main
+ * run.
+ */
 const LIMIT_MS = 60_000;
 
 export interface ForeignDisk {
@@ -47,7 +50,10 @@ async function runEarlierCluster(plan: Plan, system: System, resizes: number): P
     );
   }
 
-  /** Writes a key. The value contains the operation's id, so it differs from every value written in the real run. */
+  /**
+   * Writes a key in the preliminary run. The value contains the operation's id, so it differs from every value written in the
+   * main run.
+   */
   async function write(key: string, id: string): Promise<void> {
     const [operation] = system.workload.progress?.(plan, id, createDraw(plan.seed).at(id)) ?? [];
     if (operation === undefined) return;
@@ -72,8 +78,8 @@ async function runEarlierCluster(plan: Plan, system: System, resizes: number): P
 }
 
 /**
- * The earlier cluster's plan: the same machines and settings, on a perfect network. The spares join too, so that they also leave
- * disks.
+ * Returns the plan of the preliminary run that produces the foreign disks: the same machines and settings, on a perfect network.
+ * Spare machines join that cluster too, so that they also leave disks behind.
  */
 function earlierPlan(plan: Plan, resizes: number): Plan {
   const { format, version, scenario, system, policy, timing, thresholds, releases } = plan;

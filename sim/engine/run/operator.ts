@@ -145,7 +145,8 @@ function makeChange(
     if (kernel.isTracing) kernel.trace("operator.call", machine, change);
     const latestEpoch = Math.max(...up.map((other) => machines.node(other)?.members?.()?.epoch ?? 0));
     function answered(problem: string | null): void {
-      // Ignore a success from a machine with an outdated membership, which may wrongly have found nothing to do.
+      // Ignore a reported success if the machine's member list is outdated, because it may wrongly believe that the change was
+      // already made.
       const isBehind = problem === null && (node?.members?.()?.epoch ?? latestEpoch) < latestEpoch;
       over(problem === null && !isBehind, isBehind ? "it has missed a change" : problem);
     }

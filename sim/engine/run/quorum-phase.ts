@@ -16,8 +16,8 @@ import type { Simulation } from "./simulation.ts";
 export interface QuorumPhase {
   readonly quorum: readonly string[];
   /**
-   * The fault that stayed active, with its actual times. Null if the policy needs all machines, or no fault of the plan can be
-   * prolonged.
+   * The fault that was kept active while the quorum was tested, with its actual start and end. Null if the policy needs all
+   * machines, or no fault of the plan can be prolonged.
    */
   readonly kept: Fault | null;
 }
@@ -45,7 +45,8 @@ export async function runQuorumPhase(
       return !hasOutages || serve(membersNow(), []);
     }
     const hasRecovered = (machine: string): boolean => nodes.get(machine)?.hasRecovered?.() === true;
-    // With discovery, machines are stopped without telling the cluster, so also wait until it has noticed and removed them.
+    // When members are found by discovery, machines are stopped without telling the cluster. So also wait until the cluster has
+    // noticed and removed them.
     const hasFoundOut = (): boolean =>
       !movesMachines(plan) ||
       (latestMembers(views())?.members ?? []).every((id) => membersNow().includes(id));

@@ -38,7 +38,7 @@ export function compareRecordings(first: WindowRecording, second: WindowRecordin
     (a, b) => canonicalLine(a) === canonicalLine(b),
   );
   if (offset < 0) return block < 0 ? { kind: "nowhere" } : near;
-  // The window has no gaps, so a missing event means that the run had ended.
+  // A recording has no gaps, so if it has no event at this offset, its run had already ended.
   const at = ({ events: { [offset]: event } }: WindowRecording) =>
     event === undefined ? null : plain(event);
   return {
@@ -71,12 +71,11 @@ function plain(event: TraceEvent): TraceEvent {
 }
 
 /**
- * Compares runs of one plan in pairs, until two of them differ. The result always comes from two runs that
- * really happened, and never from different pairs.
- *
- * @param first a recorded run, from its first event on
- * @param record makes another run
- * @param second another recorded run
+ * Reruns a plan and compares the runs in pairs, to find the first event at which two of them differ. Both events in the result
+ * come from the same pair of runs.
+ * @param first a recording of one run, starting at its first event
+ * @param record runs the plan again into the given recording
+ * @param second a recording of another run, if there already is one
  * @returns null if all further runs were equal to the first
  */
 export async function findDivergence(

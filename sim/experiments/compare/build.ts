@@ -5,7 +5,10 @@ import type { Release } from "../../engine/contract/release.ts";
 /** The release name that both builds get in a comparison, so that their plans are as similar as possible. */
 const COMPARED = "compared";
 
-/** Adapts a plan to a build. A folder is used as a release of the system. A file replaces the user's own system, service or policy. */
+/**
+ * Adapts a plan so that it tests the given build. If the build is a folder, the cluster runs it as a release. If it is a single
+ * file, it replaces the user's own system, service or policy.
+ */
 export function planWith(plan: Plan, build: Release): Plan {
   const { cluster, system, policy } = plan;
   const { path } = build;
@@ -19,7 +22,10 @@ export function planWith(plan: Plan, build: Release): Plan {
   };
 }
 
-/** The subject name in another build's file. It keeps the plan's variant, unless the path names its own. */
+/**
+ * Returns the name under which to test the same system in the build at `path`. The variant suffix of `subject` is kept, unless
+ * `path` has its own.
+ */
 export function subjectIn(path: string, subject: string): string {
   return systemFileOf(path) === path ? path + subject.slice(systemFileOf(subject).length) : path;
 }

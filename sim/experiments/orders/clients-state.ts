@@ -14,7 +14,7 @@ import type { MachineInput, Transition } from "./transitions.ts";
 export interface ClientsState extends StateFingerprint {
   /** The response to each call, by index. It is null before the call is made, and empty while the call is in progress. */
   readonly answers: readonly (string | null)[];
-  /** A bit for each pair of operations of which the first had ended when the second was called. */
+  /** A bit set with one bit for each ordered pair of operations. The bit is set if the first had ended when the second was called. */
   readonly precedence: number;
   readonly calls: readonly ScopedCall[];
   readonly next: Map<MachineInput | Transition, ClientsState>;

@@ -8,8 +8,8 @@ import type { MessageTap } from "./carry.ts";
 import type { FromInside } from "./link.ts";
 
 /**
- * Creates taps that report a machine's protocol messages. Returns undefined if no fault or membership change waits for one.
- *
+ * Creates listeners that report the protocol messages that a machine sends and receives. Returns undefined if no fault or
+ * membership change waits for such a message.
  * @param stepped called when the machine has sent or received a message
  */
 export function messageTapsOf(
@@ -31,7 +31,10 @@ export function messageTapsOf(
   return () => ({ sent: reader("sends"), received: reader("receives") });
 }
 
-/** Replays a program's hook point or journal entry in the simulator, which may crash the machine. */
+/**
+ * Passes a journal entry, probe or crash point that a real program reported on to the simulator. A crash point may crash the
+ * machine.
+ */
 export function follow({ journal, hooks }: Pick<MachineEnv, "journal" | "hooks">, message: FromInside): void {
   try {
     if (message.kind === "note") journal(message.note);

@@ -15,7 +15,7 @@ interface Quantity {
   readonly name: string;
   /** Matches the names of the measures that depend on the quantity. */
   readonly measures: RegExp;
-  /** Whether `part` counts events. */
+  /** Whether `part` returns a number of events, such as misses or queries, rather than a measured amount. */
   readonly isCount: boolean;
   readonly part: (interval: Interval) => number;
   readonly whole: (interval: Interval) => number;

@@ -21,7 +21,10 @@ export interface StudyRow {
   readonly estimates: readonly Estimate[];
   /** The difference to the baseline, one for each measure. Zeros for the baseline itself. */
   readonly differences: readonly Estimate[];
-  /** The availability over a year of this condition and its incidents, by measure. Set only in a study with frequencies. */
+  /**
+   * The estimated yearly availability, by measure, for this condition together with its incidents. Set only if the study says how
+   * often the incidents occur.
+   */
   readonly yearly?: Readonly<Record<string, Estimate>>;
   readonly broken: readonly BrokenTally[];
   /** How much each guarantee was exercised. Older reports lack this field. */
@@ -41,7 +44,7 @@ export interface StudyRow {
   readonly overBudgetCount?: number;
   /** The number of runs that lack a fault which the study asks for, by reason. Left out if there are none. */
   readonly droppedFaults?: readonly { readonly reason: string; readonly runCount: number }[];
-  /** The quantities that still changed before the first fault. Left out if there are none. */
+  /** The measured quantities that had not reached a steady state before the first fault. Left out if there are none. */
   readonly drifts?: readonly Drift[];
   readonly curves: Curves;
   /** The time that `curves` cover. Older reports lack it. */
@@ -63,7 +66,7 @@ export interface StudyRow {
 export interface RanAs {
   readonly policy: string;
   readonly setting: string;
-  /** The argument of `--under`. */
+  /** The value of `--under`, which selects the condition that the runs were made under. */
   readonly under: string;
 }
 
@@ -74,7 +77,10 @@ export interface BrokenTally {
   readonly firstSeed: number;
 }
 
-/** Why a candidate would fail a campaign with the same runs, as a phrase that follows its name. Null if it would pass. */
+/**
+ * Explains why a policy would fail a campaign with the study's runs, in a phrase to print after the policy's name. Null if it
+ * would pass.
+ */
 export function failureOf(all: readonly StudyRow[], candidate: string): string | null {
   const rows = all.filter(({ policy }) => policy === candidate);
   for (const { broken, condition } of rows) {

@@ -37,7 +37,7 @@ export function allowsNoException({ measure, operator, limit }: Bound): boolean 
 export function seedsToDecide({ measure, limit }: Bound, estimate: Estimate, seeds: number): number | null {
   const { value, low, high, isOpen, model } = withFailures(estimate);
   if (value === null || isOpen === true || estimate.shortRun !== undefined) return null;
-  // More seeds do not reduce the error of a calibration.
+  // Require the value to clear the limit by the calibration's error as well, because more seeds do not reduce that error.
   const factor = 1 + (model?.valueError ?? 0);
   const [gap, margin] =
     value < limit ? [limit / factor - value, high - value] : [value - limit * factor, value - low];

@@ -16,7 +16,10 @@ import {
 
 export type FailureKind = CacheErrorCode | "unexpected";
 
-/** The counters that nearly every operation updates. They are merged into the state lazily, because each change copies the state. */
+/**
+ * The counters that nearly every operation updates. They are merged into the node's immutable state only when it is read, because
+ * each update of that state copies it.
+ */
 export class FrequentCounts {
   hits = 0;
   misses = 0;

@@ -12,7 +12,10 @@ import { readPem } from "../tls.ts";
 import { UsageError } from "../usage-error.ts";
 
 export interface NodeConnection {
-  /** @throws ReplyError, UsageError, or an Error if the connection is lost */
+  /**
+   * Sends a command and returns its reply.
+   * @throws ReplyError or UsageError if the command fails, or a plain Error if the connection is lost
+   */
   send(...words: readonly string[]): Promise<string>;
   close(): void;
 }

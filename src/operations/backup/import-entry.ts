@@ -59,7 +59,7 @@ export async function importEntry(
   const { key, namespace, generation = "", value, untilMs, staleMs = 0 } = entry;
   const leftMs = untilMs - node.clock.now().wallMs;
   if (leftMs <= 0) return "expired";
-  // The exporting cluster may have had other limits.
+  // Validate the key and the value's size, because the exporting cluster may have had higher limits.
   requireKey(key, limits);
   requireSize(value, limits);
   const group = namespace === undefined ? NO_GROUP : await generationOf(generationKeyOf(namespace));

@@ -70,7 +70,10 @@ export function answerListings(node: OperationHost, generations: Generations, de
     };
   }
 
-  /** Counts the local keys for a request from an earlier release, grouped by the replicas that precede this node. O(records). */
+  /**
+   * Counts the local keys for a peer that runs an earlier release. Keys are grouped by which of the requested nodes come before
+   * this one in their replica list. Takes O(records).
+   */
   async function countByReplicas(held: HeldKeys, question: Question) {
     const nodes = namesIn(question["nodes"]);
     const counts = new Map<string, readonly [before: readonly string[], count: number]>();

@@ -5,12 +5,12 @@ import { isLarge } from "../transaction.ts";
 import type { Log } from "./log.ts";
 import { type GroupKit, Round } from "./round.ts";
 
-/** By key, the newest record among the followers of a quorum. */
+/** Maps each key to the newest record that the followers in a quorum hold for it. */
 export type QuorumRecords = ReadonlyMap<string, CacheRecord | null>;
 
 interface PendingRead {
   readonly round: Round;
-  /** When the oldest of the waiting commands began to read. */
+  /** The time at which the oldest command that waits for this read requested it. */
   sinceMs: number;
   readonly callbacks: ((newest: CacheRecord | null) => void)[];
 }
@@ -30,8 +30,9 @@ export class QuorumReads {
   }
 
   /**
-   * Each key takes a round of its own, and thousands at once would keep the recovery from finishing. So a large transaction reads its
-   * keys in steps, and only until the recovery is complete.
+   * Reads keys from a quorum. Each key needs its own round of messages, and thousands at once would keep the new leader from
+   * finishing its log recovery. A large set of keys is therefore read in batches, and reading stops once the recovery is
+   * complete.
    */
   read(keys: readonly string[], done: (records: QuorumRecords) => void): void {
     const records = new Map<string, CacheRecord | null>();

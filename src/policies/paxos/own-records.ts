@@ -11,7 +11,10 @@ import { nextBallot } from "./promises.ts";
  */
 export interface OwnRecords {
   put(record: CacheRecord): void;
-  /** Removes and returns the next ballot and its base record. Null if there is none, or a higher ballot is known. */
+  /**
+   * Removes the key's remembered record, and returns it with the ballot to use for the next change. Returns null if no record is
+   * remembered, or a higher ballot is known.
+   */
   take(key: string): Next | null;
   clear(): void;
 }
@@ -19,7 +22,10 @@ export interface OwnRecords {
 export interface Next {
   readonly ballot: Version;
   readonly record: CacheRecord;
-  /** Always false, because no majority has confirmed that the record is still the newest. */
+  /**
+   * Whether `record` is known to be the key's current value. It is always false here, because no majority has confirmed that no
+   * newer record exists.
+   */
   readonly isDecided: boolean;
 }
 
@@ -27,6 +33,7 @@ export interface Next {
 const STEP_BACK_MS = 10;
 
 /**
+ * Creates the store in which a proposer remembers its latest record of each key, to save a round trip on the next change.
  * @param lowest returns a counter below which ballots are rejected, as far as this node knows
  * @param held returns the record in this node's store
  */

@@ -4,7 +4,7 @@ import { createOwnRecords } from "./own-records.ts";
 import { createPromises } from "./promises.ts";
 import { createProposer } from "./proposer.ts";
 
-/** The components of the policy. As with `NodeParts`, the bug bank replaces one at a time. */
+/** The components of the Paxos policy. Tests replace one at a time with a deliberately buggy version, as they do with `NodeParts`. */
 export interface PaxosParts {
   readonly createPromises: typeof createPromises;
   readonly createAcceptor: typeof createAcceptor;

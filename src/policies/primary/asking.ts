@@ -54,8 +54,8 @@ export function createAsking(kit: PolicyKit): AskPrimary {
     operation.context.defer(() => void open.delete(number));
     /** The incarnation of each node, as known when the request was first sent to it. */
     const incarnationByNode = new Map<string, number>();
-    // Returns the incarnation to address. If this node's is 1, incarnations are counted from 1, so assume 1 for a peer that has
-    // not been seen yet.
+    // Returns the incarnation of `node` to which the request is addressed. If this node's own incarnation is 1, the cluster
+    // numbers incarnations from 1, so assume 1 for a peer that has not been seen yet.
     const incarnationOf = (node: string): number =>
       node === self || incarnation === 1 || incarnations.isMet(node)
         ? incarnations.latestOf(node)

@@ -1,5 +1,5 @@
 /**
- * Decides when a node that started with empty memory may vote.
+ * Decides when a node that started with empty memory may vote, that is, count towards quorums.
  *
  * The node cannot know whether it is new or has forgotten writes that it acknowledged. So at first it does not vote, and pulls
  * the records of all other members. Usually that lets it catch up (see `CatchUpWatch`). If it has not caught up although every
@@ -12,10 +12,10 @@
  *   meanwhile, because those keys had no voting majority.
  *
  * A silent member may be partitioned and still have data. But if all other members are empty, and the silent ones are too few for
- * a quorum, that data is unusable. After a while their incarnations are declared over. When they return, they discard everything.
+ * a quorum, that data is unusable. After a while the silent members are declared dead. When they return, they discard everything.
  *
- * Responses can be outdated: the first member may start voting while the second responds. So a final roll call must find the same
- * incarnations in the same state, which proves that all responses were true at one moment.
+ * Responses can be outdated: the first member may start voting while the second responds. So all members are asked once more, and
+ * must report the same incarnations in the same state, which proves that all responses were true at one moment.
  */
 import type { Clock } from "@phyxius/clock";
 import type { Hooks } from "../../base/hooks.ts";
@@ -31,7 +31,7 @@ import { createSilence, type Silence } from "./silence.ts";
 export interface Arrival {
   /** Pulls from the members that have not responded. Safe to call at any time; does nothing once the node has caught up. */
   ask(): void;
-  /** Restarts the procedure for a new incarnation of this node. */
+  /** Restarts the process of contacting the members and catching up, because this node has begun a new incarnation. */
   startOver(): void;
   stop(): void;
 }
@@ -44,17 +44,17 @@ export interface ArrivalOptions {
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;
   readonly hooks: Hooks;
-  /** If false, the node can gain its vote only by catching up. */
+  /** If false, the node may start voting only after it has caught up from its peers, and never by giving up on lost data. */
   readonly isPossible: boolean;
   /** The number of nodes, including this one, that must be up to serve any request. */
   readonly quorum: number;
-  /** The largest number of silent members that the rest may go on without. */
+  /** The most unresponsive members that may be declared dead so that the others can continue without them. */
   readonly silentMax: number;
   readonly silenceMs: number;
   readonly retryMs: number;
   /**
-   * How long to wait before giving up on lost data. `blank` applies if the node may vote on no key, and `partial` if it may vote
-   * on some.
+   * How long to wait before giving up on lost data. `blank` applies while the node cannot yet act as a replica for any key, and
+   * `partial` while it can for some keys.
    */
   readonly patienceMs: { readonly blank: number; readonly partial: number };
   /**
@@ -62,11 +62,11 @@ export interface ArrivalOptions {
    * @param isAgain whether to resend the request of a pull in progress
    */
   readonly pull: (peer: string, isAgain: boolean) => void;
-  /** Deletes, with newer tombstones, the remaining records of the keys on which this node may not vote. */
+  /** Deletes the surviving records of the keys on which this node could not catch up, by writing newer tombstones over them. */
   readonly bury: () => void;
   /**
-   * Drops the records received so far for keys on which this node may not vote, since lost writes may have replaced them. Valid
-   * records are pulled again. Other keys are kept, because the node may already have acknowledged writes to them.
+   * Drops the records received so far for keys on which this node has not caught up, since lost writes may have replaced them.
+   * Valid records are fetched again. Other keys are kept, because the node may already have acknowledged writes to them.
    */
   readonly clear: () => void;
 }
@@ -94,7 +94,7 @@ class BlankNodeArrival implements Arrival {
       ask: () => (catchUp.isDone() ? this.silence.stop() : this.ask()),
     });
     if (options.isPossible) {
-      // The new members may allow this node to catch up, so restart the wait.
+      // After a membership change, the new members may let this node catch up, so restart the timer for giving up on lost data.
       membership.onMove(() => (this.stuckSinceMs = null));
       catchUp.onProgress(() => this.consider());
       incarnations.onChange(() => {
@@ -135,7 +135,10 @@ class BlankNodeArrival implements Arrival {
     this.consider();
   }
 
-  /** Returns the result of the last pull from the node's current incarnation: null if it is down, undefined if there is none. */
+  /**
+   * Returns the result of the last request for records to the node's current incarnation. Returns null if the node is down, and
+   * undefined if there is no result yet.
+   */
   private lastPullFrom(node: string): Pulled | null | undefined {
     const { incarnations, catchUp } = this.options;
     if (incarnations.isDown(node)) return null;
@@ -143,7 +146,10 @@ class BlankNodeArrival implements Arrival {
     return pulled !== undefined && pulled.incarnation < incarnations.latestOf(node) ? undefined : pulled;
   }
 
-  /** Returns the pull results of all other members that have responded or are down. */
+  /**
+   * Returns the result of this node's last request for records to each other member. Members that are down map to null, and those
+   * that have not responded are omitted.
+   */
   private lastPulls(): LastPulls {
     const pulls = new Map<string, Pulled | null>();
     for (const node of this.options.membership.others) {
@@ -175,8 +181,8 @@ class BlankNodeArrival implements Arrival {
   }
 
   /**
-   * Declares silent members dead (their incarnations over), if it is safe to go on without them. The other members may have
-   * started voting or been cut off since they responded, so they must first respond promptly to another status request.
+   * Declares unresponsive members dead, if it is safe to continue without them. The other members may have started voting or been
+   * cut off since they last responded, so they must first respond promptly to another status request.
    */
   private dropSilent({ standings }: RollCall): void {
     const { incarnations, membership, catchUp, hooks, clock } = this.options;
@@ -207,16 +213,19 @@ class BlankNodeArrival implements Arrival {
     }
     const pulls = this.lastPulls();
     if (pulls.size < membership.others.length) {
-      // A member that responded earlier may be silent by now.
+      // Some members have not responded. After the time limit, ask all members again, because one that responded earlier may have
+      // gone silent since.
       if (this.silence.isOverLimit() && !isChanging) this.askWhetherToBegin(pulls, false);
       return;
     }
     const present = [...pulls].flatMap(([node, pulled]) => (pulled === null ? [] : [{ node, pulled }]));
     const isForgotten = !present.some(({ node, pulled }) => this.remembers(node, pulled));
-    // Without a quorum, wait. When another node starts, every node pulls again.
+    // Keep waiting if fewer than a quorum of nodes responded. When another node starts, every node requests its peers' records
+    // again.
     const isAlone = present.length + 1 < this.options.quorum;
     if (isForgotten) this.stuckSinceMs = null;
-    // During a membership change, new members still lack their records, which is no reason to delete them.
+    // Never give up on missing records during a membership change. New members lack them only because they have not received them
+    // yet.
     if (isAlone || (!isForgotten && (isChanging || !this.hasLasted(present)))) return;
     this.askWhetherToBegin(pulls, isForgotten);
   }
@@ -243,8 +252,8 @@ class BlankNodeArrival implements Arrival {
   }
 
   /**
-   * Whether this node has waited long enough to give up on the lost data. Waiting nodes give up in order of their names, so that
-   * only one does.
+   * Whether this node has waited long enough to give up on recovering lost data. Nodes with later names wait longer, so that only
+   * one node gives up.
    */
   private hasLasted(present: readonly { readonly node: string; readonly pulled: Pulled }[]): boolean {
     const { clock, self, catchUp } = this.options;
@@ -262,7 +271,8 @@ class BlankNodeArrival implements Arrival {
     const voters = [...pulls].flatMap(([node, pulled]) =>
       pulled === null || pulled.missing.includes(node) ? [] : [node],
     );
-    // Keep the records during a membership change, because this node may already have reported its handover as complete.
+    // Do not clear the records during a membership change, because this node may already have reported that it has received all
+    // of them.
     if (!isForgotten) options.bury();
     else if (membership.configuration.previous === null) options.clear();
     if (isForgotten) incarnations.forgetEarlier(voters.length === 0);

@@ -18,7 +18,10 @@ export interface Incarnations {
   seenRestarted(): readonly string[];
   /** Records that the connections to the node were reset. */
   noteDown(node: string): void;
-  /** Whether the node has lost its memory, or will when it returns, and no later incarnation has been reported. */
+  /**
+   * Whether the node is known to have lost its in-memory state, or must discard it when it reconnects, and no later incarnation
+   * has been reported.
+   */
   isDown(node: string): boolean;
   /** Records a message from this incarnation of the node. Returns false if a later one is known, so the message must be ignored. */
   hear(node: string, incarnation: number): boolean;
@@ -26,8 +29,8 @@ export interface Incarnations {
   learn(node: string, incarnation: number): boolean;
   learnAll(known: readonly KnownIncarnation[]): void;
   /**
-   * Returns the incarnation list for a node that is catching up. The list omits that node if it certainly had no earlier
-   * incarnation. That can be known because a node contacts all others before it votes.
+   * Returns the known incarnations, to send to a node that is catching up. The list omits that node if it certainly had no
+   * earlier incarnation. This node would have seen one, because a node contacts all others before it votes.
    */
   toldTo(node: string): readonly KnownIncarnation[];
   /**
@@ -35,7 +38,7 @@ export interface Incarnations {
    * @param isAll true if all data is lost; then the earlier incarnations of all other nodes are forgotten too
    */
   forgetEarlier(isAll: boolean): void;
-  /** Declares a silent node's incarnation over. If the node is alive, it must start a new incarnation. */
+  /** Declares an unresponsive node dead. If the node is in fact alive, it must start a new incarnation. */
   declareOver(node: string, end: number): void;
   /** Sets the callback for when an incarnation is first seen, or a node goes down. */
   onChange(callback: () => void): void;
@@ -77,7 +80,7 @@ class IncarnationTable implements Incarnations {
   /** The first incarnation seen of each node. */
   private readonly met: Map<string, number>;
   private readonly down = new Set<string>();
-  /** The incarnations that this node has declared over, by node. */
+  /** The peers that this node has declared dead with `declareOver`, by node name. */
   private readonly declared = new Map<string, { readonly incarnation: number; readonly end: number }>();
   private overtaken: ((later: number) => void) | null = null;
   private changed: (() => void) | null = null;
@@ -198,7 +201,8 @@ class IncarnationTable implements Incarnations {
       if (entry.incarnation > this.latestOf(entry.node))
         isAll = this.learn(entry.node, entry.incarnation) && isAll;
     }
-    // Do not skip the list next time if it named a non-member, which may have joined by then.
+    // Remember the list, so that it is skipped if it arrives again. Do not remember it if it named a non-member, because that
+    // node may have joined by then.
     if (isAll) this.learnt = known;
   }
 

@@ -68,7 +68,7 @@ export function createMemberAnswers(
       return replyTo(request);
     }
     if (request.epoch < membership.epoch) return replyTo(request);
-    // The sender is in a later epoch, which this node is about to learn of.
+    // Do not respond if the sender is in a later epoch. This node is about to learn of that epoch.
     if (request.epoch > membership.epoch) return null;
     if (request.type === "vote") return vote(request);
     if (handover.hasTakenOver() && options.mayComplete?.() !== false) return replyTo(request);

@@ -106,7 +106,8 @@ class ChangeCoordinator implements Reconfiguration {
       const current = membership.configuration;
       if (current.previous !== null) await this.complete(context, current);
       else if (own === null) {
-        // Another change may have finished while this node was completing one, and must not be overwritten.
+        // Check that the members are still the expected ones. A different change may have finished while this node was completing
+        // an earlier one, and must not be overwritten.
         this.requireMembers(from);
         await this.untilWhole(context, current.epoch);
         if (membership.epoch !== current.epoch) continue;
@@ -129,8 +130,8 @@ class ChangeCoordinator implements Reconfiguration {
 
   async flush(context: RunContext, { prepare, onProposed }: FlushSteps): Promise<boolean> {
     const { membership, handover } = this.options;
-    // A flush that this node only learns of may have happened before this call. So wait for one that follows this node's own
-    // proposal.
+    // Remember the configuration in which this node proposed the flush, and wait for a flush that comes after it. A flush that
+    // this node merely hears about may have happened before this call.
     const proposed: { in: Configuration | null } = { in: null };
     while (proposed.in === null || epochsBetween(proposed.in, membership.configuration) < FLUSH_EPOCHS) {
       const current = membership.configuration;
@@ -228,7 +229,7 @@ class ChangeCoordinator implements Reconfiguration {
   }
 
   /**
-   * Runs Paxos until this node is in a newer configuration: `own`, or another one that was decided instead.
+   * Runs Paxos until this node is in a newer configuration: its proposal `own`, or another one that was decided instead.
    * @param isNew true if no node has voted for `own` yet, so that the proposal can still be delayed
    * @param onProposed called before the voters are asked to accept `own`
    */
@@ -255,7 +256,8 @@ class ChangeCoordinator implements Reconfiguration {
       if (asked.end === "complete") {
         if (!this.assertMajority(asked.quorumCall, members)) return;
         const configuration = mustPropose(votesOf(asked.quorumCall), own);
-        // The voters may have reported restarts that this node had missed.
+        // If the voters reported restarts that this node had missed, check again that the change can complete before proposing
+        // it.
         if (mayWait && configuration === own && host.incarnations.restarted !== knownIncarnations) {
           await this.untilWhole(context, epoch);
           if (membership.epoch !== epoch) return;
@@ -299,7 +301,10 @@ class ChangeCoordinator implements Reconfiguration {
     this.lastBallot = Math.max(this.lastBallot, promised?.counter ?? 0);
   }
 
-  /** Waits for the new members' handover, then moves to the final configuration. Returns early if this node moves meanwhile. */
+  /**
+   * Waits until the new members have copied their records, then adopts the final configuration. Returns early if this node
+   * reaches a later epoch meanwhile.
+   */
   private async complete(context: RunContext, joint: Configuration): Promise<void> {
     const { epoch, members } = joint;
     const targets = members.map(({ id }) => id);
@@ -329,7 +334,10 @@ class ChangeCoordinator implements Reconfiguration {
     for (const node of nodes) if (node !== this.options.self) this.host.rpc.send(node, frame);
   }
 
-  /** Waits until enough of the nodes are in this node's configuration or a newer one. Starts again if this node moves on. */
+  /**
+   * Sends this node's configuration to the given nodes, and waits until enough of them have it or a newer one. Starts again if
+   * this node's configuration changes meanwhile.
+   */
   private async inform(
     context: RunContext,
     whom: () => readonly string[],
@@ -374,8 +382,8 @@ class ChangeCoordinator implements Reconfiguration {
   }
 
   /**
-   * Waits until a new change could complete, or another node has begun one. The members need not be asked for their status if the
-   * change could complete without the nodes that have restarted.
+   * Waits until enough members have all their records for a new membership change to complete, or until another node has begun a
+   * change. Returns at once if a change could complete without the nodes that have restarted.
    */
   private async untilWhole(context: RunContext, epoch: number): Promise<void> {
     const { host, self, state, handover, membership, retryMs, retryMsMax } = this.options;

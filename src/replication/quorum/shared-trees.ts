@@ -20,8 +20,8 @@ interface Trees extends Sums {
 }
 
 /**
- * The tree depth for a large store, which gives 65,536 leaves. A store that is filled in hash order has dense ranges long before
- * it is full.
+ * The tree depth for a large store, which gives 65,536 leaves. A store that is filled in hash order needs this many early on,
+ * because some hash ranges are dense long before it is full.
  */
 const LARGE_DEPTH = 4;
 
@@ -93,7 +93,8 @@ export function createSharedTrees(
       // A tree of depth 0 has a single leaf. Recomputing it in each repair round is cheaper than updating it on every write.
       if (depth === 0 || membership.epoch !== epoch) index.discard();
       else index.note(changes, before, after);
-      // Build the deep trees of a growing store now, while that still fits into one step.
+      // Once the store is large enough to need deep trees, build them right away, while that is still quick enough to do without
+      // yielding.
       if (depthFor(after.size) === LARGE_DEPTH && state.deref().nodes.size > 0) current();
     },
   };

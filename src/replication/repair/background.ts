@@ -26,7 +26,7 @@ export interface Reminder {
   readonly type: string;
 }
 
-/** This message makes a process throw, to test its restart. */
+/** Sending this message to a background process makes it throw, so that tests can check that it restarts. */
 export const FAILURE: Reminder = { type: "fail" };
 
 export type BackgroundProcess = ProcessSpec<Reminder, undefined, undefined>;

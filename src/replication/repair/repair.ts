@@ -45,7 +45,8 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
     const { others } = membership;
     const peer = others[turn++ % others.length];
     if (peer === undefined || catchUp.missing().includes(peer)) return;
-    // Skip a peer whose large store is being pulled, because the pull already compares the same trees.
+    // If the store is large, skip a peer whose records are still being copied to this node, because the copying already compares
+    // the same Merkle trees.
     if (!host.shared.isLarge() || !handover.missing().includes(peer)) compare(peer);
   }
 
@@ -55,7 +56,10 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
   /** True until the first round has been randomly delayed, to desynchronize nodes that started together. */
   let isApart = isOpen;
 
-  /** Pulls from every peer that this node still needs, with backoff. Returns the delay until the next attempt. */
+  /**
+   * Requests the records of every peer whose data this node still lacks, with backoff. Returns the delay until the next attempt,
+   * in milliseconds.
+   */
   function hurry(): number {
     host.seekVotes();
     if (isOpen) {
@@ -92,7 +96,8 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
         isApart = false;
         return somewhereWithin(timing.repairMs, kit.random);
       }
-      // The simulator skips rounds only after catch-up, because policies assume a bound on the catch-up time.
+      // The simulator may skip a repair round here. It does so only once the node has caught up, because policies assume that
+      // catching up takes a bounded time.
       if (!kit.hooks.maybe("skip-repair")) takeTurn();
       return timing.repairMs;
     },

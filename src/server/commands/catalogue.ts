@@ -50,7 +50,7 @@ function keysIn(command: Command | undefined, words: readonly Text[]): readonly 
   const { first, last, step } = places;
   const count = Number(wordOf(words[first - 1] as Text));
   const end = last === "counted" ? first + count * step : last < 0 ? words.length : last + 1;
-  // The key count exceeds the number of arguments, or is not a number.
+  // Return no keys if the command's key count exceeds the number of arguments, or is not a number.
   if (!(end <= words.length)) return [];
   return words.slice(first, end).filter((_word, at) => at % step === 0);
 }

@@ -6,7 +6,10 @@ import type { Entry } from "../../operations/keyed-operations.ts";
 export interface Expiry {
   /** The wall-clock time of the expiry. It stays fixed however long the command waits. */
   readonly endMs: number;
-  /** The time left when the expiry was read or set, or at most 0 if it had passed. This caps the lifetime if the clock is set back. */
+  /**
+   * The remaining TTL at the moment when this object was created, or at most 0 if the value had already expired. It caps the
+   * value's lifetime if the clock is set back.
+   */
   readonly ttlMs: number;
 }
 

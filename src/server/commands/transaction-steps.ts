@@ -85,7 +85,10 @@ export function runSteps(
   });
 }
 
-/** Whether `runApart` would split these steps even on a single key, because it runs a script separately from other commands. */
+/**
+ * Whether `runApart` would split these steps into several operations even if they all use one key. It does so when a script is
+ * combined with other commands.
+ */
 function isDividedOnOneKey(steps: readonly TransactionStep[]): boolean {
   const onKeys = steps.filter(({ plan }) => plan.uses.length > 0);
   return onKeys.length > 1 && onKeys.some(({ apart }) => !("parts" in apart));
@@ -150,7 +153,7 @@ function targetOf(steps: readonly TransactionStep[]): string | null {
   return handed.size > 0 && target?.[1] === "write" && more.length === 0 ? target[0] : null;
 }
 
-/** Runs all commands within one atomic update of the target key, and then stores the final state of the other keys. */
+/** Runs all commands within one atomic update of the key `target`, and then stores the final state of the other keys. */
 async function runAtTarget(
   host: ServerHost,
   client: Client,

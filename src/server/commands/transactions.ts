@@ -142,8 +142,8 @@ async function runAll(
       stepped.add(place);
     } else if (!isPostponed(words)) {
       if (isWatched) throw crossSlot();
-      // This command splits the transaction into parts. No key command has run before the first split, so the whole transaction
-      // can still be rejected.
+      // A command between two key commands splits the transaction into parts, so check that splitting is allowed. No key command
+      // has run before the first split, so the whole transaction can still be rejected.
       if (firstOnKeys < lastOnKeys && firstOnKeys <= place && place <= lastOnKeys) host.splitGuard.admit();
       await runBefore(place + 1);
     }
@@ -171,7 +171,8 @@ async function runWatched(
     if (watched.some(({ database }) => database !== client.database)) return runOnOneKey(steps);
     const { uses, run } = inSequence(steps.map(({ plan }) => plan));
     const plan: Plan<Reply[]> = {
-      // Overwrites become conditional writes, because the transaction may abort.
+      // Declare overwrites as ordinary writes, which read the key first, because the transaction may abort and must then keep the
+      // old value.
       uses: [
         ...watched.map(({ key }): KeyUse => ({ key, kind: "read" })),
         ...uses.map((use): KeyUse => (use.kind === "overwrite" ? { key: use.key, kind: "write" } : use)),

@@ -59,7 +59,10 @@ export interface Disk {
  */
 export type AppendPurpose = "state" | "deletion" | "renewal";
 
-/** Space that a disk sets aside for `replace`, `compact`, and appends with a purpose. Neither method rejects. */
+/**
+ * Disk space that is set aside for `replace`, `compact`, and appends that are given an `AppendPurpose`. Neither method of this
+ * interface rejects.
+ */
 export interface DiskReserve {
   /** Sets aside space for a file of `bytes`. If not even `bytesMin` are available, resolves to false and takes no more space. */
   resize(size: { readonly bytes: number; readonly bytesMin: number }): Promise<boolean>;

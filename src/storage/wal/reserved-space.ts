@@ -28,7 +28,7 @@ export class ReservedSpace {
   bytes = 0;
   /** The length to which the reserve file grows back after a write has used some of its space. */
   private claimedBytes = 0;
-  /** A limit on the reserve's size. It is finite only while damaged logs take up space. */
+  /** A limit on the size of the reserve file. It is finite only while damaged log files take up disk space. */
   private bytesMax = Infinity;
   private isMeasured = false;
   private readonly computer: Computer;
@@ -61,7 +61,10 @@ export class ReservedSpace {
     }
   }
 
-  /** Regrows the reserve to its claimed size, as far as the disk allows. Also undoes growth that was not claimed. */
+  /**
+   * Resizes the reserve file to `claimedBytes`, as far as the disk allows. This also undoes any growth that `claim` has not
+   * confirmed.
+   */
   restore(): Promise<void> {
     return this.change(() => this.claimedBytes);
   }
@@ -157,8 +160,8 @@ export class ReservedSpace {
         if (!isOutOfSpace(error)) throw error;
       }
     }
-    // Sync only when the file first reaches `BASE_BYTES`, which a start after a power cut needs. That start reserves the rest
-    // again.
+    // Sync only when the file first reaches `BASE_BYTES`, because a node needs that much reserve to start after a power cut. The
+    // node reserves the rest again when it starts.
     if (size < BASE_BYTES && this.bytes >= BASE_BYTES) await file.sync();
   }
 }

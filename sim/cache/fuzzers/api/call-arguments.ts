@@ -73,8 +73,8 @@ async function refuseAll(
       const counted = (): number => Reflect.get(cache.getStats().failuresByKind, code) ?? 0;
       const [before, sentBefore] = [counted(), links.sent.length];
       const { error } = await endOf(run(part, { ...right, [name]: wrong }));
-      // Only calls outside a namespace must send nothing: a namespace may check whether it was cleared before it validates
-      // arguments.
+      // Require that no message was sent only for calls outside a namespace. A namespace may ask whether it was cleared before it
+      // validates the arguments.
       const seen = {
         isRefused: has(error, { code }),
         counted: counted() - before,

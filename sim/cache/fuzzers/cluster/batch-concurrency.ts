@@ -70,7 +70,7 @@ export async function askWithoutOne(fuzzCall: FuzzCall): Promise<void> {
   const options = { policy, replication: 1, timing: { deadlineMs: USUAL_MS } };
   await withOwnCluster(fuzzCall, options, async ({ network, caches: [cache] }) => {
     const written = await (CALLS["setMany"] as Call)(cache, {});
-    // On a machine with a slow CPU, some writes time out.
+    // Skip the test unless all keys were stored. On a machine with a slow CPU, some writes time out.
     if ([...written].some(([, { status }]) => status !== "stored")) return;
     network.cut(["b"], ["a", "c"]);
     const alone = await Promise.all(KEYS.map(async (key) => (await cache.lookup(key)).status));

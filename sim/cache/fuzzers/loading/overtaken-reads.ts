@@ -9,7 +9,10 @@ import { drawNamespace, GUEST, WITH_GUEST } from "./places.ts";
 
 const STALE_MS = 200;
 
-/** With near copies, only the clearing node must see the clear immediately, so in that case the reading node clears the namespace. */
+/**
+ * Clears a namespace while a read of its generation is in flight. With near copies (locally cached values), only the clearing
+ * node must see the clear immediately, so in that case the reading node does the clearing.
+ */
 export function checkOvertakenGenerationReads(pick: RandomInt): Promise<string | null> {
   const gate = new Gate();
   const nearCopies = oneOf(pick, [undefined, { staleMsMax: STALE_MS }]);

@@ -7,7 +7,10 @@ import { FIVE, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** The first change is already decided, so the second node must complete it. */
+/**
+ * A membership change is decided, but only its proposer knows. A second node that then proposes a different change must complete
+ * the first one.
+ */
 export function checkMissedDecision(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = "", rival = ""] = shuffled(pick, FIVE);
   const gate = new Gate();

@@ -1,4 +1,7 @@
-/** A model-test event in which all members export their values. A new node imports them, and must then match the model. */
+/**
+ * A step of the model-based test: all members export their values, and a new node imports them. That node must then match the
+ * model.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";

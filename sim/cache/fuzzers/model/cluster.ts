@@ -28,7 +28,10 @@ export interface ClusterOptions {
 
 /** The limit on messages sent at one instant. Without latency, a message loop would otherwise hang the run. */
 const AT_ONCE_MAX = 50_000;
-/** Extra delays by message type, for runs in which replicas confirm a near copy late, and invalidate it even later. */
+/**
+ * Extra delays by message type. They make replicas slow to confirm a value that another node has cached locally, and even slower
+ * to invalidate it.
+ */
 const LATE_BACKING_MS: Readonly<Record<string, number>> = {
   "watch-reply": BACKING_MS,
   invalidate: 2 * BACKING_MS,

@@ -117,7 +117,8 @@ function earlyMs({ world, sleptMs }: Session, ttlMs: number): number {
 async function takeSteps(session: Session, draws: Draw, followers: Followers): Promise<void> {
   const { world, clock, happened } = session;
   const steps = world.valueLength === 0 ? STEPS : LONG_STEPS;
-  // Check that calls wait for a starting cluster. Subscribe only afterwards, since startup causes a late "everything changed".
+  // Make calls while the cluster is still starting, to check that they wait for it. Subscribe to the change feed only afterwards,
+  // because startup makes it report, with a delay, that every key may have changed.
   if (!world.isStartGiven) {
     await useKeys(session, draws.at(0));
     await recover(session);
@@ -156,7 +157,8 @@ async function takeStep(session: Session, draw: Draw): Promise<readonly string[]
 async function changeMuch(session: Session, cache: Cache): Promise<readonly string[]> {
   const { changesTold = 0 } = session.world.sizes;
   const again = () => partOf(session, cache).set("often", 0, LAST_TTL_MS);
-  // The change feed delivers the first change immediately, and then pauses briefly.
+  // Make one change first. The change feed delivers it immediately and then pauses briefly, so the following changes pile up in
+  // its log.
   await again();
   const changed = await setAll(session, cache, LAST_TTL_MS);
   for (let count = 0; count < 2 * changesTold; count++) await again();

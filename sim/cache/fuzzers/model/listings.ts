@@ -1,4 +1,4 @@
-/** A model-test event in which a node that has missed some writes lists the keys, while its peers are unreachable in turn. */
+/** A step of the model-based test: a node that has missed some writes lists the keys, while its peers take turns being unreachable. */
 import { type Cache, UnavailableError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";

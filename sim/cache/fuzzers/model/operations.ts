@@ -52,7 +52,7 @@ async function touch(call: Call): Promise<boolean> {
   const { session, cache, part, key, ttlMs } = call;
   const [isFound, span] = await ask(call, (limit) => part.touch(key, ttlMs, limit));
   const { model } = session;
-  // A touch also extends a stale value.
+  // A touch also extends a stale value, so ask the model whether the value is still stored rather than whether it is fresh.
   const presence = model.entryOf(key)?.value === undefined ? "absent" : model.keptOf(key, span);
   if (presence === "either") return overwrite(call);
   // A touch still finds a value whose tag was deleted.
@@ -114,7 +114,10 @@ const OPERATIONS: Readonly<Record<string, KeyOperation>> = {
 };
 const NAMES = ["get", "set", "set", "loadAnew", ...Object.keys(OPERATIONS)];
 
-/** Waits for the replicas to confirm near copies, which happens after the read that created them. */
+/**
+ * Waits until the replicas have confirmed the values that nodes cached locally (near copies). The confirmation comes after the
+ * read that cached them.
+ */
 export async function awaitCopies({ clock, world }: Session): Promise<void> {
   await clock.sleep(ms(1 + 4 * world.latencyMs));
 }

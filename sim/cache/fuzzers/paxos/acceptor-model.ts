@@ -54,7 +54,7 @@ export class AcceptorModel {
     this.barred = Math.max(this.barred, this.open?.counter ?? 0);
   }
 
-  /** Records that all replicas have purged the record. */
+  /** Updates the model after all replicas have purged the key's record. */
   noteDrop(): void {
     this.vote = null;
   }
@@ -86,7 +86,10 @@ export class AcceptorModel {
     } else must(answer !== null && kind !== "look", what);
   }
 
-  /** Every promise to a higher ballot must have reported this record. Otherwise both proposals could be chosen. */
+  /**
+   * Checks that the acceptor may accept a record with this version. Every promise that it made to a higher ballot must have
+   * reported this record or a newer one. Otherwise both proposals could be chosen.
+   */
   private requireFreeVote(version: Version, what: string): void {
     for (const { ballot, reported } of this.promises) {
       const isHidden = compareVersions(ballot, version) > 0 && compareMaybeVersions(reported, version) < 0;

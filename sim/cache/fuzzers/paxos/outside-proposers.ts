@@ -45,7 +45,10 @@ export function checkInheritedPromises(pick: RandomInt): Promise<string | null> 
   });
 }
 
-/** A slow read sees a change that only one replica accepted, and is then outbid. It may return that change only if it is chosen. */
+/**
+ * A slow read sees a write that only one replica accepted, and then a higher ballot overtakes the read. The read may return that
+ * write only if Paxos chooses it.
+ */
 export function checkOutbidRead(pick: RandomInt): Promise<string | null> {
   const links = createLinks(1);
   const [lone = "", ...others] = shuffled(pick, REPLICAS);

@@ -7,7 +7,7 @@ import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const TRIP_MS = 6;
-/** The key and a four-digit number fill a node exactly. */
+/** Each node's capacity in bytes, which exactly fits the key and a four-digit value. */
 const BYTES_MAX = KEY.length + 4;
 /** A deadline shorter than one round trip. */
 const HURRIED = { deadlineMs: 2 };

@@ -31,7 +31,7 @@ interface Scene {
   readonly keys: Set<string>;
   /** The unacknowledged writes by key, oldest first. */
   readonly writes: Map<string, Write>;
-  /** The first transmission of every message, including those of completed writes. */
+  /** Every message that the primary has sent, including those of completed writes, but without retransmissions. */
   readonly history: Sent[];
 }
 

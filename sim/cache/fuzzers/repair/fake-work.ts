@@ -1,6 +1,6 @@
 /**
- * Fake nodes that have work in flight. They report that work when the real node prepares to purge tombstones, and afterwards
- * ignore the requests that it declares finished.
+ * Fake peers that have operations in progress. When the real node prepares to purge tombstones, they report those operations.
+ * Afterwards they ignore the requests that the real node declares finished.
  */
 import { isBarrier, readOver } from "../../../../src/replication/repair/barrier.ts";
 import type { Json, PolicyRequest } from "../../../../src/base/messages.ts";
@@ -76,7 +76,10 @@ export class FakeWork {
     if (isReported) this.stage.deliver(peer, { type: "ping", incarnation, request: 0 });
   }
 
-  /** Checks that all work that these nodes started by `untilMs` has finished, and that they all ignore its requests. */
+  /**
+   * Checks that all work that these nodes started by `untilMs` has finished, and that each of the nodes would ignore a late
+   * request from that work.
+   */
   mustBeOver(nodes: readonly string[], untilMs: number): void {
     const { kit } = this.stage;
     const known = nodes.map((node) => this.find(node, kit.incarnations.latestOf(node)) as FakeIncarnation);

@@ -24,7 +24,7 @@ export function mustHold({ kit }: FakePeerStage, records: readonly CacheRecord[]
   );
 }
 
-/** Builds the host, whose simulated disk is slow and sometimes fails. */
+/** Builds the fake environment in which the node copies a peer's records. Its simulated disk is slow and sometimes fails. */
 export function hostOf(pick: RandomInt, stage: FakePeerStage, giver: FakePullSource): PullHost {
   const { kit, after, judged } = stage;
   const { store, membership } = kit;

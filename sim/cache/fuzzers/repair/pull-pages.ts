@@ -1,6 +1,6 @@
 /**
- * A node must answer a pull or fetch with exactly the records that the requester lacks, in pages that respect the size limit. The
- * reply must also say what the node itself has missed or purged.
+ * When a peer asks a node for records, the node must respond with exactly those that the peer lacks, in pages that respect the
+ * size limit. The reply must also say what the node itself has missed or purged.
  */
 import { isDeepStrictEqual } from "node:util";
 import { NO_HOOKS, sizeOf } from "../../../../src/base/hooks.ts";
@@ -114,7 +114,7 @@ function mustGive(scene: Scene, page: PullReply, wanted: readonly CacheRecord[],
   mustFit(scene, texts, what);
 }
 
-/** Checks a page's size. Only its last part may take it over the limit. */
+/** Checks that a page is below the size limit without its last item. Only that item may take it over the limit. */
 function mustFit({ kit }: Scene, parts: readonly string[], what: string): void {
   const { length } = parts.slice(0, -1).join("");
   const isShort = length < sizeOf(kit.hooks, "charactersPerPage");

@@ -57,7 +57,7 @@ export function checkRefusedRecords(pick: RandomInt): Promise<string | null> {
     await pass(pick(400));
     network.heal();
     await pass(pick(1000));
-    // The small replica has no capacity for the last key's tombstone.
+    // Pick a key that the replica with less capacity holds, and the last key, for whose tombstone that replica has no space.
     const [held, last] = [keys.find((key) => hasRecord(small, key)), keys.at(-1) as string];
     if (held === undefined || keys.filter((key) => hasRecord(writer, key)).length <= keys.length / 2 + 1)
       return;

@@ -1,6 +1,7 @@
 /**
  * A node must compare its records with each other member in turn, even if some are silent or down. While it lacks a peer's
- * records, it must retry the pull quickly at first, and then at least twice per round. It must abandon pulls from down nodes.
+ * records, it must request them again quickly at first, and then at least twice per repair round. It must stop requesting records
+ * from nodes that are down.
  */
 import { isRollCall } from "../../../../src/replication/membership/roll-call.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -100,7 +101,10 @@ async function mustHurry(
   }
 }
 
-/** After the node has caught up, it must keep copying the records of its remaining live peers, and give up on those that are down. */
+/**
+ * Checks that a node that has caught up keeps copying the records of its remaining live peers, and gives up on those that are
+ * down.
+ */
 async function mustTend(
   pick: RandomInt,
   { kit, nowMs, reset }: FakePeerStage,

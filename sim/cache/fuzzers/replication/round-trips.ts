@@ -121,7 +121,8 @@ export function checkHedgedReads(pick: RandomInt): Promise<string | null> {
       const startMs = clock.now().monoMs;
       links.sent.length = 0;
       const asked = () => links.sent.filter(({ from }) => from === cache.self);
-      // Responses are now faster than usual, except that the first replica contacted may never respond.
+      // Use a shorter delay than the one that the node has learned to expect. If `isLost`, the first replica that it contacts
+      // never responds.
       links.delayOf = (from) => (isLost && from === asked()[0]?.to ? Infinity : ONE_WAY_MS);
       await cache.get(KEY);
       const tookMs = clock.now().monoMs - startMs;

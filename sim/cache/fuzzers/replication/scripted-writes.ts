@@ -28,8 +28,8 @@ const KINDS_OF_PAST = [true, false].flatMap((holds) =>
 );
 
 /**
- * Gives each replica a random history. Returns, newest first, the record that each holds or has purged, which a later write must
- * follow.
+ * Gives each replica a random history of the key. Returns the record that each replica holds or has purged, newest first. A later
+ * write must get a higher version than these.
  */
 export function drawPast(scene: ReplicationScene): CacheRecord[] {
   const { pick, key, replicas, clock } = scene;
@@ -69,7 +69,8 @@ export async function tryWrite(scene: ReplicationScene): Promise<void> {
   await requireHints(scene, written, monoMs);
   await scene.pass(SETTLED_MS);
   if (tripMs(scene, write) === 0) return;
-  // Even a replica that may not vote yet must store the writes that it receives.
+  // Every reachable replica must have stored the write, even one that is still catching up and does not count towards a quorum
+  // yet.
   const without = replicas.find(
     (replica) => replica.distanceMs < Infinity && !holdersOf(scene, written).includes(replica),
   );

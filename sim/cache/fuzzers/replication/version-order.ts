@@ -32,8 +32,8 @@ export function tryRevisions(pick: RandomInt): void {
   const made: Made[] = [{ version: first, origin: number < LOAD_STEP ? write : first }];
   if (first !== write && number < LOAD_STEP) made.unshift({ version: write, origin: write });
   const laterWrites = [{ ...write, counter: COUNTER + 1, node: "a", incarnation: 1 }];
-  // Later writes with the same counter. Skip them if revision numbers are nearly exhausted, because a load then takes the next
-  // counter.
+  // Add later writes that have the same counter. Skip them if revision numbers are nearly exhausted, because a load then takes
+  // the next counter.
   if (number < LOAD_STEP) laterWrites.push({ ...write, node: "n" }, { ...write, incarnation: 3 });
   for (let step = 0; step < STEPS; step++) {
     const met = oneOf(pick, pick(2) === 0 ? made : made.slice(-2));

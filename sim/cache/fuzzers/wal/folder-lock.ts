@@ -11,7 +11,10 @@ import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STEPS = 50;
-/** The files that a folder may contain: the log, its reserve, and the owner's link and socket. */
+/**
+ * The most files that a folder may contain: the log, the file that reserves disk space, and the link and socket that identify the
+ * owning process.
+ */
 const NAMES_MAX = 4;
 
 interface Folder {
@@ -58,7 +61,7 @@ async function leave(
 async function open(pick: RandomInt, process: SimulatedComputer, folder: Folder): Promise<void> {
   const { path, owner } = folder;
   const isTaken = owner !== null && owner.process !== process;
-  // Another user may have permission to write the log, but not to create a socket in the folder.
+  // Sometimes deny creating the lock socket, to imitate a user who may write the log but may not create files in its folder.
   const mayListen = !isTaken || pick(2) === 0;
   const computer = intercepted(process, (call) => {
     if (call === "listen" && !mayListen) throw systemError("EACCES");

@@ -46,7 +46,7 @@ export const CALLERS: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
       endOf(part.lookupOrLoad(slow, source.load, options)),
       endOf(part.getOrLoadMany([`one ${id}`, `two ${id}`], loadMany, options)),
     ];
-    // Only one call of this second signal is still pending when it is aborted.
+    // Also test a second signal, which has only one pending call when it is aborted.
     const small = new AbortController();
     const smallOptions = { signal: small.signal, ...left() };
     const first = endOf(part.getOrLoad(`quick ${id}`, () => id, smallOptions));

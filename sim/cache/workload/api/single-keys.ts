@@ -81,7 +81,8 @@ async function clearElsewhere(apiCall: ApiCall): Promise<void> {
     const { error, atMs } = end ?? { error: null, atMs: Number.POSITIVE_INFINITY };
     if (error !== null) throw error;
     const sinceMs = clock.now().monoMs - atMs;
-    // `left` throws at the deadline, which ends the loop even if a near copy keeps serving the reads.
+    // `left()` throws once the operation's deadline has passed. That ends the loop even if `peek` keeps finding a locally cached
+    // value.
     const limit = left();
     const { value } = part.peek<string>("value") ?? { value: await part.get<string>("value", limit) };
     const isLate = isGone || sinceMs > NEAR_STALE_MS;
@@ -158,7 +159,7 @@ export async function deleteTag({ cache, key, id, left }: ApiCall): Promise<void
   must(kept === id, `"${lasting}" was gone after a tag had been deleted that it did not have`);
 }
 
-/** A listing reads at least this many small pages, if there are enough keys. */
+/** The test of listings chooses a small page size so that it reads at least this many pages, if there are enough keys. */
 const SMALL_PAGES_MIN = 10;
 
 /** Writes a key that is never deleted, and checks that some page of a listing contains it. */
@@ -170,8 +171,8 @@ export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Pr
   let from: number | null = 0;
   const halfMs = left().deadlineMs / 2;
   for (let pages = 0, found = 0; from !== null; pages++) {
-    // With a small `bytesPerKeyPage`, each key takes a round trip. Running out of time is not a bug as long as the listing makes
-    // progress.
+    // With a small `bytesPerKeyPage`, each key takes a round trip and the listing may run out of time. That is not a bug, so stop
+    // early if the listing has made steady progress.
     const isSteady = found >= SMALL_PAGES_MIN && 2 * found >= pages;
     if (isSteady && left().deadlineMs < halfMs / 2) return;
     // The namespace grows during the run and each page costs round trips, so switch to large pages when time is short.
@@ -193,7 +194,8 @@ export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Pr
     from = next;
   }
   must(isFound, `"${listed}" was stored, and is on no page of the keys`);
-  // The replica that counts a key may not have received it yet, but the key must never be counted twice.
+  // Count a namespace that has a single key. The count may be 0 if the counting replica has not received the key yet, but must
+  // never exceed 1.
   const alone = `${API_NAMESPACE} with ${key}`;
   await cache.namespace(alone).set("value", id, FOREVER_MS, left());
   const count = await repeated(left, (limit) => cache.countKeys({ namespace: alone, ...limit }));
@@ -232,7 +234,7 @@ async function writeTogether({
   mayBeFlushed,
   left,
 }: ApiCall): Promise<void> {
-  // The key has no namespace, so a write needs no lookup first.
+  // Use a key outside any namespace, so that the writes need not first look up the namespace's generation.
   const key = `${API_NAMESPACE} written together by ${id}`;
   const { deadlineMs } = left();
   const hurried = { deadlineMs: Math.min(HURRIED_MS, deadlineMs) };

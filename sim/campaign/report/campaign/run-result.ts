@@ -60,7 +60,10 @@ export const runResultSchema = z
   })
   .describe("The verdict and the findings of cache-sim run. --output json has the whole campaign.");
 
-/** @param notes messages about what the request search and the regression plans left untested */
+/**
+ * Builds the output of `run --json`.
+ * @param notes messages that say which of the service's requests and which regression plans were not tested
+ */
 export function runResult(
   document: CampaignDocument,
   comparison: BaselineComparison,

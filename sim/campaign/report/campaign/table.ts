@@ -20,8 +20,8 @@ export interface TableShape {
   readonly subjects: readonly string[];
   readonly seedCount: number;
   /**
-   * Omits the numeric columns, which say little about services: trials have no operations of their own, and events do not
-   * dominate their time.
+   * If true, the table omits its numeric columns. They say little about tests of services, whose runs have no workload operations
+   * and spend little of their time on simulator events.
    */
   readonly isOfServices?: boolean;
 }
@@ -142,7 +142,8 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   ) {
     texts.push("The scenario injected no fault");
   }
-  // Trials send only the requests that they need, so unsent operations are normal for them.
+  // Warn about operations that were never sent. Skip this for systematic tests of requests (trials), which send only the requests
+  // that they need.
   if (unasked > 0 && trialCountsOf(tally) === undefined) {
     texts.push(
       `${count(unasked)} of ${count(total + unasked)} planned operations were never issued, because the runs ended ` +

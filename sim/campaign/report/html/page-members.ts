@@ -9,7 +9,7 @@ export function pageChanges(plan: Plan, events: readonly TraceEvent[], endUs: nu
   const { machines } = plan.cluster;
   let next = 0;
   return (plan.changes ?? []).flatMap((planned): PageChange[] => {
-    // Changes happen one after the other, so the next event in the trace belongs to the next change.
+    // Membership changes run one after the other, so the next unread operator event belongs to this planned change.
     const first = asked[next];
     if (first === undefined) return [];
     const change = changeOf(planned);

@@ -46,7 +46,10 @@ function atEvent(event: StoryStep | null, plan: Plan, describe: DescribeEvent): 
   return `, #${event.event}${step === null ? "" : `: ${step}`}`;
 }
 
-/** Names the call whose request or response was sent on the decisive choice's link at that moment. */
+/**
+ * Returns a phrase that names the call whose request or response was affected by the random choice `decisive`, matched by network
+ * link and time. Empty if there is none.
+ */
 function atCall({ atUs, decisive }: Jump, calls: readonly Call[]): string {
   const isOn = (from: string, to: string): boolean =>
     decisive?.site.startsWith(`net/${from}>${to}/`) === true;

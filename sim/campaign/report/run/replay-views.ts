@@ -104,7 +104,10 @@ export function renderJournals({ events, outcome }: Replay, page: Page): string[
   });
 }
 
-/** Boots and crashes are shown between the entries, because each incarnation has a journal of its own. */
+/**
+ * Whether the journal view shows this event. Besides journal entries it shows boots and crashes, because a machine starts a new
+ * journal at each boot.
+ */
 function isOfJournal({ kind }: TraceEvent): boolean {
   return kind === "journal" || kind === "machine.boot" || kind === "machine.crash";
 }

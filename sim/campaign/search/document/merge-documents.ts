@@ -18,7 +18,7 @@ export function mergeDocuments({ parts, missing }: Pick<Shards, "parts" | "missi
   // A missing shard counts as an interruption, because its machine crashed or its job was cancelled.
   const wasInterrupted = missing.length > 0 || reasons.includes("signal");
   const ranges = documents.map(({ campaign }) => campaign.seeds);
-  // The shards of a hunt may have reached different seeds, so take the range that covers them all.
+  // The shards of a long search (`hunt`) may have stopped at different seeds, so take the range that covers them all.
   const seeds = {
     first: Math.min(...ranges.map((range) => range.first)),
     last: Math.max(...ranges.map((range) => range.last)),
@@ -46,7 +46,10 @@ export function mergeDocuments({ parts, missing }: Pick<Shards, "parts" | "missi
   };
 }
 
-/** Adds the runs of a hunt to those of the campaign before it. Coverage over time is measured on the hunt's seeds. */
+/**
+ * Merges the report of a long search (`hunt`) into that of the campaign that preceded it. The result has the search's seed range,
+ * on which coverage over time is measured.
+ */
 export function withHunt(campaign: CampaignDocument, hunt: CampaignDocument): CampaignDocument {
   const merged = mergeDocuments({
     parts: [campaign, hunt].map((document) => ({ file: "", document })),

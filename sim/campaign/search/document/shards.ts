@@ -10,7 +10,7 @@ export interface NamedDocument {
 }
 
 export interface Shards {
-  /** One report for each shard that has any, in order. */
+  /** One report per shard, in shard order. Shards without a report are left out. */
   readonly parts: readonly NamedDocument[];
   readonly missing: readonly number[];
   readonly repeats: readonly RepeatedShard[];

@@ -39,7 +39,7 @@ function createScan(example: string, lengthMax: number) {
   let isEscaped = false;
   let form = "";
   let formLine = 1;
-  /** The state of the optional list that wraps all forms. */
+  /** Whether the input wraps all its top-level maps in one list, and if so, whether that list has been closed yet. */
   let outer: "none" | "open" | "closed" = "none";
   /** The tag read so far in front of a map, such as `#jepsen.history.Op`. */
   let tag = "";

@@ -39,7 +39,7 @@ export type TimeValues = readonly (number | "failed" | null)[];
 
 export interface Timeline {
   readonly intervalMs: number;
-  /** The share of runs with a fault in each interval. */
+  /** For each interval, the fraction of runs in which a fault was active. */
   readonly faults: readonly number[];
   /** Successes per second. */
   readonly goodput: TimeValues;

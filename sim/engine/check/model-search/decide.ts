@@ -64,7 +64,7 @@ export function decide(
       if (left <= 0) return unknown("steps");
       const outcome = search.advance(Math.min(turn, left), isFull);
       if (outcome !== null) return { ...outcome, steps: steps() };
-      // Report the progress of the first search, since the frontier is the better indicator.
+      // Of the searches that take turns, report only the progress of the first, because it is the better indicator.
       if (index === 0) ({ progress } = search);
       if (heldBytes() <= bytesMax) continue;
       const [heavier, other] = [...searches].sort((a, b) => b.heldBytes() - a.heldBytes());

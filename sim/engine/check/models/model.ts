@@ -53,7 +53,7 @@ export interface PlacedCall {
 export interface Flaw {
   /** The index of the offending call. */
   readonly call: number;
-  /** The rest of a sentence whose subject is the call, such as "lists 5 twice". */
+  /** What is wrong with the call, as a phrase to print after the call's description, such as "lists 5 twice". */
   readonly what: string;
 }
 

@@ -6,14 +6,14 @@ export type BrokenCondition =
   | "read-before-write"
   | "two-values-at-once"
   | "value-came-back"
-  /** The remaining conditions apply to compare-and-set: see compare-and-set.ts. */
+  /** This condition and those below it concern compare-and-set operations: see compare-and-set.ts. */
   | "replaced-twice"
   | "replaced-in-a-circle"
   | "replaced-too-early";
 
 /** A write together with the reads that returned its value. */
 export interface Cluster {
-  /** For a chain of compare-and-sets, the writes that link its parts. */
+  /** If this group was merged from a chain of compare-and-sets, the writes that connect one value of the chain to the next. */
   readonly links?: readonly RegisterOperation[];
   /** For a chain of compare-and-sets, its final write. Only that write's value may expire. */
   readonly last?: RegisterOperation;
@@ -29,7 +29,10 @@ export interface Cluster {
 
 export interface RegisterConflict {
   readonly condition: BrokenCondition;
-  /** The conflicting clusters. Empty if the violation is a value that was never written. */
+  /**
+   * The conflicting groups, each a write with the reads of its value. Empty if the violation is a read of a value that was never
+   * written.
+   */
   readonly clusters: readonly Cluster[];
   /** The counterexample: operations that are not linearizable even on their own, in time order. */
   readonly operations: readonly RegisterOperation[];

@@ -171,8 +171,8 @@ function baseOf(
 ): Omit<Operation, "kind"> {
   const { process, key, line, result, ttlMs } = recorded;
   const own = times?.get(recorded);
-  // If `timesInOrder` delayed the call, shorten the TTL by as much. Without timestamps, any amount of time may pass between two
-  // lines, so the value may expire at once.
+  // If `timesInOrder` moved the call to a later time, the TTL is shortened by the same amount. Without timestamps, any amount of
+  // time may pass between two lines of the history, so the value may expire at once.
   const lateMs =
     own === undefined ? Number.POSITIVE_INFINITY : Math.ceil(own.callUs - (recorded.callUs ?? 0)) / 1000;
   return {

@@ -16,7 +16,10 @@ import {
 import { at } from "./columns.ts";
 import { valueOf } from "./found.ts";
 
-/** The tolerances to try, in history positions, for departing from real-time order when the level does not require it. */
+/**
+ * How far the serial order may depart from real-time order, in positions of the history. These limits are tried in turn for
+ * isolation levels that do not require real-time order.
+ */
 const SLACKS = [0, 256];
 
 /** Whether the scheduler finds a serial order in which each transaction takes effect between its call and its return. */
@@ -94,7 +97,7 @@ function logAround({ log, isCommitted, writers }: Evidence, some: readonly numbe
   const places = some.map((each) => inOrder.indexOf(each));
   const from = Math.max(0, Math.min(...places) - BEFORE);
   const within = new Set(inOrder.slice(from, Math.max(...places) + AFTER));
-  /** For each transaction outside the window, its writes that were read inside the window. */
+  /** For each transaction outside the extracted range (`within`), those of its writes that a transaction inside the range has read. */
   const earlier = new Map<number, Set<number>>();
   for (const each of within) {
     for (let part = at(partsFrom, each); part < at(partsFrom, each + 1); part++) {

@@ -52,7 +52,8 @@ export function createPlaceGraph(component: Component, instants: Instants, order
   for (let edge = 0; edge < component.from.length; edge++) {
     const kind = at(component.kind, edge);
     if ((bit(kind) & kinds) === 0) continue;
-    // The junction edges of anti-dependencies have a key, while those of real-time order have none.
+    // `ON` edges pass through helper nodes of the graph. They have a key if they represent an anti-dependency, and none if they
+    // represent real-time order.
     const isAnti = kind === RW || (kind === ON && at(component.key, edge) !== -1);
     add(
       placeOf(at(component.from, edge), !isAnti),
@@ -83,7 +84,7 @@ function reachabilityOf(edges: Edges): Reachability | null {
   const rows = new Int32Array(nodeCount * width);
   const byHeight = new Int32Array(nodeCount);
   for (let node = 0; node < nodeCount; node++) byHeight[height[node] as number] = node;
-  // Visit nodes in reverse topological order, so that the rows of their successors are already complete.
+  // Visit nodes in reverse topological order, so that their successors' rows of the reachability matrix are already complete.
   for (const node of byHeight) {
     const row = node * width;
     for (let index = first[node] as number; index < (first[node + 1] as number); index++) {

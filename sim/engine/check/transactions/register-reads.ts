@@ -8,7 +8,7 @@ import { NOBODY } from "./writers.ts";
 /** The register reads that observed another transaction's write or the initial value. */
 export interface RegisterReads {
   readonly parts: Column;
-  /** For each read, the part that wrote its value, or `INITIAL`. */
+  /** For each read, the log index of the write whose value it returned, or `INITIAL` if it returned the initial value. */
   readonly versions: Column;
 }
 
@@ -31,8 +31,8 @@ export function readRegisters(evidence: Evidence, findings: DirectFindings): Reg
   return reads;
 
   /**
-   * Whether a read observed another transaction, instead of repeating what its own had read or written. Reports internal
-   * anomalies.
+   * Whether a read returned another transaction's value, rather than one that its own transaction had already read or written.
+   * Reports an `internal` anomaly if it contradicts its own transaction.
    */
   function isNews(part: number): boolean {
     const before = previous[part] as number;

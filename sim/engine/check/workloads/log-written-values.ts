@@ -7,7 +7,10 @@ import { canonicalText } from "../models/call.ts";
 import { createTransactionLog, type TransactionLog } from "../transactions/transaction-log.ts";
 import { IN_THE_BEGINNING, initialList } from "./workload.ts";
 
-/** The limit on reads times values, since each read has one part for every value, present or not. */
+/**
+ * The limit on the number of reads multiplied by the number of values. Each read becomes a transaction with one step per value,
+ * whether or not it returned that value.
+ */
 const PARTS_MAX = 50_000_000;
 
 /**

@@ -123,7 +123,10 @@ export function listOutputOf(operation: RecordedOperation): readonly Data[] {
   );
 }
 
-/** @throws HistoryProblem */
+/**
+ * Returns the value of `--initial` as a list, which is empty by default.
+ * @throws HistoryProblem if the value is not a list
+ */
 export function initialList(initial: Data | undefined): readonly Data[] {
   const list = initial ?? [];
   if (Array.isArray(list)) return list;

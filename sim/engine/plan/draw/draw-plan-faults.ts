@@ -26,7 +26,10 @@ export interface FaultDraws {
   readonly swarm: Swarm | null;
   readonly crashpoints: readonly string[];
   readonly steps: StepNames;
-  /** True if faults that wait for a step are checked against the budget during the run instead: see the plan's `forgettingMax`. */
+  /**
+   * True if the limit on data loss is enforced during the run, rather than here, for faults that wait for a protocol step. See
+   * the plan's `forgettingMax`.
+   */
   readonly isGuarded: boolean;
   readonly onDropped?: OnDropped;
 }
@@ -42,7 +45,8 @@ export function drawFaults(
   const bursts = rounds.filter(({ isBurst }) => isBurst);
   const seenOfKind = new Map<string, number>();
   const faults = scenario.faults.flatMap((spec) => {
-    // Entries are numbered within their kind, so that an entry of another kind does not change the draws.
+    // Number the scenario's faults separately for each kind, so that adding a fault of one kind does not change the random values
+    // drawn for the others.
     const entry = seenOfKind.get(spec.kind) ?? 0;
     seenOfKind.set(spec.kind, entry + 1);
     const share = spec.at === undefined ? (swarm?.get(spec.kind) ?? 1) : 1;
@@ -76,15 +80,18 @@ export function withinLimits(
   return faults.filter((fault) => isFree(fault) || within.has(fault));
 }
 
-/** The plan with the times at which its faults first exceed the budget, if they do. */
+/**
+ * Adds `overBudget` to the plan: the times at which its faults first exceed the scenario's limits on data loss and clock skew, if
+ * they do.
+ */
 export function withOverBudget(plan: Plan, scenario: Scenario): Plan {
   if (scenario.budget.mayBeExceeded !== true) return plan;
   const overBudget: Plan["overBudget"] = {};
   withinBudget(plan.faults, scenario, ({ fault }) => (overBudget.forgettingFromMs ??= fault.startMs));
   withinSkew(plan.faults, scenario, ({ fault }) => (overBudget.clocksFromMs ??= fault.startMs));
   if (Object.keys(overBudget).length === 0) return plan;
-  // If the membership changes, the run counts the data losses again. It then needs the scenario's budget, unless that is the
-  // default.
+  // If the membership changes, the run recounts how many machines lost their data. For that, the plan must carry the scenario's
+  // limit, unless the limit is the default.
   const { forgetting } = scenario.budget;
   const isUnusual = hasOutsiders(plan) && forgetting !== minorityOf(scenario.cluster.replication);
   return { ...plan, overBudget, ...(isUnusual && { forgettingMax: forgetting }) };
@@ -160,7 +167,7 @@ function drawStartMs(draw: Draw, bursts: readonly Round[], fromMs: number, toMs:
 /** A period in which a machine is down or has not caught up yet. */
 interface Impairment extends Outage {
   readonly isForgetting: boolean;
-  /** When the machine has caught up. */
+  /** The time by which the machine has restarted and caught up with its peers. */
   readonly untilMs: number;
 }
 

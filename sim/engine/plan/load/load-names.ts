@@ -16,11 +16,11 @@ import type { ConfigurationFields, ScenarioConfiguration } from "../scenario/sce
  * knows neither systems nor invariants.
  */
 export interface KnownNames {
-  /** The plan schema that also validates the fields which are opaque to the engine. */
+  /** A stricter plan schema that also validates the system-specific fields, which the engine itself does not interpret. */
   readonly planSchema?: typeof planSchema | undefined;
   readonly systems: readonly string[];
   readonly policies: readonly string[];
-  /** The declarations of the subjects, for checking their parameters. */
+  /** What each policy or system under test declares about itself. It is used to validate their parameters. */
   readonly cards?: readonly SubjectGuarantees[];
   readonly invariants: readonly string[];
   /** Whether `invariants` is complete for the system under test. If false, invariant names are not checked: see `withoutOwn`. */
@@ -55,7 +55,7 @@ export type Configurator = (
   readonly policy: string | undefined;
   /** Default values for the fields that the scenario omits, by section of the scenario file. */
   readonly defaults: Readonly<Record<string, object>>;
-  /** Decides the settings that depend on the rest of the scenario. */
+  /** Computes the settings that can be decided only once the rest of the scenario is known. */
   complete(
     scenario: Scenario,
   ): Pick<Scenario, "thresholds"> & Pick<ScenarioConfiguration, "nodeOptions" | "scriptOnly">;
@@ -92,8 +92,8 @@ export function checkName(
 }
 
 /**
- * Checks a subject, which is a known name or the path of a module. Its parameters must fit the number of
- * replicas.
+ * Validates the name of a policy or system under test, which is a known name or the path of a module. Its parameters must fit the
+ * number of replicas.
  */
 export function checkSubject(
   path: Path,

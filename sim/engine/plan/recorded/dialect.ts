@@ -114,7 +114,7 @@ export function plainName(name: string): string {
 function byNumbers(file: string, tables: readonly Table[], { columns, header }: ScenarioTrace): CsvDialect {
   const numbers = Object.values(columns) as number[];
   const { delimiter, rows } = tableOf(file, tables, Math.max(...numbers));
-  // A title has a single field, while the rows below it have several.
+  // Skip any title above the table. A title has a single field, while the rows of the table have several.
   const width = usualWidth(rows);
   const first = rows.find(
     ({ fields }) => width === 1 || fields.filter((field) => field.trim() !== "").length > 1,

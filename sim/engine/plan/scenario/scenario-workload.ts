@@ -76,7 +76,7 @@ function profileProblem(name: string): Mistake | null {
 
 const CLIENTS_MAX = 9000;
 const VALUE_LENGTH_MAX = 10_000;
-/** The minimum deadline that the operation `model` needs. */
+/** The shortest deadline that suffices for the workload operation named `model`, which runs a whole model-based test. */
 export const MODEL_DEADLINE_MS = 300_000;
 
 const weight = z.number().min(0).max(1_000_000);
@@ -278,9 +278,12 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
     think: input.think,
     /** The recorded trace that clients repeat. Its rows are read from the file before a plan is drawn. */
     trace,
-    /** Milliseconds between rounds. Undefined if the rounds are spread evenly. */
+    /** Milliseconds between two rounds of client operations. Undefined if the rounds are spread evenly. */
     gap: input.gap,
-    /** Whether most rounds follow each other without a pause. Only `worlds: small` sets this, and `gap` overrides it. */
+    /**
+     * Whether most rounds of client operations follow each other without a pause. Only the scenario setting `worlds: small` turns
+     * this on, and `gap` overrides it.
+     */
     isHasty: undefined as boolean | undefined,
     /** How many members have clients. Undefined if all do. */
     clientMachines: undefined as number | undefined,

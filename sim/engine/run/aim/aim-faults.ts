@@ -1,4 +1,4 @@
-/** Observes the steps of programs, or the messages of a policy, and injects the aimed faults that target them. */
+/** Injects faults of the kind `aimed`, which wait for a particular step of a program or a particular message of a policy. */
 import {
   ANSWER,
   CLIENT_RESULT,
@@ -22,8 +22,8 @@ import { createRoutine } from "./routine.ts";
 import { createTargetMatcher } from "./target-matcher.ts";
 
 /**
- * Limits the step kinds per verb. Step names can contain unrecognized ids or arbitrary output, which must not crowd out the other
- * verb's steps.
+ * The most distinct step names to record, separately for sent messages and for reached code points. Names can contain
+ * unrecognized ids or arbitrary output, so with a shared limit one group could crowd out the other.
  */
 const KINDS_MAX = { sends: 200, reaches: 40 };
 
@@ -41,8 +41,8 @@ export function aimFaults(simulation: Simulation): void {
   const awaited = plan.faults.flatMap(({ when }) => (when && stepOf(when)) ?? []);
   const nameOf = system.createMessageNamer?.();
   const senders: string[] = [];
-  // Injections with the same label share one cause object. It numbers their random choices consecutively, so that no two draw the
-  // same choice.
+  // Injected faults with the same label share one `Cause` object. That object numbers their random choices consecutively, so that
+  // no two of them get the same random value.
   const causes = new Map<string, Cause>();
   const causeOf = hasRule(plan, "independent-hits")
     ? (label: string) => memoized(causes, label, () => backgroundCause(label))
@@ -83,7 +83,8 @@ export function aimFaults(simulation: Simulation): void {
     message: Outgoing | undefined,
   ): void {
     const { nowUs } = kernel;
-    // Step names omit the instance: all nodes run the same policy, and all instances of a service run the same program.
+    // The step's name omits which instance took it, because all nodes run the same policy and all instances of a service run the
+    // same program.
     const name = `${nameOf === undefined ? machine.replace(/-\d+$/, "") : "node"} ${verb} ${what}`;
     let kind = kinds.get(name);
     if (kind === undefined) {

@@ -1,6 +1,6 @@
 /**
- * Applies a fault's effect to the step that it hits. Aimed faults and trials share this code, and differ only in how they choose
- * the step.
+ * Applies a fault's effect to one step of a program. Both `aimed` faults and the systematic tests of requests (trials) use this
+ * code. They differ only in how they choose the step.
  */
 import { backgroundCause, type Cause } from "../../kernel/cause.ts";
 import { WORLD_LANE } from "../../kernel/kernel.ts";
@@ -50,8 +50,8 @@ export function carryOut(
 }
 
 /**
- * The machines that the fault would hit at this step. Empty if it targets a receiver that never fails. For `busiest`, pass the
- * busiest machine.
+ * Returns the machines that the fault would hit at this step. The list is empty if the fault targets the message's receiver, and
+ * that machine never fails. If the fault's `on` is `busiest`, the caller must pass the busiest machine as `machine`.
  */
 export function victimsOf(
   { system, plan }: Simulation,

@@ -89,7 +89,7 @@ function hasLinks({ from, to }: LinksSpec): boolean {
 const swizzleSchema = z.strictObject({
   kind: z.literal("swizzle-clog"),
   ...faultWindow,
-  /** The period in which each machine's links are clogged. */
+  /** For each machine, the period in which its network links hold back all messages. */
   clogs: z
     .array(z.strictObject({ machine: machineName, ...timeSpan }))
     .min(1)

@@ -299,7 +299,8 @@ export const partition = {
   steps(fault) {
     const steps: FaultStep[] = [];
     for (const [index, cut] of cutsOf(fault).entries()) {
-      // The fault's own `start` begins the first cut, and its `stop` ends the last one.
+      // The first interval of a flapping partition needs no step here, because `start` below begins it. Likewise, `stop` ends the
+      // last interval.
       if (index > 0)
         steps.push({
           atMs: cut.startMs,

@@ -29,7 +29,10 @@ import { defineFault } from "./define-fault.ts";
 const fields = {
   /** The machines in restart order. Each gets an equal share of the fault's time. */
   machines: z.array(machineName).min(1).max(1000),
-  /** How long each machine is down at the beginning of its share of the time. */
+  /**
+   * How long each machine stays down. The fault's duration is split equally among the machines, and each goes down at the start
+   * of its part.
+   */
   downMs: positiveMillis,
   /**
    * Programs get SIGTERM, and are killed if they still run after this time. Without this field, or if the
@@ -115,7 +118,7 @@ export const rollingRestart = defineFault({
   steps(fault) {
     const { graceMs } = fault;
     const stop = (world: World, machine: string): void => world.crash(machine, fault);
-    /** The incarnations that got SIGTERM. */
+    /** For each machine, the incarnation that got SIGTERM, so that a later incarnation is not killed when the grace period ends. */
     const signalled = new Map<string, number>();
     const stopIfStillThere = (world: World, machine: string): void => {
       if (signalled.get(machine) === world.machine(machine).incarnation) stop(world, machine);

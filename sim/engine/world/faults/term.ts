@@ -16,7 +16,7 @@ const faultSchema = z.strictObject({
   kind: z.literal("term"),
   ...faultWindow,
   id: termId,
-  /** The term follows the leader of this key. */
+  /** Leadership is per key. This fault acts on whichever machine leads this key. */
   key: z.string().min(1).max(1024),
   /** The machine order that assigns roles. Among the members that do not lead, the first is `peer` and the last is `rival`. */
   order: z.array(machineName).min(2),
@@ -34,7 +34,7 @@ const faultSchema = z.strictObject({
   slowDisks: z.array(machineName).optional(),
   /** How many times longer the slow disks take. Default: 50. */
   slowFactor: z.number().min(1).max(1000).optional(),
-  /** The longest wait for the election, and then for the end of the term. */
+  /** The time limit for a leader to be elected. The same limit then applies to waiting for the end of the term. */
   waitMs: millis,
   /** The term ends when this many protocol messages have arrived since the election. */
   messages: z.int().min(0).max(MESSAGES_MAX).optional(),
@@ -42,9 +42,12 @@ const faultSchema = z.strictObject({
   responses: z.int().min(1).max(MESSAGES_MAX).optional(),
   /** The term ends at the first message after which this many machines are waiting for their disks. */
   syncing: z.int().min(1).max(MESSAGES_MAX).optional(),
-  /** Messages and responses are counted from the start of the term, so that it may end in the middle of the election. */
+  /**
+   * If true, `messages` and `responses` count from the start of the term instead of from the election, so the term may end during
+   * the election.
+   */
   interruptsElection: z.boolean().optional(),
-  /** The term ends at the latest this long after the operations that followed the election. */
+  /** The longest time that the term continues after the operations that were sent once the leader was elected. */
   lingerMs: millis,
   /** The machines that lose power at the end of the term, as far as the fault budget allows. */
   crashes: z.array(machineName).optional(),
@@ -56,7 +59,10 @@ const faultSchema = z.strictObject({
 
 export type TermFault = z.infer<typeof faultSchema>;
 
-/** The field `during` of an operation. The operation is not sent if the plan lacks the term, or if the term ends first. */
+/**
+ * The schema of an operation's `during` field, which ties it to a `term` fault. The operation is not sent if the plan has no such
+ * fault, or if the term ends first.
+ */
 export const duringSchema = z.strictObject({
   term: termId,
   /** When the operation is sent: at the `start` of the term, repeatedly while `electing`, or once a leader is `elected`. */
@@ -107,7 +113,7 @@ const CUTS = [
   "followers",
   "bridge",
 ] as const;
-/** Lets a leader go on replicating in the background after its last response. */
+/** How long a term continues after its last response by default, so that the leader can finish replicating in the background. */
 export const LINGER_MS = 300;
 
 function misplacedTriggers(given: { readonly when?: unknown; readonly leader?: unknown }): FieldProblem[] {

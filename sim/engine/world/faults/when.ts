@@ -10,17 +10,20 @@ import { countRangeBetween, durationRange } from "../quantities/quantity.ts";
 
 const NUMBER_MAX = 1000;
 const NAMES_MAX = 100;
-/** A step name, which may be as long as the message names of a user's system. */
+/** The name of a protocol step. The length limit is high because the name may be that of a message in a user's system. */
 const stepName = z.string().min(1).max(1000);
 const stepNames = z.array(stepName).min(1).max(NAMES_MAX);
 
-/** The plan field `when`. The fault starts waiting at its `startMs`, and is over by its `endMs`. */
+/**
+ * The schema of a fault's `when` field in a plan. From its `startMs` on, the fault waits for this protocol step. It ends by its
+ * `endMs` at the latest.
+ */
 export const whenSchema = z.strictObject({
   /** The machine that must take the step. */
   machine: z.string().min(1).max(64),
   /**
-   * Set exactly one of these three. `sends` and `receives` list message kinds, and `reaches` lists probes or states. Any listed
-   * name matches.
+   * Set exactly one of `sends`, `receives` and `reaches`. The first two list message kinds, and `reaches` lists named points in
+   * the code (probes) or states. Any listed name matches.
    */
   sends: stepNames.optional(),
   receives: stepNames.optional(),

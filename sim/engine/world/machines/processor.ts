@@ -64,7 +64,7 @@ export class Processor {
   /** The extra cost of an event that finds the machine idle. */
   private wakeUs = 0;
   private ranAtUs = 0;
-  /** No event begins before this time. See `spend`. */
+  /** The time until which the CPU is busy with work charged by `spend`. No event begins before then. */
   private spentUntilUs = 0;
   /** During a pause, the remaining cost of the first event in the queue. */
   private leftUs = 0;
@@ -102,8 +102,8 @@ export class Processor {
     this.usedUs += us;
     this.spentUntilUs = this.endOf(us);
     const event = this.first();
-    // Delay the next queued event by this work. With shared cores the event has already booked a core, so it only has to end
-    // after this work.
+    // Delay the next queued event by the duration of this work. With shared cores, that event has already reserved a core, so it
+    // only has to end after this work does.
     if (event !== undefined && event.due !== NEVER)
       kernel.reschedule(event, Math.max(event.due + us, this.spentUntilUs));
     return this.spentUntilUs;

@@ -12,7 +12,7 @@ import { SurvivalCurve } from "./survival-curve.ts";
  * between two quantiles, so rounding never changes the order of two delays.
  */
 
-/** The resolution of quantiles, which is that of the choices of a run. */
+/** The number of distinct quantiles, 2^32, which matches the resolution of the simulator's random numbers. */
 const RESOLUTION = 4_294_967_296;
 const CELLS_PER_UNIT = 16;
 /** An upper bound on the absolute log-odds of any nonzero quantile. */
@@ -40,7 +40,7 @@ class Mixture {
   private readonly curve: SurvivalCurve;
   private readonly partQuantiles: readonly ((quantile: number) => number)[];
   private readonly leastMs: number;
-  /** Delays at the edges of the cells. NaN if not computed yet. */
+  /** The lookup table: the delay at each boundary between two cells of the quantile range. NaN if not computed yet. */
   private readonly edgesMs = new Float64Array(CELLS + 1).fill(Number.NaN);
 
   constructor(parts: readonly WeightedLatency[]) {

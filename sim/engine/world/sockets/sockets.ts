@@ -150,7 +150,7 @@ export class WorldSockets {
       isAnswered = true;
       stopRetrying();
       if (!client.isKnown) {
-        // The client has given up meanwhile.
+        // The client closed its socket while it was connecting, so reset the server's side.
         server?.reset();
         return;
       }

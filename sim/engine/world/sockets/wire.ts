@@ -9,7 +9,7 @@ import { ARRIVALS } from "../network/transit.ts";
 /** A TCP segment in flight. Either `arrive` or `lose` is called for it. */
 export interface Packet {
   readonly cause: Cause;
-  /** Identifies the packet's random choices among those of its cause on this link. */
+  /** A sequence number among the packets with the same `cause` on this link. It identifies the packet's random choices. */
   readonly ordinal: number;
   readonly size: number;
   /** The earliest time at which the packet may leave. */

@@ -19,7 +19,10 @@ export interface PromiseLine {
   readonly policy: string;
   /** The policy's guarantees, without the shared ones that `remarks` lists. Empty if it has no others. */
   readonly promises: string;
-  /** Says whether the guarantees were kept. Empty if the policy has none, and violated no unconditional invariant. */
+  /**
+   * Says whether the policy kept its guarantees. Empty if it has no guarantees, and violated none of the invariants that every
+   * policy must satisfy.
+   */
   readonly verdict: string;
   readonly isBroken: boolean;
   /** The invariants that the policy violated without guaranteeing them. Empty if there are none. */
