@@ -9,7 +9,7 @@ export function faultRemarks(
   { systems }: Registry,
   jobs: readonly Pick<Job, "scenario" | "policy">[],
 ): string[] {
-  // Skip services, which define their own machines and always keep their disks.
+  // Skip systems that define their own machines, such as a user's services. Their machines always keep their disks.
   const forgetful = jobs.filter(({ policy }) => findSubject(systems, policy)?.system.machines === undefined);
   return [
     ...new Set(

@@ -64,7 +64,10 @@ export function scenarioCalled(name: string, cwd: string): string | undefined {
   return namedFiles(cwd).find((file) => nameOf(file) === name);
 }
 
-/** The trial scenario that an argument names, if any. A user's scenario file with the same name takes precedence. */
+/**
+ * Returns the argument if it names a built-in trial scenario (a targeted test of requests). A user's scenario file with the same
+ * name takes precedence.
+ */
 export function trialScenarioCalled(word: string, cwd: string): TrialScenario | undefined {
   return isTrialScenario(word) && scenarioCalled(word, cwd) === undefined ? word : undefined;
 }

@@ -57,7 +57,10 @@ class Founder implements Founding {
   accepted: Acceptance | null = null;
   private readonly self: NodeIncarnation;
   private readonly expected: number;
-  /** The founders of the last accepted offer. They are kept when its proposer is gone. */
+  /**
+   * The founding members named in the last offer to form a cluster that this node accepted. The list is kept even if the
+   * proposing node has stopped.
+   */
   private acceptedFounders: readonly NodeIncarnation[] = [];
   private offers = 0;
   private offeredMs = 0;

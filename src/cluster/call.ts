@@ -98,8 +98,8 @@ export class Call {
   private isNobodyThere(error: unknown): boolean {
     if (!(error instanceof SocketError)) return false;
     if (error.code === "refused") return true;
-    // `localhost` may resolve to ::1 on a machine without IPv6, which counts as a refused connection. At an address where a node
-    // was seen before, the same error means that local ports ran out.
+    // `localhost` may resolve to ::1 on a machine without IPv6. Treat the resulting error as a refused connection, unless a node
+    // was seen at this address before, in which case the error means that local ports ran out.
     return error.code === "address-not-available" && this.endpoint.host === "::1" && this.owner === null;
   }
 

@@ -32,7 +32,7 @@ export function createLogCheck(options: SeekingOptions, found: CheckedLog): () =
   const log = { self, clusterId, configuration, position, replication: terms.replication, isBestEffort };
   const throwIfRejected = createRejectionCheck(clock, neighbours.mesh);
   const startedMs = clock.now().monoMs;
-  /** When the node could first have proceeded. It then waits briefly for the remaining peers. */
+  /** When the node first knew enough to finish checking its log. From then on, it waits briefly for the remaining peers. */
   let decidedMs: number | null = null;
 
   function announce(): void {
@@ -59,7 +59,7 @@ export function createLogCheck(options: SeekingOptions, found: CheckedLog): () =
       decidedMs = null;
       const reasons = [verdict.reason, ...refusals.slice(0, 1).map(({ why }) => why)];
       const message = `this node cannot be asked yet: ${reasons.join("; ")}`;
-      // Waiting does not help once a survivor has left this cluster, so give the advice at once.
+      // Report the problem at once if a surviving member has already abandoned this cluster, because further waiting cannot help.
       const isAbandoned = abandonmentOf(clusterId, recoveriesAmong(null, linked)) !== null;
       if (isAbandoned || monoMs - startedMs >= PATIENCE_MS.first)
         onProblem({ code: "waiting", address: null, message });

@@ -50,8 +50,8 @@ export function createRejectionCheck(clock: Clock, mesh: Mesh): () => void {
   return () => {
     const { monoMs } = clock.now();
     const calls = mesh.calls();
-    // Ignore rejections by a node with another cluster id. That node may be the one in the wrong cluster, which `judgeLog`
-    // decides.
+    // Ignore rejections by a node with a different cluster id, because that node may be the misconfigured one. `judgeLog` decides
+    // that case.
     const refusal = calls.find(
       ({ outcome }) => outcome.status === "turned-away" && outcome.rival === undefined,
     )?.outcome;

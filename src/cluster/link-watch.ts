@@ -46,7 +46,8 @@ export class LinkWatch {
       return `the node needs ${needed - 1} of ${present.length + absent.length} other nodes, and has no connection to ${absent.join(", ")}`;
     const { monoMs } = clock.now();
     const sinceMs = this.missingSinceMs ?? monoMs;
-    // A node that has just started does not wait, because the operator stops the next node as soon as this one is ready.
+    // Report a missing link only after `SETTLE_MS`, unless this node has just started. Then report it at once, because in a
+    // rolling restart the operator stops the next node as soon as this one is ready.
     const isSettled = monoMs - sinceMs >= SETTLE_MS || sinceMs - this.startedMs < SETTLE_MS;
     const unlinked = isSettled ? this.findUnlinked() : undefined;
     if (unlinked === undefined) return null;
@@ -69,8 +70,9 @@ export class LinkWatch {
   }
 
   /**
-   * Finds a member that has a majority, has run longer than this node, and is not linked to it. So only the side that started later
-   * turns unready: that halts a rolling restart at the node that was changed last, and the longest-running node keeps its clients.
+   * Finds a member that started before this node, is linked to a majority, and is not linked to this node. This node then reports
+   * itself as not ready. Only the later of the two nodes does so, which halts a rolling restart at the most recently changed node
+   * and lets the older node keep its clients.
    */
   private findUnlinked(): string | undefined {
     const { self, neighbours } = this.options;

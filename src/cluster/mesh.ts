@@ -18,7 +18,10 @@ import type { Problem } from "./problems.ts";
 import { readNotice, type ControlMessage, sendNotice } from "./control-messages.ts";
 import type { Connection, Endpoint, Sockets } from "./sockets.ts";
 
-/** Accept frames of this many times our limit, because peers may have higher limits. The cache then rejects just that message. */
+/**
+ * Accept frames up to this multiple of the local size limit, because peers may have higher limits. An oversized message is then
+ * rejected on its own, without closing the connection.
+ */
 const FRAME_LIMIT_FACTOR = 16;
 
 export interface MeshOptions {
@@ -89,7 +92,8 @@ export class Mesh {
       talk: this.meetings.talk,
       onGone: (node, endpoint) => {
         const last = this.knownPeers.get(node)?.endpoint;
-        // A refused connection at one of the peer's former addresses does not show that it is gone.
+        // Mark the peer as stopped only if the refused connection was to its latest address. A refusal at one of its former
+        // addresses proves nothing.
         if (last !== undefined && nameOfEndpoint(last) === nameOfEndpoint(endpoint)) this.noteGone(node);
       },
       onChange: () => listener.onCalls(),
@@ -203,7 +207,8 @@ export class Mesh {
         this.listener.onUnlinked(peer.name);
       },
     });
-    // Dial the peer's address too, so that a refused connection there can later show that it is gone.
+    // Give the dialer the peer's address. If the link is lost later, a refused connection to that address shows that the peer has
+    // stopped.
     this.dialer.noteMet(peer.name, endpoint);
     if (Math.abs(aheadMs) > clockSkewMsMax) this.reportClock(peer, aheadMs, endpoint);
     this.listener.onLinked(peer.name);

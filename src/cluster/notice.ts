@@ -21,7 +21,10 @@ export interface Acceptance extends NodeIncarnation {
 
 /** The options that must be the same on all nodes of a cluster. */
 export interface Terms {
-  /** The policy under its original name, because earlier releases compare this string with their own. */
+  /**
+   * The name of the policy. A renamed policy is sent under its original name, because earlier releases compare this string with
+   * their own.
+   */
   readonly policy: string;
   /** The policy's name as the user wrote it, if that differs. It is used only in messages, and may differ between nodes. */
   readonly givenPolicy?: string;
@@ -51,7 +54,7 @@ export interface Notice {
    * sender's stage is then `seeking`.
    */
   readonly opening?: Configuration;
-  /** The synced position of the sender's log, once that log has the cluster's identity. */
+  /** How far the sender's write-ahead log has been synced to disk. Sent only once the log records which cluster it belongs to. */
   readonly logPosition?: LogPosition | undefined;
   readonly logReports?: readonly LogReport[];
   /**
@@ -74,11 +77,11 @@ export interface Notice {
   readonly accepted: Acceptance | null;
   /** The sender's failure domain, such as a rack or a data center. */
   readonly zone: string | null;
-  /** The sender's membership configuration, or null while it is seeking. */
+  /** The sender's membership configuration, or null while it is still looking for a cluster. */
   readonly configuration: Configuration | null;
   /** The nodes that founded the cluster, or an empty list if the sender does not know them. */
   readonly founders: readonly NodeIncarnation[];
-  /** Whether the sender has caught up, and may vote on every key. */
+  /** Whether the sender has finished copying its records from its peers, and so may vote in quorums for every key. */
   readonly hasCaughtUp: boolean;
   readonly terms: Terms;
   /** The addresses of the peers to which the sender is linked. */
@@ -89,11 +92,11 @@ export interface Notice {
   readonly links?: readonly NodeIncarnation[];
   /** Former members whose place another node has taken: see `replacement.ts`. */
   readonly replaced?: readonly string[];
-  /** The members whose last incarnation has ended, and that have not returned. */
+  /** The members that are known to have stopped and have not restarted since. */
   readonly gone: readonly string[];
   /** The recently ended incarnations of non-members. Earlier releases do not send this field. */
   readonly ended?: readonly NodeIncarnation[];
-  /** The leaving nodes whose data the sender has copied completely. */
+  /** The nodes that are leaving the cluster, and whose data the sender has finished copying. */
   readonly taken: readonly NodeIncarnation[];
 }
 

@@ -141,7 +141,8 @@ export async function runNode(
   try {
     return await runUntilEnd(own, start);
   } finally {
-    // Start the watchdog here too, because a node that has failed stops without receiving a signal.
+    // Start the watchdog for a hung disk here as well as in the signal handler, because a node that has failed shuts down without
+    // receiving a signal.
     void killIfDiskHangs(own, clock, watchdog.signal);
     await Promise.all([disk?.stop(), certificates?.stop()]);
     watchdog.abort();
@@ -167,7 +168,7 @@ async function killIfDiskHangs(
     "the node cannot stop gracefully because its disk does not respond, so it kills its own process",
   );
   process.kill(process.pid, "SIGKILL");
-  // The first process of a container ignores its own SIGKILL.
+  // Abort as a fallback, because the first process of a container (PID 1) ignores a SIGKILL that it sends to itself.
   process.abort();
 }
 
@@ -199,9 +200,9 @@ async function runUntilEnd(own: NodeProcess, start: typeof startNode): Promise<n
   if (typeof started === "string") {
     health.problem = () => "the node is stopping";
     ending.abort();
-    // Startup may be blocked in a disk read, which only a probe can detect.
+    // Start probing the disk, because startup may be blocked in a disk read, and only a probe can detect that.
     disk?.startProbes();
-    // The peers may already count this node as a member, so leave the cluster properly.
+    // Peers may already count this node as a member, so tell them that it is leaving instead of just exiting.
     if (!isAlone(settings)) await starting.then(({ leave }) => leave()).catch(() => {});
     log("info", "the node was stopped before it was ready", { signal: started });
     return EXIT.ok;
@@ -218,7 +219,7 @@ async function runUntilEnd(own: NodeProcess, start: typeof startNode): Promise<n
   const whyNotReady = watchReadiness(cache);
   health.metrics = createMetrics(cache, server, disk, certificates);
   health.problem = () => {
-    // The lost-memory problem is resolved once the membership change is complete.
+    // Stop reporting that a member has lost its in-memory data once no membership change is in progress.
     if (cache.members().previous === null) problems.delete("lost-memory");
     return ownProblem() ?? whyNotReady();
   };

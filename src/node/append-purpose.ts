@@ -7,7 +7,8 @@ import type { AppendPurpose } from "../storage/wal/disk.ts";
 
 /** A full disk keeps a reserve of space. Returns the reason why these records may use it, or null if they add data and may not. */
 export function purposeOf(records: readonly CacheRecord[], held: RecordMap): AppendPurpose | null {
-  // An unfinished `multi-paxos` transaction blocks all later deletions, so its records get the priority of a deletion.
+  // An unfinished `multi-paxos` transaction blocks all later deletions, so its records may use the reserved disk space as a
+  // deletion does.
   const entry = held.get(LOG_KEY);
   if (
     entry !== undefined &&

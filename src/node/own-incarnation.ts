@@ -19,9 +19,9 @@ const DISCARDS = {
 };
 
 /**
- * How many repair rounds to wait before starting over when too many replicas have lost their data. `blank` applies if this node
- * may vote on no key, and outlasts the operations that began before the loss. `partial` applies otherwise, and gives an operator
- * time to start a node with `start: "new"`, which keeps the remaining data.
+ * How many repair rounds a node waits before it gives up its data, when too many replicas have lost theirs. `blank` applies if
+ * this node may vote on no key, and is long enough for operations from before the loss to end. `partial` applies otherwise, and
+ * gives an operator time to start a node with `start: "new"`, which keeps the remaining data.
  */
 const START_OVER_ROUNDS = { blank: 3, partial: 30 };
 
@@ -54,7 +54,8 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
   const { self, state, store, membership, incarnations, catchUp } = knowledge;
   const { timing, nextIncarnation, hasForgotten, replication, parameters } = resolved;
   const isBestEffort = policy.handover?.(replication, parameters).isBestEffort === true;
-  // A policy without repair may acknowledge records before the node has caught up, and nothing would restore them.
+  // Only a policy with background repair may discard records below. Without repair, a node may acknowledge records before it has
+  // caught up, and nothing would restore them.
   const hasRepair = policy.background.includes("repair");
 
   function report(reason: keyof typeof DISCARDS, records: number): void {
@@ -74,8 +75,8 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     );
     store.applyAll(
       left.map(({ key, version: { counter }, expireAtMs: endMs }) => {
-        // The tombstone of a generation key starts a new generation of its namespace or tag. It must not expire early, or all
-        // values written in that generation are lost.
+        // Keep the original expiry for a generation key, which records the clears of a namespace or tag. Its tombstone starts a
+        // new generation, and if that expired early, all values written in the generation would be lost.
         const expireAtMs = isGenerationKey(key) ? endMs : nowMs;
         const version = { counter: counter + 1, node: self, incarnation: rpc.incarnation };
         return { key, version, value: null, expireAtMs, operation: 0 };
@@ -104,14 +105,17 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
     incarnations,
     catchUp,
     hooks,
-    // With write-ahead logs the cluster never starts over, because a node that is down may hold the data that the others lost.
+    // The cluster may restart with empty data only if it has no write-ahead logs. With logs, a node that is down may still hold
+    // the data that the others lost.
     isPossible: log === null && policy.hasFixedOwners,
     quorum: Math.max(quorum, hasForgotten ? 2 : 1),
-    // If the others start without an unreachable node, that node discards its records when it reconnects.
+    // How many unreachable replicas the others may start without. Such a replica discards its records when it reconnects, so none
+    // are allowed without background repair.
     silentMax: hasRepair ? replication - Math.max(quorum, majorityOf(replication)) : 0,
     silenceMs: timing.deadlineMs * SILENCE_SHARE,
     retryMs: timing.retryMs,
-    // A best-effort policy keeps the remaining data anyway, so the longer wait would gain nothing.
+    // A best-effort policy uses the shorter of the two timeouts even if only some data was lost. It keeps the remaining data
+    // anyway, so waiting longer would gain nothing.
     patienceMs: { blank: blankMs, partial: isBestEffort ? Math.min(blankMs, partialMs) : partialMs },
     pull: (peer, isAgain) => pulls.begin(peer, isAgain),
     // A best-effort policy, or one without repair, keeps its remaining records instead of deleting them.

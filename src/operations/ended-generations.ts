@@ -28,7 +28,8 @@ export function freeEndedGenerations(
     const { namespace, generation = "" } = namedKeyOf(prefix) ?? {};
     if (namespace === undefined) return;
     const group = generationKeyOf(namespace);
-    // This node replicates the generation key and has no record of it, so the namespace was never cleared.
+    // Skip the lookup if this node is a replica of the key that records the namespace's clears and has no such record. The
+    // namespace was then never cleared.
     if (membership.mayHold(group) && !state.deref().records.has(group)) return;
     try {
       const present = await generations.now(group, deadlineMs, false);

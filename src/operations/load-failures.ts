@@ -29,7 +29,10 @@ export function createLoadFailures(
   clock: Pick<Clock, "now">,
   failuresMax: number = SIZES.failedLoads,
 ): LoadFailures {
-  /** The failures, oldest first. They are keyed without the generation, since clearing a namespace does not repair the data source. */
+  /**
+   * The recent load failures, oldest first. The map's keys omit the namespace's generation number, because clearing a namespace
+   * does not repair the data source.
+   */
   const failures = new Map<string, Noted>();
 
   function dropOld(nowMs: number): void {

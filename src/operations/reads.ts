@@ -44,7 +44,7 @@ export function createReads(
 
   return {
     peek<T>(key: string): Hit<T> | undefined {
-      // A hit implies a valid key, so the full validation runs only after a miss.
+      // Check the key only cheaply here. A hit proves that the key is valid, so the full validation runs only after a miss.
       const isKey = typeof key === "string" && (prefix !== "" || key.charCodeAt(0) !== RESERVED_CODE);
       const full = prefix === "" ? key : prefix + key;
       const hit = isKey ? (near<T>(full) ?? held<T>(full)) : undefined;
@@ -92,7 +92,7 @@ export function createReads(
         const entry = { value, version, remainingMs: remainingMs ?? Number.POSITIVE_INFINITY };
         return wantsEnd ? Object.assign(entry, { [END]: client.wallMsOf(endMs) }) : entry;
       }
-      // A null version is what `compareAndSet` expects for an absent key.
+      // Report an absent key with a null version, which is the version that `compareAndSet` expects for it.
       return { value: undefined, version: null, remainingMs: 0 };
     },
 

@@ -130,7 +130,10 @@ class QuorumCoordinator implements Coordinator {
     return { value, source, version: formatVersion(version), expireAtMs };
   }
 
-  /** If this node is full, the replicas may be too. Checking them first avoids a write with an indeterminate outcome. */
+  /**
+   * Asks the replicas whether they have room for the value, and throws if too few do. This is called when this node is full,
+   * because its replicas may be too, and a partly stored write would have an indeterminate outcome.
+   */
   private async requireCapacity(operation: Operation, value: string | null): Promise<void> {
     const { incarnation, rpc } = this.kit;
     const { key } = operation;
@@ -189,7 +192,8 @@ class QuorumCoordinator implements Coordinator {
   }
 
   /**
-   * Stores a revision of the version `seen`. A newer record on a replica rightly supersedes it, so there is no second round.
+   * Stores a record whose version is derived from the version `seen`, and sorts just after it. Unlike `write`, it makes no second
+   * attempt, because a newer record on a replica should win.
    * @returns whether no replica held a newer record
    */
   private async revise(
@@ -212,7 +216,7 @@ class QuorumCoordinator implements Coordinator {
       onLate() {},
       onSilent(replicas) {
         if (membership.isFlushed(record.key, epoch)) return;
-        // The membership may have changed since the request was sent.
+        // Look up the key's replicas again, because the membership may have changed since the request was sent.
         const present = placement.ownersOf(record.key);
         for (const replica of replicas) {
           if (!present.includes(replica)) continue;
@@ -255,8 +259,8 @@ class QuorumCoordinator implements Coordinator {
     for (;;) {
       const askedMs = ttl.nowMs();
       const newest = await this.readNewest(operation);
-      // A read that finds an evicted value writes a tombstone, unless the write quorum exceeds the read quorum. Then the write
-      // would make reads less available.
+      // A read that finds an evicted value writes a tombstone for it. It skips this if the write quorum is larger than the read
+      // quorum, because reads would then need more replicas to be available.
       const tombstone =
         newest !== null && this.writeQuorum <= this.readQuorum
           ? tombstoneForMiss(store, this.revisions, operation, newest.record)
@@ -361,15 +365,17 @@ class QuorumReplica {
   }
 
   /**
-   * Returns a version that supersedes the record: the stored one, or the highest garbage-collected one. The latter counts because
-   * a value loaded after a miss sorts after it, and would replace a write with a lower timestamp.
+   * Returns a version that is newer than the record's, or null: either the stored version, or the highest version that was
+   * garbage-collected. The latter matters because a value loaded after a miss is ordered after it, and would replace a write with
+   * a lower timestamp.
    */
   private newerThan({ key, version }: CacheRecord): Version | null {
     const { store, self, incarnation } = this.kit;
     const held = store.get(key)?.version ?? null;
     const newer = compareMaybeVersions(held, version) > 0 ? held : null;
     const forgotten = version.revision === undefined ? store.forgottenEver() : 0;
-    // After the clocks are set back, the forgotten counter may stay ahead of them for a long time, so ignore it then.
+    // `forgotten` is the highest version counter among the records that the store has purged. Ignore it if it is older than the
+    // known version, or too far ahead of the clock, as it may be for a long time after the clock is set back.
     if (forgotten < (newer ?? version).counter || !this.stamps.observe(forgotten)) return newer;
     return forgottenVersion(forgotten, self, incarnation);
   }

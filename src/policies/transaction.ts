@@ -39,7 +39,7 @@ export interface Access {
 
 export interface PolicyTransaction {
   readonly accesses: readonly Access[];
-  /** Whether running the accesses one after another keeps the order of the commands. */
+  /** Whether running `accesses` one after another preserves the order of the client's commands. */
   readonly isSerial: boolean;
   /** True once the writes may have taken effect, like `Operation.mayHaveHappened`. */
   mayHaveHappened: boolean;

@@ -54,7 +54,7 @@ export function createNotifications(
   const wants = (event: KeyEvent): boolean => flags !== "" && flags.includes(EVENT_FLAGS[event]);
 
   function send(channel: Text, message: Text): void {
-    // Delivery is at most once, and the command has succeeded either way.
+    // Ignore a failure to publish: notifications are delivered at most once, and the command has succeeded either way.
     messages.publish("channels", channel, message).catch(() => {});
   }
 

@@ -41,17 +41,20 @@ export interface ServerOptions {
   /** A node of the cluster. Read-modify-write commands, such as INCR, need the policy `paxos` or `multi-paxos`. */
   readonly cache: Cache;
   readonly sockets: Sockets;
-  /** Defaults to the system clock. */
+  /** The clock for the server to use. Defaults to the system clock. */
   readonly clock?: Clock | undefined;
   /** The address to listen on. Defaults to `127.0.0.1`, which accepts only local connections. */
   readonly host?: string | undefined;
-  /** Defaults to 6379. Port 0 picks any free port. */
+  /** The TCP port to listen on. Defaults to 6379. Port 0 picks any free port. */
   readonly port?: number | undefined;
   /** The password that clients must send with AUTH. By default, none is required. */
   readonly password?: string | undefined;
   /** The number of databases that `SELECT` accepts. Defaults to 16. */
   readonly databases?: number | undefined;
-  /** Further clients get an error and are disconnected; 10,000 by default. Each client takes a file descriptor. */
+  /**
+   * The most clients that may be connected at once; 10,000 by default. Further clients get an error and are disconnected. Each
+   * client takes a file descriptor.
+   */
   readonly clientsMax?: number | undefined;
   /**
    * When the unread output of all clients takes more memory than this, clients that have stopped reading are disconnected. 64 MiB by
@@ -79,7 +82,7 @@ export interface ServerOptions {
   readonly pipelineOrder?: "cluster" | "batched" | "node" | "serial" | undefined;
   /** A `MULTI` transaction that cannot be atomic runs key by key (`warn`, the default), or fails with `CROSSSLOT` (`reject`). */
   readonly splitTransactions?: "warn" | "reject" | undefined;
-  /** Receives a warning at the first transaction that is split. */
+  /** Receives a warning the first time that a transaction cannot be atomic and is run key by key. */
   readonly onWarning?: ((message: string) => void) | undefined;
   /** Returns a uniform random number in [0, 1), for commands such as RANDOMKEY and SPOP. Defaults to a fixed sequence. */
   readonly random?: (() => number) | undefined;
@@ -116,7 +119,8 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     accept,
     () => clientsMax + REJECTED_MAX - clients.size,
   );
-  // The host is created only now, so that a server that cannot listen leaves nothing behind.
+  // Create the server's shared state only after `listen` has succeeded, so that a server that cannot listen leaves nothing to
+  // clean up.
   const host = createHost(options, listener.endpoint, clients);
   const { clock, counts, messages, tracking } = host;
   const parts: ConnectionParts = {

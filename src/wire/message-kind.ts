@@ -11,7 +11,7 @@ const NAMES: readonly (Message["type"] | undefined)[] = Array.from({ length: 256
 
 /** The type of the message in a frame, without reading the rest of it; null when there is none. */
 export function messageTypeOf(frame: Uint8Array): Message["type"] | null {
-  // The version is followed by the epoch, as a varint.
+  // Skip the optional clock stamp and the version byte. The epoch follows them, encoded as a varint.
   let position = frame[0] === STAMP_MARK ? STAMP_BYTES + 1 : 1;
   while (position < frame.length && (frame[position] as number) >= 0x80) position++;
   return NAMES[frame[position + 1] ?? 0] ?? null;

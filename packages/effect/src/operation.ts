@@ -89,7 +89,7 @@ export abstract class Operation implements Waiter {
   /** Requests that the operation end now. Safe to call at any time, and more than once. */
   abstract interrupt(reason?: Error): void;
 
-  /** False if the operation is already ending for another reason. */
+  /** Whether the deadline can still end the operation. False if the operation is already ending for another reason. */
   protected get canExpire(): boolean {
     return this.isRunning;
   }
@@ -173,8 +173,8 @@ export abstract class Operation implements Waiter {
   }
 
   private timerFor(clock: Clock, nowMs: number, timeoutMs: number): SharedTimer {
-    // A simulator's clock has no event loop, and gets no shared timers. The simulator attributes each timer to one cause, and
-    // saved plans rely on that.
+    // Do not share timers on a simulated clock, which has no `nextTurn`. The simulator attributes each timer to a single cause,
+    // and saved plans rely on that.
     if (clock.nextTurn === undefined) return new SharedTimer(clock, nowMs, timeoutMs);
     const family = (this.owner ?? this).own;
     if (family.childTimer?.fits(clock, nowMs, timeoutMs) !== true)

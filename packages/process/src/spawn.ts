@@ -89,7 +89,10 @@ export function createSupervisor(options: SupervisorOptions = {}): HandlerSuperv
 /** Processes that are stopped together. */
 function createNursery(environment: ProcessEnvironment) {
   const children = new LinkedList<Child>();
-  /** Set before any process is stopped, because an `onStop` may run before `stopped` is assigned. */
+  /**
+   * A separate flag that is set before any process is stopped, because a process's `onStop` may try to spawn before `stopped` is
+   * assigned.
+   */
   let isClosed = false;
   let stopped: Promise<void> | undefined;
   return {

@@ -47,7 +47,7 @@ export interface ProcessOptions {
   readonly supervision?: SupervisionStrategy | undefined;
 }
 
-/** A process with a state. Its functions are called as methods of the specification. */
+/** The specification of a process that keeps state between messages. Its functions are called with the specification as `this`. */
 export interface ProcessSpec<TMsg, TState, TCtx = unknown> extends ProcessOptions {
   readonly name: string;
   /** Returns the initial state, on the first start and on each restart. Work started with `tools` ends with that incarnation. */
@@ -103,7 +103,7 @@ export interface ProcessRef<TMsg> {
 export type ProcessJournal = Pick<Journal<any>, "append">;
 
 export interface SupervisorOptions {
-  /** The system clock by default, made when first needed. */
+  /** The clock to use. Defaults to the system clock, which is created when first needed. */
   readonly clock?: Clock | undefined;
   readonly emit?: EmitFn | undefined;
   readonly journal?: ProcessJournal | undefined;

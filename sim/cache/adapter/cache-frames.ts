@@ -56,7 +56,7 @@ export function workOfFrame(frame: Uint8Array): MessageWork {
   try {
     return workOf(tracedFrames.decode(withoutStamp(frame)));
   } catch {
-    // The network corrupted this frame.
+    // The frame cannot be decoded because the network corrupted it, so report no message kind and no records.
     return { kind: "", records: 0 };
   }
 }

@@ -56,8 +56,8 @@ export function createSnapshots(
 }
 
 /**
- * The most keys whose copies are recorded. The failing key is known only after the run, so `copyOf` runs for each key after every
- * event.
+ * The most keys for which snapshots record each node's copy. The limit is needed because `copyOf` runs for every key after every
+ * event: which key fails is known only after the run.
  */
 const COPIED_KEYS_MAX = 100;
 

@@ -13,13 +13,15 @@ type FaultKind = Plan["faults"][number]["kind"];
 /** The faults that restart a node without partitioning it from its peers. */
 const RESTARTS: ReadonlySet<FaultKind> = new Set(["crash", "crash-at", "crash-loop", "rolling-restart"]);
 
-/** Returns the run time until which the cluster must remember every delete. */
+/** Returns the simulated time until which the cluster must remember every delete. */
 export function tombstonesKeptUntilMs(plan: Plan): number {
   const { cluster, faults, releases, timing } = plan;
-  // Nothing is guaranteed after a flush, which deletes keys without tombstones, or under memory pressure. Nodes of an earlier
-  // release cannot tell their peers that they have kept all their tombstones.
+  // No delete is guaranteed to be remembered if the plan may flush (which deletes keys without tombstones) or run out of
+  // capacity. The same holds with nodes of an earlier release, which cannot tell their peers that they have kept all their
+  // tombstones.
   if (mayFlush(plan) || releases !== undefined || mayLackCapacity(plan)) return 0;
-  // A node without a write-ahead log discards its records if its peers restarted empty while they could not reach it.
+  // Without a write-ahead log, message loss can make a node forget deletes: it discards its records if its peers restarted empty
+  // while they could not reach it.
   const hasLog = cluster.durability === "journal";
   if (!hasLog && steadyLoss(plan) > 0) return 0;
   const harmful = faults.filter(

@@ -43,7 +43,7 @@ const startedOf = sharedInRun(() => new Set<string>());
 export interface PerformerContext {
   /** The simulated files for exports, or null if the node can use only the real file system. */
   readonly files: SnapshotFiles | null;
-  /** Called before a client reads the near copy of a key. */
+  /** Called before a client reads a key from the node's near cache (its local copies of remote values). */
   readonly look: (key: string) => void;
   readonly mustSuspectAll: () => boolean;
 }
@@ -78,8 +78,8 @@ export function createPerformers(
   /** The server splits a transaction that would evict its own keys. The workload's transactions write up to three keys. */
   const fitsTransactions = recordsMax > 3 && bytesMax === undefined;
   /**
-   * Whether clients may send a pipeline or transaction. Both are checked by reading, so reads must see all acknowledged writes.
-   * With eviction, only transactions can be checked.
+   * Whether clients may send the operation `f`, a pipeline or a transaction. Both are verified by reading their keys back, which
+   * requires a policy whose reads see all acknowledged writes. With eviction, only transactions can be verified.
    */
   const canSend = (f: string): boolean =>
     plan.protocol === "redis" &&
@@ -143,7 +143,10 @@ export function createPerformers(
   };
 }
 
-/** The liveness check starts one of the faults again, at a time that the plan does not give. */
+/**
+ * Whether a node may suspect a peer of being down at this time. That is always possible during a liveness check that restarts one
+ * of the faults, because the plan does not say when it does so.
+ */
 function maySuspectNow(plan: Plan, nowMs: number): boolean {
   return maySuspectAt(plan, nowMs) || (plan.progress?.keepMs !== undefined && nowMs >= plan.phases.healMs);
 }

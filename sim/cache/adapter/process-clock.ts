@@ -52,7 +52,7 @@ function createProcessClock(
       keepingAlive.delete(timer);
       timers.stop(timer);
     },
-    // Simulated time does not advance within an event, so a microtask is late enough.
+    // A plain microtask can stand in for "after all pending promises", because simulated time does not advance within an event.
     afterPromises: queueMicrotask,
     nextTurn: (callback) => void startIn(0, callback),
     turnMs: 0,

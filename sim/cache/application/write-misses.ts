@@ -10,7 +10,7 @@ import { originCapacity, type OriginSettings } from "../../engine/world/origin/o
 
 export interface WriteMisses {
   noteLoad(durationUs: number): void;
-  /** Whether this hit would have been a miss at the real, unsampled write rate. */
+  /** Whether a hit on this key would have been a miss if the run simulated all writes instead of a sample. */
   isMiss(key: string, attempt: string): boolean;
 }
 

@@ -14,9 +14,9 @@ export interface HuntTask {
 export interface Hunters {
   readonly workerCount: number;
   hunt(task: HuntTask): Promise<Hunt>;
-  /** Stops every hunt after its current seed. */
+  /** Stops every bug search after its current seed. */
   stop(): void;
-  /** Terminates the worker threads, abandoning their hunts. */
+  /** Terminates the worker threads, abandoning their searches for bugs. */
   close(): Promise<void>;
 }
 

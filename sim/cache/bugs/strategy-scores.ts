@@ -5,28 +5,37 @@ import type { Hunt } from "./hunt.ts";
 
 export interface StrategyScore {
   readonly strategy: string;
-  /** The number of hunts (one per bug and seed range) that every strategy completed. */
+  /** The number of bug searches (one per bug and seed range) that every strategy completed. */
   readonly hunts: number;
   readonly found: number;
   readonly seeds: number;
-  /** The total time spent running and checking in those hunts, in milliseconds. */
+  /** The total time spent running and checking in the bug searches that every strategy completed, in milliseconds. */
   readonly ms: number;
-  /** The geometric mean, over the hunts, of this strategy's time divided by the first strategy's. Null if there are no hunts. */
+  /**
+   * This strategy's time to find a bug divided by the first strategy's, as a geometric mean over all bug searches. Null if there
+   * are no searches.
+   */
   readonly ratio: Ratio | null;
 }
 
 export interface Ratio {
   readonly mean: number;
-  /** The mean plus and minus two standard errors, which is an interval of about 95 %. Null for fewer than 10 hunts. */
+  /**
+   * The mean plus and minus two standard errors, which is a confidence interval of about 95 %. Null if fewer than 10 bug searches
+   * were compared.
+   */
   readonly interval: readonly [low: number, high: number] | null;
 }
 
-/** With fewer hunts, two standard errors would understate the uncertainty. */
+/**
+ * The fewest bug searches for which a confidence interval is reported. With fewer, two standard errors would understate the
+ * uncertainty.
+ */
 const INTERVAL_HUNTS_MIN = 10;
 
 /**
- * Scores each strategy. A hunt that finds nothing counts only with the time that it took, which flatters a strategy that misses
- * bugs.
+ * Scores each search strategy. A search that finds no bug counts only with the time that it took, which favours a strategy that
+ * misses bugs.
  */
 export function scoreStrategies(reports: readonly BugReport[]): StrategyScore[] {
   const strategies = [...new Set(reports.flatMap(({ strategy }) => strategy ?? []))];

@@ -37,7 +37,8 @@ export const noNeedlessMessages = defineInvariant({
     const settleUs = Math.round(plan.phases.settleMs * 1000);
     // Requests are counted on arrival, so skip the run if an earlier operation's messages are still in flight.
     if (run.longJourneys.some(({ fromUs, untilUs }) => fromUs < settleUs && untilUs >= settleUs)) return [];
-    // With a single primary, pings decide who leads. Until they are answered, nodes may keep taking keys over from each other.
+    // Skip the run if the policy has a single primary and some pings were still unanswered. Pings decide which node is the
+    // primary, so nodes may still be taking keys over from each other.
     if (asked === 1 && isAnyMissed(run, settleUs) && mayHaveSuspectedAt(run, settleUs)) return [];
     const reads = run.history.filter(({ returnUs }) => returnUs >= settleUs);
     if (reads.some(({ kind, result }) => kind !== "get" || result !== "ok")) return [];

@@ -83,7 +83,8 @@ function exceedsRegister({
   found,
   result,
 }: Operation): boolean {
-  // A set-if-absent that found a value is equivalent to a plain read.
+  // A set-if-absent is more than a plain register operation unless it failed or found a value. If it found one, it is just a
+  // read.
   if (expectsAbsent === true) return result !== "fail" && typeof found !== "string";
   if (commands === undefined)
     return kind === "getOrLoad" ? effect !== "found" : expected !== null && found === expected;

@@ -9,8 +9,8 @@ export interface ComparisonWatch {
   /** Call this when a comparison with the peer starts. Call the returned function when it ends, to get a violation or null. */
   began(peer: string): (isNamed: boolean) => string | null;
   /**
-   * Like `began`, for a transfer of all the peer's records. A membership change gives the node other keys, so a transfer that
-   * spans one is complete only if it requests everything again (`goesOn`).
+   * Like `began`, but for a transfer of all of the peer's records. A membership change assigns other keys to the node, so a
+   * transfer that spans such a change is checked only if it then requests everything again (`goesOn`).
    */
   beganToTakeOver(peer: string, goesOn?: boolean): () => string | null;
   dropped(key: string): void;
@@ -42,8 +42,8 @@ export function createComparisonWatch(view: ClusterView, self: SeenNode): Compar
     };
     const orderOf = (key: string): number =>
       compareMaybeVersions(own.get(key)?.version ?? null, before.get(key)?.version ?? null);
-    // Skip the check if this node has newer records. The peer lists those keys too, so its response may be cut off before the
-    // others.
+    // Skip the check if this node has newer records than the peer. The peer's response also lists those keys, so it may reach its
+    // size limit before it gets to the records that this node lacks.
     if (!isNamed && [...own.keys()].some((key) => orderOf(key) > 0 && isShared(key))) return null;
     const missed = [...before.values()].find(
       (record) =>

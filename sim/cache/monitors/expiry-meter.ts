@@ -66,7 +66,8 @@ export function createExpiryMeter(
         },
         onFrame(receive) {
           env.network.onFrame((from, frame) => {
-            // A corrupted frame is a different object, so it is not found here. The receiver rejects it anyway.
+            // Look up the frame by object identity. A corrupted frame is a copy, so it is not found, which is harmless because
+            // the receiver rejects it.
             const origin = sent.get(frame);
             if (origin !== undefined) note(known, from, origin);
             receive(from, frame);

@@ -9,7 +9,10 @@ export interface Holdings {
   gauges(nodeCount: number): readonly Gauge[];
 }
 
-/** The resource that may be held once per node even when idle, because one program on each node always waits for the next change. */
+/**
+ * The name of the one resource that an idle node may hold, once for each node in the cluster. A program on every node always has
+ * a request open that waits for the next change.
+ */
 const ONE_OF_EACH_NODE = "followers that wait for changes";
 
 /** @param copies how many times the network may deliver one message */

@@ -80,7 +80,7 @@ function lostOf(
   }
   const forgotten = kept.known.find(({ node, incarnation }) => {
     const found = life.known.find((entry) => entry.node === node);
-    // Nodes forget a peer that has left the cluster.
+    // A node may forget the incarnation of a peer that has left the cluster, so that is not a violation.
     const configuration = life.membership?.configuration;
     if (found === undefined && configuration !== undefined && !nodesOf(configuration).includes(node))
       return false;

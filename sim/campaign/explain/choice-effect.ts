@@ -14,7 +14,7 @@ export interface ChoiceEffect extends Pick<TakenChoice, "site" | "timeUs" | "qua
     readonly delaysUs: readonly number[];
     readonly isDamaged: boolean;
   };
-  /** How long the disk took to sync. */
+  /** How long the disk sync took, in microseconds. */
   readonly syncUs?: number;
 }
 

@@ -14,7 +14,10 @@ import { type CallOutcome, type Candidate, clamped, type SingleFaults } from "./
 import { siteLines, userLines } from "./timeline.ts";
 import { anchorText, type CallEnd, findCall, type TrackedCall } from "./tracked-call.ts";
 
-/** A fault to inject in one run. `exact` is the same fault with its `last-message` moment replaced by a time. */
+/**
+ * A fault to inject in one run. `placed` may be timed by an event (`last-message`), and `exact` is the same fault with a fixed
+ * time instead.
+ */
 export interface SweptFault {
   readonly placed: PlacedFault;
   readonly exact: PlacedFault;
@@ -29,7 +32,7 @@ interface Case {
   readonly earlier: readonly SweptFault[];
   /** How many calls each source location made in the run without this fault. */
   readonly siteCounts: ReadonlyMap<string, number>;
-  /** Why this fault has not been tested, or null once it has. */
+  /** The reason why this combination of call and failure has not been tested. Null once it has been tested. */
   reason: string | null;
 }
 
@@ -38,7 +41,7 @@ interface Attempt {
   readonly of: Case;
   readonly candidates: readonly Candidate[];
   readonly queue: Attempt[];
-  /** Whether to skip this run if another one has already produced the intended outcome. */
+  /** If true, this run is skipped when another run has already made the call end in the intended way. */
   readonly isFallback?: boolean;
 }
 
@@ -65,7 +68,7 @@ export class Sweep {
   private readonly firstCalls: Attempt[] = [];
   /** The first call from each place in the code that runs only after a fault. */
   private readonly recoveryCalls: Attempt[] = [];
-  /** The other calls of the run without faults, in random order. */
+  /** The calls of the fault-free run that were not the first from their place in the code, in random order. */
   private readonly repeatedCalls: Attempt[] = [];
   /** Further runs of delayed calls with shorter delays, chosen to end between the steps of concurrent code. */
   private readonly shorterDelays: Attempt[] = [];
@@ -100,8 +103,8 @@ export class Sweep {
       await this.attempt(attempt);
     }
     this.addWritesAfterCalm(notes.faults?.writesAfterCalm ?? [], siteCounts);
-    // Only the run without faults records the source lines of programs, so a retry uses the line of the first call with the same
-    // name.
+    // Finds a call's source line. Only the fault-free run records the source lines of programs, so a retry falls back to the line
+    // of that run's first call with the same name.
     const sourceOf = (call: TrackedCall): string =>
       call.programLine ?? userLines(call.at)[0] ?? findCall(calls, { call: call.call })?.programLine ?? "";
     const untried = this.cases.flatMap(({ call, outcome, reason }) =>
@@ -110,7 +113,10 @@ export class Sweep {
     return coverageOf(this.cases.length, untried);
   }
 
-  /** No fault can hit these writes, so each place in the code that has no other case counts as untried. */
+  /**
+   * Records the writes that happened after faults were switched off. No fault can hit them, so each of their call sites is
+   * reported as untested unless another call from it was tested.
+   */
   private addWritesAfterCalm(writes: readonly TrackedCall[], siteCounts: Case["siteCounts"]): void {
     const sites = new Set(this.cases.map(({ call }) => this.siteOf(call)));
     for (const call of writes) {
@@ -185,7 +191,10 @@ export class Sweep {
       this.addShorterDelays(of, candidate, call, run.calls);
   }
 
-  /** Lists the calls from new places in the code, and the retry of the call that the fault has hit. */
+  /**
+   * Queues further tests for the calls that ran after the fault: those from places in the code not seen before, and the retry of
+   * the call that the fault hit.
+   */
   private addRecoveryCalls(
     of: Case,
     hit: TrackedCall,
@@ -206,7 +215,7 @@ export class Sweep {
           .length > 0;
       if (!isNew) continue;
       const cases = this.addCases({ call, earlier, siteCounts }, this.recoveryCalls, isRetry);
-      // A retry that had to wait for the first fault to end has already been tested as late.
+      // If this retry was already delayed by the first fault, mark its "is late" case as tested.
       if (isRetry && extraMsOf(call, of.call) >= LATE_MS_MIN)
         for (const each of cases) if (each.outcome === "is late") each.reason = null;
     }
@@ -243,7 +252,8 @@ export class Sweep {
   private siteOf(call: TrackedCall): string {
     return memoized(this.sites, call, () => {
       const lines = siteLines(call.at);
-      // Ignore the key and the node of a script's call, since one line may use many. Keep only the method name.
+      // Identify a script's call by its source lines and method name only. One line may make calls with many different keys and
+      // nodes.
       const isByLine = call.caller === undefined && lines.length > 0;
       const name = isByLine ? call.call.replace(/[( ].*/s, "") : namelessText(call.call);
       return [name, ...lines].join(" ");

@@ -25,7 +25,7 @@ export interface CampaignRow extends ScenarioOverrides {
 
 /** The timing of a row. It is kept apart from the row, whose other results do not depend on the computer. */
 export interface RowTiming {
-  /** The time of the row's runs, summed over the workers. */
+  /** The total time that all workers spent on the runs of this report row. */
   readonly busyMs: number;
 }
 
@@ -60,7 +60,7 @@ export interface SeedResults {
   readonly failedSeeds: readonly number[];
 }
 
-/** The last seed of a campaign that ends because enough seeds have failed. */
+/** Identifies the last seed to run in a campaign that stops early because it has reached its limit of failed seeds. */
 export interface CampaignEnd {
   readonly jobIndex: number;
   readonly seed: number;
@@ -75,7 +75,10 @@ export interface Ledger {
   rows(): readonly TimedRow[];
   /** The seed at which the failure limit is reached, counting in job and seed order. Null until all earlier seeds have results. */
   readonly cut: CampaignEnd | null;
-  /** Discards all results after the cut. Returns the seeds up to the cut that were discarded too, and must run again. */
+  /**
+   * Discards all results after the seed at which the failure limit was reached (`cut`). Returns any earlier seeds whose results
+   * had to be discarded too, and which must run again.
+   */
   cutOff(cut: CampaignEnd): SeedRange | null;
   readonly seedsDone: number;
   readonly violatingSeeds: number;

@@ -44,7 +44,7 @@ export interface JobTally {
   readonly operations: OperationCounts;
   readonly eventCount: number;
   readonly virtualUs: number;
-  /** The names of the probes that fired in any run, sorted. */
+  /** The sorted names of the probes (markers in the system's code that report being reached) that fired in any run. */
   readonly probes: readonly string[];
   /** The features and state transitions that the runs covered. */
   readonly behaviour: BehaviourTally;
@@ -55,11 +55,14 @@ export interface JobTally {
   /** The results for the scenario's expected bounds, in order. The field's name is kept for compatibility with saved reports. */
   readonly gates: readonly ExpectationTally[];
   /**
-   * Violations grouped by invariant, and failures also by fingerprint. Each run counts once per invariant, and the example comes
-   * from the lowest seed.
+   * Violations grouped by invariant. Those that break a guarantee are further grouped by a fingerprint of the failure. Each run
+   * counts once per invariant, and the example comes from the lowest seed.
    */
   readonly violations: readonly ProblemKind<Violation>[];
-  /** Like `violations`, for runs in which the policy's guarantee had been waived: see `endedPromises`. */
+  /**
+   * Like `violations`, but for violations that are excused because an event in the run had voided the policy's guarantee: see
+   * `endedPromises`.
+   */
   readonly excused: readonly ProblemKind<Violation>[];
   /** Runs that could not be finished, by the kind of the error and its message without names and numbers. */
   readonly errors: readonly ProblemKind<string>[];
@@ -67,7 +70,7 @@ export interface JobTally {
   readonly rerunCount: number;
   /** Runs that differed when they were repeated. At most one entry. */
   readonly mismatches: readonly ProblemKind<Mismatch>[];
-  /** Runs that tested nothing, by the reason: see `untestedIn`. Left out if there are none. */
+  /** The runs that tested nothing, grouped by the reason for that (see `untestedIn`). Omitted if there are none. */
   readonly untested?: readonly ProblemKind<string>[] | undefined;
   /** How often each guarantee was checked or waived. Absent for services, and in reports from earlier versions. */
   readonly evidence?: RunEvidence | undefined;
@@ -82,11 +85,14 @@ export interface JobTally {
   readonly routes?: readonly Route[] | undefined;
   /** The number of runs that checked each of the `bugKinds` and `invariants` in `tested`. Sorted by name. */
   readonly judged?: readonly Judged[] | undefined;
-  /** The counts of the race search, in which each seed is a pair of requests. */
+  /** Statistics of the search for race conditions, in which each seed tests one pair of requests. */
   readonly races?: RaceCounts | undefined;
-  /** The counts of the scale-out search, in which each "pair" is a sequence of requests with a single order. */
+  /**
+   * Statistics of the scale-out search. It reuses the type of the race search, but each "pair" here is a sequence of requests
+   * with a single order.
+   */
   readonly scaleOut?: RaceCounts | undefined;
-  /** The counts of the partial-failure search. */
+  /** Statistics of the search for bugs that appear when a request fails partway through. */
   readonly faults?: FaultCounts | undefined;
   /** The code coverage of the programs, if the job requested it. */
   readonly code?: readonly FileCoverage[] | undefined;
@@ -110,7 +116,7 @@ export interface OperationCounts {
   readonly samplingFactors?: number | undefined;
   /** The number of very long runs, which get only the basic monitors. Absent if there are none. */
   readonly longRuns?: number | undefined;
-  /** The number of runs in which some operation had to succeed after the faults. Left out if there are none. */
+  /** The number of runs that checked liveness, by requiring some operation to succeed after the faults. Omitted if there are none. */
   readonly progressRuns?: number | undefined;
   /** How many of the `progressRuns` had to make progress while a fault was still active on machines outside the quorum. */
   readonly keptFaultRuns?: number | undefined;
@@ -119,7 +125,10 @@ export interface OperationCounts {
 /** A kind of problem: how many seeds have it, and an example from the lowest of them. */
 export interface ProblemKind<Example> extends FailureExtent {
   readonly name: string;
-  /** The part of a failure's fingerprint other than its name. Shrinking does not change it, so it can be compared before shrinking. */
+  /**
+   * The details that identify a failure, in addition to its name. Shrinking does not change them, so failures can be compared
+   * before they are shrunk.
+   */
   readonly shape?: readonly string[];
   readonly seedCount: number;
   readonly seed: number;
@@ -236,7 +245,8 @@ function problemsOf(
 ): ProblemKind<Violation>[] {
   const firsts = new Map<string, Violation>();
   for (const violation of violations) {
-    // A trial's violations are also distinguished by cause, because one run can reveal several bugs.
+    // Violations from a trial (a targeted test of requests) have a `rule`. Distinguish those by cause as well as by invariant,
+    // because one run can reveal several bugs.
     const identity = `${violation.invariant} ${violation.rule === undefined ? "" : violation.cause}`;
     if (!firsts.has(identity)) firsts.set(identity, violation);
   }

@@ -12,11 +12,14 @@ import { documentIn } from "./document-file.ts";
 import { type HuntLock, lockHunt } from "./hunt-lock.ts";
 import { requireFolder } from "./prepare-campaign.ts";
 
-/** The folder in which `hunt` saves its findings, and from which it resumes after being stopped. */
+/**
+ * The folder in which the `hunt` command (a long search for failures) saves its findings, and from which it resumes after being
+ * stopped.
+ */
 export interface HuntFolder {
-  /** The report saved by the previous session, or null for a new hunt. */
+  /** The report saved by the previous run of the `hunt` command in this folder, or null for a new search. */
   readonly earlier: CampaignDocument | null;
-  /** The report files: an HTML page, and the JSON file from which the hunt resumes. */
+  /** The report files: an HTML page, and the JSON file from which the `hunt` command resumes its search. */
   readonly outputs: readonly ReportOutput[];
   readonly page: string;
   readonly lock: HuntLock;
@@ -38,21 +41,24 @@ function nameOf(shard: Shard | null): string {
   return shard === null ? "campaign" : `shard-${shard.index}`;
 }
 
-/** Reads the report of an earlier hunt in the folder. Returns null if there is none. */
+/** Reads the report that an earlier run of the `hunt` command saved in the folder. Returns null if there is none. */
 export function earlierHunt(folder: string, shard: Shard | null): CampaignDocument | null {
   requireFolder("--folder", folder);
   const file = reportFile(folder, shard);
   return existsSync(file) ? documentIn(file) : null;
 }
 
-/** The default policies of earlier releases, newest first. */
+/** The lists of policies that earlier releases tested by default, newest first. */
 const FORMER_POLICIES = [
   ["abd", "quorum", "async-primary", "paxos", "raft", "chain"],
   ["abd", "quorum", "async-primary", "paxos"],
   ["naive", "abd"],
 ];
 
-/** The default policies for `hunt`. A hunt that an earlier release started keeps that release's defaults. */
+/**
+ * The default policies for the `hunt` command. A search that was started by an earlier release keeps that release's defaults when
+ * it is resumed.
+ */
 export function usualPolicies(earlier: CampaignDocument | null): readonly string[] {
   const jobs = earlier?.campaign.jobs ?? [];
   const policiesOf = (name: string): string[] =>
@@ -61,7 +67,10 @@ export function usualPolicies(earlier: CampaignDocument | null): readonly string
   return [soundPolicies, ...FORMER_POLICIES].find((list) => lists.has(list.join())) ?? soundPolicies;
 }
 
-/** Opens a hunt's folder. Throws a UsageError if it belongs to a different hunt, or if a hunt is already running in it. */
+/**
+ * Opens the folder that stores the results of a `hunt` command. Throws a UsageError if the folder belongs to a different search,
+ * or if a search is already running in it.
+ */
 export function openHunt(options: HuntFolderOptions): HuntFolder {
   const { folder, shard, jobs, isStrict, earlier } = options;
   requireWritableFolder(folder);

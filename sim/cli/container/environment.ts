@@ -29,11 +29,11 @@ const STAMP = "node_modules/.cache-sim";
 
 export interface ContainerOptions {
   readonly cwd: string;
-  /** The machine files to support. If empty, all machine files in the project are used. */
+  /** The system definition files that the container must be able to run. If empty, all such files in the project are used. */
   readonly systems: readonly string[];
   /**
-   * The database servers to install. `used` installs those that the machine files name. `all` is for `init`, which does not know
-   * them yet. `real` also adds PostgreSQL in place of PGlite, which real processes cannot use.
+   * The database servers to install. `used` installs those that the system definition files name. `all` is for `init`, which does
+   * not know yet which are needed. `real` also adds PostgreSQL in place of PGlite, which real processes cannot use.
    */
   readonly servers: "used" | "real" | "all";
   readonly nodeVersion: string;
@@ -53,7 +53,7 @@ export interface ContainerSetup {
   readonly update: (outputs: readonly string[]) => string;
 }
 
-/** @throws UsageError if the project does not depend on cache-sim, or its machine files cannot run in the container */
+/** @throws UsageError if the project does not depend on cache-sim, or its system definition files cannot run in the container */
 export function environmentOf(wishes: ContainerOptions): ContainerSetup {
   const { cwd, systems, inside } = wishes;
   if (!hasCacheSim(cwd))
@@ -84,7 +84,8 @@ export function environmentOf(wishes: ContainerOptions): ContainerSetup {
     covered,
     install: inEach(({ folder }) => installCommand(folder)),
     update(outputs) {
-      // Exclude every machine file from the hash, because otherwise choosing a different `--system` would trigger a reinstall.
+      // Leave every file that defines a simulated system out of the install hash. Otherwise, choosing a different `--system`
+      // would trigger a reinstall.
       const own = [...files, ...[...projectFiles(cwd).systems, ...outputs].map((path) => resolve(cwd, path))];
       return inEach(({ folder, packages }) => updateCommand(folder, installHash({ root, packages, own })));
     },

@@ -44,7 +44,7 @@ async function runInContainer({ process, takeOver }: CliContext, args: readonly 
   const isInit = args[0] === "init";
   const { dockerfile, covered, update } = environmentOf({
     cwd,
-    // The machine file that `init` names may not exist yet.
+    // With `init`, the file that `--system` names may not exist yet, so do not read it.
     systems: isInit ? [] : valuesOf("--system", args),
     servers: isInit ? "all" : args.includes("--real") ? "real" : "used",
     nodeVersion: process.versions.node,

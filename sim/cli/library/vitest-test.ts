@@ -44,7 +44,8 @@ export function endingWith<Result>(
     await ended;
     if (test.result?.state === "pass") throw notAwaited;
   });
-  // Nobody waits for the result of a test that has ended, and Vitest would blame a rejection on a later test.
+  // If the test has already ended, never settle the promise. Nobody waits for it, and Vitest would blame a rejection on a later
+  // test.
   return running.catch((error: unknown) => {
     if (controller.signal.aborted) return new Promise<never>(() => {});
     throw error;

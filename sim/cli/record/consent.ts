@@ -57,7 +57,8 @@ export function createUser(
   return {
     async allow(peer, size) {
       const { bytes, largest, leftOut } = excessOf(size, without);
-      // Show what `--without` matched, so that a misspelled name is noticed. For Redis, the key names are not known yet.
+      // Show which tables `--without` matched, so that the user notices a misspelled name. Skip this for Redis, whose key names
+      // are not known yet.
       const omitted =
         without.length === 0 || peer.protocol === "redis"
           ? ""

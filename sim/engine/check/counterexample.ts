@@ -47,7 +47,10 @@ export function checkKeys(
 
 const SHOWN_MAX = 3;
 
-/** Shortens the counterexample when many operations are wrong in the same way. */
+/**
+ * Keeps only the first few operations of a counterexample, with a note of the total. Use it when many operations are wrong in the
+ * same way.
+ */
 export function firstFew(operations: readonly Operation[]): Pick<Violation, "operations" | "notes"> {
   const { length } = operations;
   return {

@@ -63,7 +63,10 @@ function firstCalls(operations: readonly RecordedOperation[]): Map<string | null
   return first;
 }
 
-/** Merges the reports of all parts. As in a single check, violations come first, then keys in the order of their first operation. */
+/**
+ * Merges the reports for all parts of a split history. As for an unsplit history, violations come before undecided findings, and
+ * keys are in the order of their first operation.
+ */
 function merged(parts: readonly PartReport[]): HistoryReport {
   const sum = (of: (report: HistoryReport) => number): number => sumOf(parts, ({ report }) => of(report));
   const found = parts.flatMap(({ report, firstOf }) =>

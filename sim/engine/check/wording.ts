@@ -6,7 +6,7 @@ const QUOTED_LENGTH_MAX = 40;
 
 /** Quotes a key or a value for a message, and truncates it if it is long. */
 export function quoted(value: string): string {
-  // A buggy system may return something other than a string.
+  // Convert other values to JSON, because a buggy system may return something other than a string.
   const text = typeof value === "string" ? value : (JSON.stringify(value) as string | undefined);
   if (text === undefined) return "undefined";
   if (text.length <= QUOTED_LENGTH_MAX) return JSON.stringify(text);

@@ -96,7 +96,10 @@ export function createAuditLedger(): AuditLedger {
   };
 }
 
-/** Adds an event to an operation's entries. `before` is null if the operation was complete, and undefined if it is new. */
+/**
+ * Adds a start or end event to an operation's counts. Returns null once the operation is complete, with one start followed by one
+ * end. `before` is null if it was already complete, and undefined for its first event.
+ */
 function next(before: Entries | null | undefined, event: AuditEvent): Entries | null {
   const { operation, edge } = event;
   const isComplete = before === null;

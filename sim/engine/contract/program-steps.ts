@@ -32,7 +32,10 @@ export interface Hit {
   /** The machine that took the step, or the busiest machine if the fault targets the busiest one. */
   readonly machine: string;
   readonly atUs: number;
-  /** To reproduce this hit, a fault must wait from `startUs` for the `number`-th occurrence of the step. */
+  /**
+   * To hit the same step again in a replay, a fault must start counting at `startUs` and trigger at occurrence `number` of the
+   * step.
+   */
   readonly startUs: number;
   readonly number: number;
 }

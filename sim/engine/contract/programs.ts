@@ -47,7 +47,7 @@ export type Perform = (request: OperationRequest, machine: string) => Promise<Op
 export interface ProgramLink {
   /** The address at which the simulator listens for the program. */
   readonly address: string;
-  /** Whether the modules of the present program have been evaluated. */
+  /** Whether the currently running program has finished loading its modules. */
   readonly isStarted: boolean;
   /** Whether the program listens on any port. */
   readonly isListening: boolean;

@@ -3,7 +3,10 @@ import type { Fault } from "../world/faults/index.ts";
 import type { OriginSampling } from "../world/origin/full-traffic.ts";
 
 export const REAL_KEYS_MAX = 100_000_000;
-/** Limits the real requests of a sampled workload. The origin's queue is simulated at full size, so its cost grows with them. */
+/**
+ * The most requests that a sampled workload may represent. The queue of the origin (the backing database) is simulated without
+ * sampling, so a run's cost grows with this number.
+ */
 export const REAL_REQUESTS_MAX = 20_000_000;
 export const SAMPLING_FACTOR_MAX = 10_000;
 

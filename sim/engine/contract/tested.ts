@@ -16,7 +16,10 @@ export const TESTED_LISTS = {
 
 /** The sorted lists of names that `TESTED_LISTS` describes. For several runs, each list is the union of theirs. */
 export type Tested = Readonly<Record<keyof typeof TESTED_LISTS, readonly string[]>> & {
-  /** For services with an installed database: whether runs have `skipped` the first start, or `tried` it with faults or replicas. */
+  /**
+   * For services with an installed database: whether runs `skipped` the service's first startup, or `tried` that startup with
+   * faults or replicas.
+   */
   readonly firstStarts?: readonly string[] | undefined;
   /** The kinds of bugs that a backend such as PGlite cannot show. */
   readonly hiddenKinds?: readonly string[] | undefined;
@@ -49,7 +52,7 @@ export function mergeTested(a: Tested | undefined, b: Tested | undefined): Teste
   };
 }
 
-/** Whether the reason why one run did no real work (see `Blocked`) also applies to all the runs that are merged in `tested`. */
+/** Whether `reason`, which explains why one run tested nothing (see `Blocked`), also holds for all the runs summarized in `tested`. */
 export function isBlocked(reason: string, tested: Tested | undefined): boolean {
   if (tested === undefined) return false;
   if (reason === "no-write") return !tested.successes.includes("write");

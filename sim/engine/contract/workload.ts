@@ -50,7 +50,10 @@ export interface Turn {
   readonly atMs: number;
   /** The source of everything random in the operation. */
   readonly draw: Draw;
-  /** All rounds of the run, in order. This turn belongs to `rounds[number - 1]`. Empty if arrivals have a rate. */
+  /**
+   * All rounds of the run, in order. The operation being generated belongs to `rounds[number - 1]`. Empty if requests arrive at a
+   * given rate instead of in rounds.
+   */
   readonly rounds: readonly Round[];
   /** The name of the operation in the recorded trace, if there is one. */
   readonly recorded: string | undefined;
@@ -70,7 +73,7 @@ export type OperationChoice = Pick<PlanOperation, "f" | "input">;
 
 /** Defines the operations that the clients of a system send. */
 export interface Workload {
-  /** False if all operations concern one object. All of them then have the first key of the scenario. */
+  /** False if the workload has only one object instead of many keys. All operations then use the scenario's first key. */
   readonly isKeyed: boolean;
   /**
    * The operation that reads every key through every machine in the audit phase, without an input. Null for
@@ -83,7 +86,7 @@ export interface Workload {
   createApplication?(kernel: Kernel, plan: Plan, world: World, call: MeasuredCall): Application | undefined;
   /** The machines that clients call. Default: all members. */
   readonly machines?: readonly string[];
-  /** Chooses an operation. Pure: everything random comes from the turn. */
+  /** Chooses an operation. This function must be pure, and take all randomness from `turn.draw`. */
   draw(turn: Turn): OperationChoice;
   /** True if `draw` may be called during the run, so that a long plan can have `traffic` in place of a list. */
   readonly drawsLazily?: boolean;
@@ -98,7 +101,10 @@ export interface Workload {
   readonly durabilityProbe?: {
     /** Converts an operation to an unconditional write of the same value without a TTL. Returns null if it stores no value. */
     write(operation: PlanOperation): OperationChoice | null;
-    /** The thresholds that limit capacity. Probes need more keys than the workload, so they run without these. */
+    /**
+     * The names of the plan's thresholds that limit storage capacity. The run that checks for lost writes needs more keys than
+     * the workload, so it drops these limits.
+     */
     readonly capacityLimits: readonly string[];
   };
   /** Returns a copy of the workload in which all operations are equally frequent. */

@@ -112,8 +112,8 @@ function firstIn<T>(places: readonly (() => string | null)[], work: (folder: str
 /** Reads a stored entry. Returns undefined if it is missing or damaged. */
 export function readEntry(key: EntryKey, options: EntryOptions = {}): unknown {
   const name = nameOf(key, options);
-  // Look in the temporary folder first. An entry is only there if writing to the shared folder failed, so it is the newer
-  // version.
+  // Look in the temporary folder first. An entry is only there if writing it to the shared folder failed, so it is newer than any
+  // entry in the shared folder.
   return firstIn([temporaryFolder, cacheFolder], (folder) => {
     const path = join(folder, name);
     if (!existsSync(path) || !isPrivate(folder)) return undefined;

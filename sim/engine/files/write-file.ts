@@ -152,7 +152,7 @@ export function makeFolder(path: string): void {
     try {
       mkdirSync(path);
     } catch (again) {
-      // Another shard may have made it meanwhile.
+      // Ignore EEXIST, because another process may have created the folder in the meantime.
       if ((again as NodeJS.ErrnoException).code !== "EEXIST") throw again;
     }
   }

@@ -5,7 +5,10 @@ export interface Caller {
   readonly isDirect: boolean;
 }
 
-/** Node may add many frames of its own, for example when it writes output. */
+/**
+ * How many stack frames to capture. The limit is generous because Node may add many frames of its own, for example when it writes
+ * output.
+ */
 const FRAMES_MAX = 50;
 export const OWN_FRAME = /\/kernel\/(?:caller|guards?|tripwire)\.[jt]s[:?]/;
 export const PLACE = /\(?((?:node:|file:\/\/|\/|[A-Za-z]:\\).*:\d+:\d+)\)?$/;

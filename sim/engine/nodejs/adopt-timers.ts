@@ -52,7 +52,8 @@ function onConstruction(prototype: object, adopt: (timer: never) => void): void 
         enumerable: true,
         configurable: true,
       });
-      // Vitest puts the real functions back while it talks to its main process. Those timeouts must stay real.
+      // Adopt the timer only while the virtual timer functions are installed. Vitest temporarily restores the real ones to talk
+      // to its main process, and those timeouts must stay real.
       if (isSubstituting() && originalOf(setTimeout) !== setTimeout) callSubstitute(adopt, [this]);
     },
   });

@@ -8,7 +8,10 @@ export interface KeyGroup {
   readonly share: number;
 }
 
-/** The hottest keys get smaller groups. Otherwise one simulated key, on one machine, could receive most of the traffic. */
+/**
+ * The largest fraction of the traffic for one group of keys. It gives the hottest keys smaller groups, because otherwise one
+ * simulated key, on one machine, could receive most of the traffic.
+ */
 const GROUP_SHARE_MAX = 0.04;
 
 /** Yields groups of up to `factor` keys, the most popular first. */

@@ -9,8 +9,8 @@ import { faultKind } from "../world/faults/index.ts";
 /** The weight of a scenario none of whose faults apply to the system. A scenario with applicable faults has weight 1. */
 const CALM_WEIGHT = 0.1;
 /**
- * The weight of the scenarios in the set `replicas`, for a system without quorums. Such a system's replicas mostly share one
- * database, and the set `dense` is better at finding their bugs.
+ * The reduced weight of the scenario set `replicas` for a system without quorums. Such a system's replicas mostly share one
+ * database, and the scenario set `dense` finds their bugs better.
  */
 const PAIR_WEIGHT = 0.5;
 
@@ -39,7 +39,7 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
     cluster: { ...staticCluster, spares: [] },
     disk: { sync: scenario.disk.sync },
     changes: [],
-    // The performance bounds in shipped scenarios apply only to the built-in policies.
+    // Turn off measurement, because the performance bounds in built-in scenarios apply only to the built-in policies.
     measure: false,
     workload: { ...workload, clients: Math.min(workload.clients, clientsMax) },
     timing: undefined,
@@ -53,8 +53,8 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
 }
 
 /**
- * Scenario weights are tuned for the built-in system, so they are ignored, except in the set `replicas`, which is tuned for programs with
- * quorums.
+ * Returns the scenario's share of runs for a user's system. The stated weights are tuned for the built-in system, so they apply
+ * only to the scenario set `replicas`, which is tuned for systems with quorums.
  */
 function weightOf({ tags, weight }: Scenario, { machines }: System): number {
   if (!tags.includes(SCENARIO_SETS.replicas)) return 1;
@@ -84,8 +84,8 @@ function withDrift(scenario: Scenario, ppm: number | undefined): Scenario {
 }
 
 /**
- * Selects which of a system's invariants to check. A shipped scenario that lists invariants omits those that its faults make
- * impossible to keep. It cannot name the system's own invariants, so these are checked whenever `linearizable` is.
+ * Selects which of a user's system's invariants to check. A built-in scenario lists only the invariants that can hold under its
+ * faults. It cannot list the system's custom invariants, so those are checked whenever the scenario lists `linearizable`.
  */
 export function adaptedInvariants(
   { invariants: listed }: Scenario,

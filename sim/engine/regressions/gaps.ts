@@ -9,7 +9,10 @@ import { SMALL, unfinishedOperations } from "./unfinished-operations.ts";
 
 export interface Gaps {
   readonly phrases: readonly string[];
-  /** True if a fault or an operation that the failure needs is missing, or the trials were rejected. A pass then proves nothing. */
+  /**
+   * True if a fault or an operation that the saved failure needs no longer takes place, or the service rejected the plan's test
+   * requests. A passing run then proves nothing.
+   */
   readonly isUntested: boolean;
 }
 
@@ -52,13 +55,13 @@ export function gapsIn(outcome: Outcome): Gaps {
 }
 
 /**
- * Whether the plan looks shrunk, so that its failure needs every fault. A drawn plan has faults that never happen, even when it
- * fails.
+ * Whether the plan appears to have been shrunk, in which case its failure needs every one of its faults. An unshrunk random plan
+ * can fail even though some of its faults never trigger.
  */
 function needsAllFaults({ operations, faults, invariants, otherChoices }: Plan): boolean {
   if (operations.length > SMALL.operationCount && invariants.length > 1) return false;
-  // A plan saved by an earlier version may contain faults that never trigger, if shrinking stopped before it had simplified the
-  // random choices.
+  // Assume that every fault is needed only if the shrinking appears to have finished. A plan saved by an earlier version may
+  // contain faults that never trigger, if shrinking stopped before it had simplified the random choices.
   return (
     otherChoices === "mildest" ||
     faults.length <= SMALL.faultCount ||

@@ -13,7 +13,7 @@ import type { OriginRecord } from "../contract/application.ts";
 /** How often a waiting client looks for a machine that is up. */
 const POLL_US = 100_000;
 
-/** The exponential backoff between the attempts of `insist`. */
+/** The first and the longest delay between the retries of a failed operation (see `insist`). The delay grows exponentially. */
 const BACKOFF_US = { first: 50_000, max: 2_000_000 };
 
 interface AddedCall {
@@ -32,10 +32,13 @@ interface Retried {
   readonly done: (hasSucceeded: boolean) => void;
 }
 
-/** The clients of a run: one `PlannedClient` for each client of the plan, and the extra calls that drivers make. */
+/**
+ * The clients of a run: one `PlannedClient` for each client of the plan. It also sends the extra operations that scripts, `term`
+ * faults and the liveness check add.
+ */
 export class Clients extends Calls {
   readonly anchors: Anchors | null;
-  /** Until this time, clients wait while all machines are down. It is 0 without the rule `waiting-clients`. */
+  /** Until this time, clients wait while all machines are down. It is 0 if the plan does not enable the rule `waiting-clients`. */
   readonly waitsUntilUs: number;
   /** The scheduled start of each client's next operation, by client index. */
   readonly upcoming: Scheduled[] = [];
@@ -79,9 +82,9 @@ export class Clients extends Calls {
   }
 
   /**
-   * Resumes the operations that are planned before `untilMs`, each delayed by `shiftMs`. In a plan with `progress`, clients wait
-   * for this when the faults have ended, and again before the final reads. Until `endUs` they may catch up with the workload, or
-   * retry a failed final read.
+   * Resumes paused clients, letting them send the operations planned before `untilMs`, each delayed by `shiftMs`. If the plan has
+   * a liveness check (`progress`), clients pause when the faults have ended, and again before the final reads. Until `endUs`,
+   * they may catch up with the workload or retry a failed final read.
    */
   release(untilMs: number, shiftMs: number, endUs: number): void {
     const { paused } = this;
@@ -102,7 +105,7 @@ export class Clients extends Calls {
     if (next !== undefined) kernel.reschedule(next, kernel.nowUs);
   }
 
-  /** Calls an operation of the plan, and calls `done` when its client may send the next one. */
+  /** Sends one operation of the plan, and calls `done` when its client may send the next one. */
   perform(clientIndex: number, planned: PlanOperation, done: () => void): void {
     const { plan, callMeasured } = this;
     const isFinalRead = planned.atMs >= plan.phases.settleMs;
@@ -127,7 +130,10 @@ export class Clients extends Calls {
     return sent;
   };
 
-  /** Calls an operation of a leader term or a script now, and lists it in `added` with its actual time. */
+  /**
+   * Immediately sends an operation that a `term` fault or a script has added to the run, and records it in `addedCalls` with the
+   * current time.
+   */
   sendAdded(planned: PlanOperation, machine: string, done: (answer: OperationAnswer) => void): void {
     const { nowUs } = this.kernel;
     const operation = { ...planned, atMs: nowUs / 1000 };
@@ -184,8 +190,8 @@ export class Clients extends Calls {
     const { kernel } = this;
     const { clientIndex, first, attempt, machine, untilUs, done } = retried;
     const nextUs = kernel.nowUs + Math.min(BACKOFF_US.max, BACKOFF_US.first << Math.min(number - 1, 10));
-    // The rule `confirmed-recovery` requires a second success after a failure. A retry may succeed only because the failed
-    // attempt still occupies the broken connection of a pool.
+    // With the rule `confirmed-recovery`, an operation that has failed must succeed twice. The first retry may succeed only
+    // because the failed attempt still occupies the broken connection in a connection pool.
     const needsConfirming = followsFailure && hasRule(this.plan, "confirmed-recovery");
     const onResponse = ({ result, error }: OperationAnswer): void => {
       const hasSucceeded = result === "ok" || error === REFUSED;
@@ -215,10 +221,16 @@ export class Clients extends Calls {
 class PlannedClient {
   private readonly clients: Clients;
   private readonly index: number;
-  /** Returns the client's next operation: first those of the plan's `traffic`, and then the listed ones. */
+  /**
+   * Returns the client's next operation. Operations generated from the plan's `traffic` settings come first, followed by those
+   * that the plan lists explicitly.
+   */
   private readonly take: () => PlanOperation | undefined;
   private next: PlanOperation | undefined;
-  /** Compresses the client's schedule after a wait: the time left, divided by the planned time left. */
+  /**
+   * The factor that shortens the gaps between the client's operations after it had to wait: the actual time left divided by the
+   * planned time left.
+   */
   private pace = 1;
 
   constructor(

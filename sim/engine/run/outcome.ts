@@ -29,7 +29,7 @@ export interface RunStatistics {
   readonly cpuUs?: Readonly<Record<string, number>>;
   /** How long client operations kept failing after the last fault. Null if they never succeeded again. */
   readonly recoveryUs: number | null;
-  /** Names of the probes in the system's code that fired, sorted. */
+  /** The sorted names of the probes that fired. A probe is a named marker in the system's code that reports when it is reached. */
   readonly probes: readonly string[];
   /** Totals over all machines. Zeros if machines store nothing on disk. */
   readonly disk: Readonly<DiskStatistics>;
@@ -62,19 +62,28 @@ export interface Outcome {
   /** How much each guarantee was exercised. Runs of services have `record.tested` instead. */
   readonly evidence?: RunEvidence;
   readonly statistics: RunStatistics;
-  /** Write counts from a companion run in which no write is overwritten or expires. Set only if `lost-writes` is measured. */
+  /**
+   * How many writes were acknowledged and lost in an extra run in which no write is overwritten or expires. Set only if
+   * `lost-writes` is measured.
+   */
   readonly probedWrites?: { readonly acknowledged: number; readonly lost: number };
-  /** The resources used by a companion run without clients and faults. Set only if an idle cost is measured. */
+  /** The resources used by an extra run without clients and faults. Set only if an idle cost is measured. */
   readonly idle?: Work | undefined;
-  /** The scenario's changes of request rate, which the plan may not record. Added together with the companion runs. */
+  /**
+   * The changes of request rate that the scenario specifies, which the plan may not record. Set at the same time as the results
+   * of the extra measurement runs.
+   */
   readonly rateChanges?: readonly RateChange[];
-  /** The baseline from a companion run without faults and rate changes. Set only if a recovery is measured and was not immediate. */
+  /**
+   * The baseline from an extra run without faults and rate changes. Set only if the recovery time is measured and recovery was
+   * not immediate.
+   */
   readonly control?: ControlLevels;
   /** Which faults, messages and states occurred in the run. */
   readonly behaviour: Behaviour;
   /** Code coverage. Set only for programs, and only if it was requested. */
   readonly coverage?: RunCoverage;
-  /** Which of the plan's explicit choices were applied in the run. */
+  /** Which of the random choices that the plan fixes by hand, such as message delays, were applied in the run. */
   readonly choices: HandSetChoices;
   /** A fingerprint of which events ran when and where. It does not depend on tracing. */
   readonly digest: string;

@@ -13,11 +13,14 @@ import type { Fingerprinter } from "./run-fingerprint.ts";
 
 export interface RunOptions extends Extras {
   readonly system: System;
-  /** Converts a plan that the run has extended to the public form that the caller expects in the record. */
+  /** Converts the plan, which the run may have extended, to the public form in which the caller expects it in the run's record. */
   readonly exposePlan?: ((plan: Plan) => Plan) | undefined;
   /** The invariants to check, usually those that the plan names. */
   readonly invariants: readonly Invariant[];
-  /** The invariants that the caller enforces even where the policy does not guarantee them. Only the evidence depends on it. */
+  /**
+   * The invariants that the caller enforces even where the policy does not guarantee them. This affects only the reported counts
+   * of checked and waived guarantees.
+   */
   readonly required?: readonly string[] | undefined;
   /** Receives every event. Without it the run is faster and has the same outcome. */
   readonly trace?: TraceSink | undefined;
@@ -35,7 +38,7 @@ export interface RunOptions extends Extras {
   readonly chooser?: ((usual: Chooser, nowUs: () => number) => Chooser) | undefined;
   /**
    * Times in the fault phase at which the run pauses. The next time is requested only when the previous one has been reached, so
-   * a generator can inspect the machines in between. Ignored for systems with a host.
+   * a generator can inspect the machines in between. Ignored if the system has a `host`.
    */
   readonly stopsUs?: Iterable<number> | undefined;
   /** Computes a fingerprint of what machines send and write. The digest of the run does not cover that. */
@@ -61,7 +64,7 @@ export interface ExpiryMeter {
 }
 
 export interface MeteredSystem extends System {
-  /** Returns null if the plan's clock skew alone says how early values may expire. */
+  /** Creates a meter for how early values may expire in a run. Returns null if that follows from the plan's clock skew alone. */
   readonly meterExpiry?:
     | ((kernel: Kernel, plan: Plan, guarantees?: SubjectGuarantees) => ExpiryMeter | null)
     | undefined;

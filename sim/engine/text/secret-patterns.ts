@@ -49,7 +49,7 @@ export function findSecrets(text: string): NamedSpan[] {
     const secrecy = secrecyOf(name);
     const at = index + whole.length;
     if (secrecy === SECRECY.never || (separator === ">" && before !== "<")) continue;
-    // In prose, a colon also follows the name of a file or a route.
+    // A file name or a URL path followed by a colon, as in an error message, is ordinary text and does not introduce a secret.
     const isProse = separator === ": " && (before === "/" || /\.\w{1,4}$/.test(name));
     if (/[[{]/.test(text[at] ?? "")) {
       if (at >= nestedUntil) nestedUntil = findNested(text, at, secrecy, found);
@@ -137,7 +137,8 @@ function findNested(text: string, at: number, secrecy: Secrecy, found: NamedSpan
       token.lastIndex = quoted.end + sign.length;
       const isName = text[token.lastIndex] === ":";
       const value = text.slice(quoted.start, quoted.end);
-      // Skip common values in named fields: `"password": { "in": "body" }` only describes a password.
+      // Ignore commonplace words in nested fields with their own name. For example, "body" in `"password": { "in": "body" }` is
+      // not a secret.
       if (!isName && isSecret(name, value, own) && (/^(?:|value)$/.test(name) || !isCommon(value)))
         found.push({ ...quoted, name });
       // The object was truncated, so the indented lines that follow do not belong to it.

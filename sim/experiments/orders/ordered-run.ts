@@ -89,7 +89,10 @@ export async function runInOrder(
   /** The labels of the activities that sent a message outside the ordered steps. */
   const senders = new Set<string>();
   const diskFreeUs = new Map<string, number>();
-  /** Assigns a step to the message or disk write that starts now, and returns the delay until that step. Null if it is not ordered. */
+  /**
+   * Schedules the message or disk write that starts now at its position in the chosen order of steps, and returns the delay until
+   * then. Returns null if the search does not control its order.
+   */
   function delayUsOf(label: string, nowUs: number): number | null {
     const [, receiver, kind] = JOURNEY.exec(label) ?? DISK_WORK.exec(label) ?? [];
     if (sent === null || receiver === undefined) return null;

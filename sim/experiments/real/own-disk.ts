@@ -35,7 +35,10 @@ while read -r wanted; do
   mount -t tmpfs -o "remount,size=$size" cache-sim "$1" && echo done || echo failed
 done`;
 
-/** How often to retry a resize, which fails if a program writes between the holder's reading of the usage and the remount. */
+/**
+ * How many times to try resizing the disk. A resize fails if a program writes after the used space was measured and before the
+ * disk is remounted.
+ */
 const TRIES_MAX = 100;
 /** How often a full disk is polled for free space. */
 const LOOK_MS = 10;
@@ -72,7 +75,7 @@ export function ownDiskProblem(): string | null {
  * @throws Error if the disk cannot be created
  */
 export async function openOwnDisk(folder: string, reaper: Reaper): Promise<OwnDisk> {
-  // The holder exits when its input closes, so it ends with the simulator.
+  // This helper process keeps the mount namespace alive. It exits when its input closes, so it ends when the simulator does.
   const holder = spawn("unshare", holderArgs(folder), { stdio: ["pipe", "pipe", "pipe"], detached: true });
   const id = holder.pid;
   if (id !== undefined) reaper.started(id);
@@ -117,7 +120,7 @@ export async function openOwnDisk(folder: string, reaper: Reaper): Promise<OwnDi
     async inside({ command, args, ...start }, own) {
       await copyNewer(own, outside(own));
       const enter = isRoot() ? ["-m"] : ["--preserve-credentials", "-U", "-m"];
-      // Some programs refuse to run as root.
+      // Map back from the namespace's root to the real user, because some programs refuse to run as root.
       const asUser = isRoot()
         ? []
         : ["unshare", `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`];

@@ -18,7 +18,7 @@ export class ProcessPause extends Processor {
   private readonly past: TimeSpan[] = [];
   /** When the process was stopped, or null while it runs. */
   private stoppedAtUs: number | null = null;
-  /** The next stop or start of a slow process. */
+  /** The timer that next suspends or resumes the process, to simulate a slow processor. */
   private nextTurn: Scheduled | null = null;
 
   /** @param stop suspends the process if its argument is true, and resumes it otherwise */

@@ -4,7 +4,10 @@ import type { SubjectGuarantees, SubjectParameters } from "../../engine/contract
 
 export interface Promised {
   readonly invariant: string;
-  /** The probes that end the guarantee in a run if they fire, such as the probe for a failover. Empty if it is unconditional. */
+  /**
+   * The names of the events that void the guarantee for a run in which they occur, such as a failover. Empty if the guarantee is
+   * unconditional.
+   */
   readonly until: readonly string[];
 }
 

@@ -47,7 +47,7 @@ export function createSubscriptions(first: EventListener | undefined): Subscript
         if (!isOf(event, filters)) continue;
         try {
           const reported: unknown = listener(event);
-          // An unhandled rejection would end the process.
+          // Ignore a rejection of the returned promise, because an unhandled rejection would end the process.
           if (reported instanceof Promise) reported.catch(() => {});
         } catch {
           // A failing listener must not affect other listeners or the cache.

@@ -118,7 +118,10 @@ export class HeldKeys {
     return tally;
   }
 
-  /** Subtracts expired values from the tally. The store frees them within seconds, so they are usually few. Returns false if not. */
+  /**
+   * Subtracts expired values from the key count. There are usually few, because the store frees them within seconds. Returns
+   * false if there are too many to subtract in time.
+   */
   private async subtractExpired(tally: KeyTally, records: RecordMap): Promise<boolean> {
     const { ttl, clock, membership, store, steps } = this.node;
     if (store.freeExpired(steps.recordsMax)) return false;

@@ -79,7 +79,10 @@ export class Groups implements GroupOwner {
     return group;
   }
 
-  /** Whether this node may vote for the next configuration. An unfinished entry can delay that: see `growth.ts`. */
+  /**
+   * Whether this node may vote for the next membership configuration. An unfinished transaction log entry can delay the vote: see
+   * `growth.ts`.
+   */
   mayAccept(next: Configuration): boolean {
     if (this.growth.mayAccept(next)) return true;
     this.of(LOG_KEY).demandLeader();
@@ -90,7 +93,7 @@ export class Groups implements GroupOwner {
     return hasLog(this.kit) && (this.only?.supportsTransactions() ?? true);
   }
 
-  /** Returns the time until which a lease from an earlier incarnation or epoch may last. */
+  /** Returns the latest time at which a leader lease granted before this node's last restart or membership change can expire. */
   earlierLeaseEndMs(): number {
     const { catchUp, membership } = this.kit;
     return catchUp.isFirst() && !this.hasMoved && membership.epoch === 1
@@ -98,7 +101,10 @@ export class Groups implements GroupOwner {
       : this.sinceMs + this.leaseMs;
   }
 
-  /** Implements `PolicyNode.promised`: the first position of the highest term that any group has entered or campaigned for. */
+  /**
+   * Implements `PolicyNode.promised`. Returns the first log position of the highest election term that any replica group on this
+   * node has entered or campaigned for.
+   */
   promised(): number {
     let term = 0;
     for (const { replica } of this.byName.values())

@@ -1,8 +1,10 @@
 /**
- * Ends the log before the cluster grows beyond its replicas. Its keys then fall into several groups, which could not agree on an entry.
+ * Stops using the transaction log before the cluster grows to more members than the replication factor. The keys are then split
+ * among several replica groups, which could not agree on one log entry.
  *
- * A replica does not accept such a configuration while it holds an entry, and takes no new entry once it has accepted one. The majority
- * that has committed an entry meets the one that decides on the members, so the entry is finished first. Meanwhile no transaction begins.
+ * A replica does not accept such a configuration while it holds an unfinished entry, and takes no new entry once it has accepted
+ * the configuration. The majority that committed an entry overlaps the majority that decides the membership, so the entry is
+ * finished first. No transaction begins in the meantime.
  */
 import type { Configuration } from "../../base/configuration.ts";
 import { ENTRY, LOG_KEY } from "../../base/key-names.ts";
@@ -10,12 +12,18 @@ import type { CacheRecord } from "../../base/record.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { hasLog, tailOf } from "./entries.ts";
 
-/** The longest wait for an entry to finish, in units of `deadlineMs`. Full disks or a lost replica could block it forever. */
+/**
+ * How long a membership change waits at most for a transaction log entry to finish, in multiples of `deadlineMs`. Full disks or a
+ * lost replica could block the entry forever.
+ */
 const PATIENCE = 3;
 
 export class Growth {
   private readonly kit: PolicyKit;
-  /** The first and last time that this node, while holding an entry, was asked to accept a configuration that splits the keys. */
+  /**
+   * The first and last time that this node was asked to accept a membership change that splits the keys among replica groups,
+   * while it still held an unfinished transaction log entry.
+   */
   private firstMs = -Infinity;
   private lastMs = -Infinity;
 
@@ -36,7 +44,8 @@ export class Growth {
   isImminent(): boolean {
     const { clock, timing } = this.kit;
     if (this.hasAccepted()) return true;
-    // A node that still wants the membership change repeats its proposal within this time.
+    // Treat the membership change as imminent if it was proposed recently. A node that still wants the change repeats its
+    // proposal within two retry delays.
     return this.lastMs > -Infinity && clock.now().monoMs < this.lastMs + 2 * timing.retryMsMax;
   }
 

@@ -123,7 +123,8 @@ class PaxosRegister implements Register {
           requireFit(store, operation, next.value);
           requireCapacity(operation, prepared.quorumCall, next.value);
         } else if (guess !== null && !store.hasRoomFor({ key, value: next.value })) {
-          // Fall back to the prepare phase, in which replicas report their free capacity.
+          // This node has no room for the value, so do not skip the prepare phase. In that phase, the replicas report whether
+          // they have room.
           guess = null;
           continue;
         }
@@ -134,12 +135,12 @@ class PaxosRegister implements Register {
         hooks.crashpoint("before-store");
         operation.mayHaveHappened = true;
       } else {
-        // The client will be told that nothing changed. A replica may have kept an earlier attempt of this change, so that
-        // attempt must be superseded first.
+        // The client is about to be told that nothing changed, but a replica may still hold a value from an earlier attempt of
+        // this operation. In that case, a newer proposal must supersede that value first.
         const isOpen = made === null && attempts.length > 0;
         const hasEnded = made === null && record !== null && this.isExpiredOrEvicted(record);
         if ((record === null || prepared.isDecided) && !hasEnded && !isOpen) return result;
-        // Propose the same record again, keeping its original author.
+        // Propose the existing record again under the new ballot. It keeps the number of the operation that originally wrote it.
         let same = record ?? { key, value: null, expireAtMs: operation.startedMs, operation: number };
         if (hasEnded) same = tombstoneFor(record, operation);
         keepsEnd = !hasEnded;
@@ -178,7 +179,10 @@ class PaxosRegister implements Register {
     return silent.length > membership.replication - majorityOf(membership.replication) ? null : guess;
   }
 
-  /** A ballot has one value, so only the incarnation that owns it may choose one. */
+  /**
+   * Asserts that the ballot belongs to this incarnation of this node. Paxos allows one value per ballot, so only the ballot's
+   * owner may choose that value.
+   */
   private assertOwnBallot(operation: Operation, ballot: Version): void {
     const { self, incarnation } = this.kit;
     assertDuring(
@@ -207,7 +211,8 @@ class PaxosRegister implements Register {
     }
     if (isDecided && !hooks.maybe("write-back")) return answer;
     if (!isDecided) hooks.sometimes("answers-differ");
-    // The record's proposer is usually about to succeed, and requesting the same votes helps it rather than competing.
+    // Count the votes that the record already has. Its proposer is usually about to succeed, and requesting the remaining votes
+    // for the same record helps that proposer instead of competing with it.
     const votes = isDecided ? undefined : quorumCall.grant((reply) => isVoteFor(reply, record));
     return { ...answer, isDecided: await this.proposer.accept(operation, record, votes) };
   }

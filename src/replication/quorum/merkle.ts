@@ -87,7 +87,8 @@ export class MerkleTree {
     const { depth, bits } = path;
     const { includes } = this;
     if (depth <= this.depth && this.countAt(path) === 0) return [];
-    // The tree may include only a few of the store's records, so use its counts to skip empty ranges.
+    // A filtered tree may include only a few of the store's records, so use its record counts to skip empty ranges instead of
+    // scanning them.
     if (depth < this.depth && includes !== undefined) {
       const found: CacheRecord[] = [];
       for (let child = bits * BRANCHES; child < (bits + 1) * BRANCHES; child++) {

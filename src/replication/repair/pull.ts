@@ -9,7 +9,10 @@ import type { PullReply, PullRequest, ReplyMessage } from "../../base/messages.t
 import { type PullHost, RECORD_CHARACTERS } from "./pull-host.ts";
 import { TreePull } from "./tree-pull.ts";
 
-/** Sorts before every key. A page that covers only this key signals that the source has a large store. */
+/**
+ * A key that sorts before all real keys. A peer with a large store replies with a page that ends at this key, to request a switch
+ * to Merkle tree comparison.
+ */
 const NO_KEY = "";
 
 /**
@@ -32,7 +35,7 @@ export class PullSession implements PendingCall {
   private frame: Outgoing;
   /** The index in `shared` of the first record that the current page lists. */
   private next = 0;
-  /** The peer's incarnation and catch-up status, as of the first page. */
+  /** The peer's incarnation and catch-up status, as reported in its first reply of this pull. */
   private given: Pulled | null = null;
   private byTrees: TreePull | null = null;
   private isComparing = false;
@@ -66,7 +69,7 @@ export class PullSession implements PendingCall {
 
   end(): void {
     this.isOver = true;
-    // Release the records, because this session is kept until the next pull from the peer.
+    // Release the list of records to free its memory, because this session object is kept until the next pull from the same peer.
     this.shared = [];
     this.byTrees?.end();
     this.host.rpc.forget(this.request.request);
@@ -82,7 +85,7 @@ export class PullSession implements PendingCall {
   }
 
   onReset(): void {
-    // The session's owner will see no progress, and resend the request.
+    // Nothing to do on a connection reset. The code that started this pull will see no progress, and resend the request.
   }
 
   private take(reply: PullReply): void {
@@ -100,7 +103,8 @@ export class PullSession implements PendingCall {
     const epoch = this.host.epoch();
     this.host.takeOver(reply.records, (isWhole) => {
       this.isTakingOver = false;
-      // Check the epoch here, because `onMove` is called only while a request is open.
+      // End the pull if the membership epoch changed while the records were being stored. `onMove` reports such a change only
+      // while a request is open.
       if (this.host.epoch() !== epoch) this.end();
       if (!isWhole) this.isWhole = false;
       if (!this.isOver) this.tookOver(reply, this.given as Pulled);
@@ -191,14 +195,14 @@ function pageFor(
   request: PullRequest,
 ): Pick<PullReply, "records" | "coveredTo"> {
   if (isRollCall(request)) return { records: [], coveredTo: null };
-  // Send one record, because an earlier release would take an empty first page for an empty store. Such a release then continues
-  // in key order.
+  // Reply with one record instead of none, because a peer on an earlier release would conclude from an empty first page that the
+  // store is empty. That peer then fetches the rest in key order.
   if (request.after === null && host.shared.isLarge())
     return { records: host.shared.sample(from), coveredTo: NO_KEY };
   const held = new Map<string, Version>(request.held.map(({ key, version }) => [key, version]));
   const records: CacheRecord[] = [];
   let characters = 0;
-  // The page ends with the record that reaches this many characters.
+  // The size limit of a page, in characters. The record that reaches the limit is the last one on the page.
   const charactersMax = host.hooks.maybe("short-pages") ? 1 : sizeOf(host.hooks, "charactersPerPage");
   let coveredTo: string | null = null;
   for (const record of host.shared.inOrder(from, request.after)) {
@@ -230,8 +234,8 @@ export function answerPull(host: PullHost, from: string, request: PullRequest): 
     coveredTo,
     missing: catchUp.reserves(),
     votes: host.votes(),
-    // Report a counter that was only promised as `promised`. As `forgotten` it would suggest dropped tombstones, and no backup
-    // could be imported after an election.
+    // Report the highest version counter as `promised` if no record has been purged. Reporting it as `forgotten` would suggest
+    // that tombstones were dropped, and then no backup could be imported after an election.
     ...(highest > 0 && (forgotten > 0 ? { forgotten: highest } : { promised: highest })),
   };
 }

@@ -1,6 +1,6 @@
 import { Failure } from "../protocol/reply.ts";
 
-/** The same limit as in Redis (512 MiB). */
+/** The maximum size of a string value, which is the same as in Redis (512 MiB). */
 const VALUE_BYTES_MAX = 536_870_912;
 /** Limits zero padding, because a tiny SETRANGE or SETBIT request could otherwise block the node for a long time. */
 const ZEROS_MAX = 4_194_304;

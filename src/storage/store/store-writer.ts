@@ -22,7 +22,10 @@ export interface StoreOptions extends CapacityOptions {
   readonly graceMs: number | null;
   /** How long after its expiry a value is freed, unless the heap is nearly full. `Infinity` by default. */
   readonly freeAfterMs?: number | undefined;
-  /** Called synchronously after each change, except for `dropForgotten` and evictions at startup. */
+  /**
+   * Called synchronously after each change to the records. It is not called for changes made by `dropForgotten`, or for evictions
+   * at startup.
+   */
   readonly onChange?: NoteChanges | undefined;
 }
 
@@ -99,7 +102,7 @@ export class StoreWriter {
   }
 
   put(draft: Draft, stored: CacheRecord | undefined, record: CacheRecord): void {
-    // The first change creates a map that belongs to this batch, so later changes may mutate it.
+    // The batch's first change copies the map of records, so its later changes can mutate that copy in place.
     draft.records =
       draft.changes.length > 0
         ? draft.records.putInPlace(record, recordsOf(this.state))
@@ -183,14 +186,15 @@ export class StoreWriter {
 
   freeValue(draft: Draft, key: string): void {
     const stored = draft.records.get(key);
-    // A record that a flush has deleted, but not yet freed, is removed together with its version.
+    // `get` does not return a record that a flush has already deleted. Remove such a record entirely, instead of keeping its
+    // version.
     if (stored === undefined) this.remove(draft, key);
     else this.put(draft, stored, { ...stored, value: null });
   }
 
   /**
-   * Removes the transaction's log entry once a later record exists. That record is the only proof that the entry must not be
-   * replayed, so the entry must be gone before the record can be dropped.
+   * Frees the stored transaction log entry once the store has a record with a later version. That record is the only proof that
+   * the entry must not be replayed, so the entry must be freed before the record can be dropped.
    */
   freeEntry(draft: Draft): void {
     if (this.entryPosition === null || draft.records.counterMax <= this.entryPosition) return;
@@ -236,7 +240,10 @@ export class StoreWriter {
     return draft.changes.length - before;
   }
 
-  /** A log may lack evictions, and limits may have changed, so a node may read more values than it may keep. */
+  /**
+   * Evicts values at startup until the store is within its limits. The replayed log may exceed them, because it may lack
+   * evictions and the limits may have changed.
+   */
   private evictAtStart(): void {
     const draft = this.begin();
     if (this.evictor === null || draft.records.size === 0) return;

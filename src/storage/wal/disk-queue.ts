@@ -108,7 +108,10 @@ export class DiskQueue {
       throw new DiskError("disk-full", `${this.log.path}: no space left besides the reserve`);
   }
 
-  /** Retries failed appends with the reserve. Rejects those that may not use it, and all of them if the disk has failed. */
+  /**
+   * Retries failed appends using the disk space reserved for a full disk. Rejects the appends that may not use that space, and
+   * all appends if the error is not a full disk.
+   */
   private async appendFromReserve(appends: readonly Job[], firstProblem: DiskError): Promise<void> {
     let problem = firstProblem;
     for (const { purpose, members } of runsOf(appends)) {

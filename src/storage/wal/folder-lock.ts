@@ -99,13 +99,14 @@ async function claim(
       if (errorCode(error) === "EEXIST") continue;
       throw error;
     }
-    // Check that this link is still the highest. Its number may only have been free because a later owner had removed it.
+    // The link with the highest number holds the lock, so check that this one is still the highest. Its number may have been
+    // available only because a later owner had removed an old link with that number.
     if ((await ownersOf(computer, folder))[0] === number) {
       // Ignore cleanup errors, because leftover links are harmless.
       for (const owner of before) await removeOwner(computer, folder, at, owner).catch(() => {});
       return;
     }
-    // The later owner may already have removed this link.
+    // Use `force`, because a process that took the lock later may already have removed this link.
     await computer.rm(link, { force: true });
   }
 }
@@ -149,7 +150,8 @@ async function isListening(computer: Computer, path: string): Promise<boolean> {
     await computer.call(path);
     return true;
   } catch (error) {
-    // Any other error, such as a denied permission or a full backlog, means that the socket is still in use.
+    // Only these error codes prove that nobody is listening. Any other error, such as a denied permission or a full backlog,
+    // means that the socket is still in use.
     return !NO_LISTENER_CODES.has(errorCode(error));
   }
 }

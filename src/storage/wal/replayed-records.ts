@@ -32,7 +32,10 @@ interface VoteCandidate {
   readonly next: VoteCandidate | undefined;
 }
 
-/** How far back a vote's record is searched for. A vote that is further away counts as lost, which costs a later read one write. */
+/**
+ * How many recent records are remembered during replay, so that a later vote entry can be matched to its record. A vote for an
+ * older record is ignored, which only costs a later read one extra write.
+ */
 const CANDIDATES_MAX = 4 * VOTES_MAX;
 /** A mask that shortens a signature to 30 bits, because a `Map` is much faster with small integer keys. */
 const SHORT_SIGN = 0x3fff_ffff;
@@ -120,7 +123,8 @@ export class ReplayedRecords {
     // A rewritten log appends the pending writes after the stored records, so an older version can follow a newer one.
     if (known !== undefined && isNewer(known, record)) return;
     this.records = this.records.put(record, entry);
-    // A record that reappears after it was dropped counts as a copy, and not as a vote, unless another vote entry follows.
+    // Always overwrite the flag that says this node voted for the record. A record that was dropped and later stored again is not
+    // marked as voted for, unless the log has a new vote entry for it.
     this.records.markVoted(record.key, isVoted);
   }
 }

@@ -86,7 +86,7 @@ async function* read(computer: Computer, path: string, bytesPerPart: number): As
   try {
     file = await computer.open(path, "r");
     const { size } = await file.stat();
-    // A special file, such as a pipe, reports a size of 0.
+    // If the size is 0, read full-sized parts anyway, because a special file such as a pipe always reports that size.
     const bytesMax = size === 0 ? bytesPerPart : Math.min(size, bytesPerPart);
     for (;;) {
       const buffer = Buffer.alloc(bytesMax);

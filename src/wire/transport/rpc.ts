@@ -40,7 +40,7 @@ export interface Rpc {
   become(incarnation: number): void;
   /** A number for the next request, never used before in this incarnation. */
   nextRequest(): number;
-  /** Prepares a message for sending. It keeps this node's current epoch, even if it is sent later. */
+  /** Prepares a message for sending. The message carries the node's membership epoch at this moment, even if it is sent later. */
   encode(message: Message): Outgoing;
   /** Returns the message with this node's current incarnation. It is copied only if its own differs. */
   inThisLife<Said extends Message>(message: Said): Said;
@@ -57,7 +57,10 @@ export interface Rpc {
   readonly unanswered: number;
   /** The number of the last request. */
   readonly lastRequest: number;
-  /** Counts the unanswered requests up to this number, except those allowed to wait beyond `monoMs`. */
+  /**
+   * Counts the unanswered requests numbered up to `request`. It leaves out requests that are allowed to wait beyond the monotonic
+   * time `monoMs`.
+   */
   readonly unansweredUpTo: (request: number, monoMs: number) => number;
   /**
    * Sends a request to one peer and waits for its reply, without a timeout.
@@ -126,7 +129,7 @@ export function createRpc(options: RpcOptions): Rpc {
     tellLives: (peer) => endpoint.tellLives(peer),
     expect: (request, call) => endpoint.pending.set(request, call),
     forget: (request) => endpoint.pending.delete(request),
-    // A stopped node has dropped its calls but sends nothing, so report them as awaited.
+    // A stopped node reports every request as awaited. It has dropped its pending calls, but it no longer sends anything.
     awaits: (request) => endpoint.isStopped || endpoint.pending.get(request) !== undefined,
     lastRequest: 0,
     unansweredUpTo: (request, monoMs) =>
@@ -169,7 +172,7 @@ class RpcEndpoint {
     transport.onFrame((from, frame) => this.receive(from, frame));
     transport.onReset((peer) => {
       if (this.isStopped) return;
-      // The peer may come back with an earlier release.
+      // Forget the peer's wire version, because the peer may restart with an earlier release.
       this.spoken.delete(peer);
       this.longValues?.forget(peer);
       incarnations.noteDown(peer);
@@ -194,7 +197,8 @@ class RpcEndpoint {
   take(from: string, reply: ReplyMessage): void {
     const { incarnation } = this.rpc;
     this.options.incarnations.learnAll(reply.known);
-    // The reply revealed a later incarnation of this node, which has therefore started a new one.
+    // Drop the reply if it made this node switch to a new incarnation, which happens when a peer knows of a later incarnation of
+    // this node.
     if (this.rpc.incarnation !== incarnation) return;
     if (reply.type === "configuration") this.options.membership.adopt(reply.configuration);
     this.pending.get(reply.request)?.onReply(from, reply);
@@ -246,7 +250,10 @@ class RpcEndpoint {
     return (this.longValues ??= this.createLongValues(longValues));
   }
 
-  /** A separate method, because its closures would otherwise cost an allocation for every message. */
+  /**
+   * Creates the handler for transfers of long values. It is a separate method because inlining its closures would cost an
+   * allocation for every message.
+   */
   private createLongValues(options: LongValueOptions): LongValues {
     const { rpc } = this;
     const { transport, incarnations } = this.options;
@@ -258,7 +265,8 @@ class RpcEndpoint {
         encode: (message) => this.encode(message),
         transmit: (to, message) => this.transmit(to, message),
         handle: (from, whole, epoch) => {
-          // Repeat the checks, because the message may have been held back.
+          // Check again that this node is running and the sender is a current peer, because the message may have waited for a
+          // long value to arrive.
           if (!this.isStopped && this.peers.has(from) && whole.incarnation >= incarnations.latestOf(from))
             this.handle(from, whole, epoch);
         },
@@ -280,7 +288,8 @@ class RpcEndpoint {
     const { epoch } = codec;
     const isAnswer = isReply(message);
     if (fence !== undefined && fence.epochFor(from) !== null) {
-      // Only a response shows that messages pass in both directions again.
+      // The peer is fenced (excluded). Only a reply from it proves that messages pass in both directions again, so respond to a
+      // request by pinging it.
       if (!isAnswer) return this.probe(from, message);
       fence.lift();
     }

@@ -24,7 +24,7 @@ export function checkLongKeys(pick: RandomInt): Promise<string | null> {
     return start + letter.repeat(oneOf(pick, [1, Math.floor(lettersMax)]));
   });
   return inTimedCluster(pick, { policy: oneOf(pick, POLICIES), limits }, async ({ caches, within }) => {
-    // Applications may register the same topic names that the cache uses internally.
+    // Register handlers under topic names that the cache uses internally, to check that applications may use those names too.
     for (const cache of caches) cache.onAsk(oneOf(pick, TOPICS), () => null);
     const unheard = new Set(keys);
     await oneOf(pick, caches).followChanges((change) =>

@@ -7,7 +7,7 @@ import { withOwnCluster } from "../harness/machine-cluster.ts";
 const KEYS = Array.from({ length: 6 }, (_, number) => `key ${number}`);
 const TTL_MS = 60_000;
 const NOTIFICATION_MS = 20;
-/** Long enough for several attempts to reconnect to a crashed node. */
+/** How long the test waits after crashing a node. It allows for several attempts to reconnect to that node. */
 const GONE_MS = 1200;
 const NEEDED_MS = 1400;
 

@@ -28,7 +28,8 @@ export function checkSilentListings(pick: RandomInt): Promise<string | null> {
       silent.push(self);
       network.cut([cache.self], [self]);
       const mayFail = silent.length > replication / 2;
-      // Under `async-primary`, the primary alone acknowledges a write. Other nodes take over its keys only once it is suspected.
+      // Under `async-primary`, an unresponsive primary may hold the only copy of a write. So listings may fail until it is
+      // suspected and other nodes take over its keys.
       const mayHoldAlone = options.policy === "async-primary";
       await requireAll(cache, mayFail || mayHoldAlone, `${silent.length} nodes were silent`);
       await until(5 * TIMING.healthMs, () => suspects(cache, silent));

@@ -26,9 +26,12 @@ export const REPLICATION = 3;
 const TURNS = 12;
 const PARTS = 100;
 
-/** Scripts a fake member by the time at which each of its behaviours starts. */
+/** Describes how a fake member behaves, by giving the time at which each of its behaviours starts or ends. */
 export interface Habits {
-  /** When the member has caught up after a restart. Until then, it is `away` or replies that it is catching up. */
+  /**
+   * The time at which the member has caught up after a restart. Until then, it is down or silent as `away` says, or replies that
+   * it is still catching up.
+   */
   readonly wholeMs: number;
   readonly away: "down" | "silent" | null;
   readonly takesOverMs: number;

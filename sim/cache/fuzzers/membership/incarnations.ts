@@ -30,7 +30,7 @@ interface HeardIncarnations {
   /** The first incarnation that the node saw of this peer, or null if it has not met the peer. */
   first: number | null;
   isDown: boolean;
-  /** The peer's incarnation that this node itself has declared dead, or null. */
+  /** The incarnation of the peer that this node itself has concluded to be dead, or null. */
   declared: number | null;
 }
 

@@ -14,7 +14,10 @@ import { hasPrimary, mayRestart, recover } from "./recovery.ts";
 import { drawNode, eventually, type Limit, partOf, type Session, sparesOf, valueText } from "./session.ts";
 import { STALE_MS, TIMING } from "./world.ts";
 
-/** After 30 repair rounds, the first of the two nodes deletes the keys that it cannot recover. */
+/**
+ * The time (30 repair rounds) after which the first of the two nodes that lost their memory deletes the keys that it cannot
+ * recover.
+ */
 const DELETED_MS = 30 * TIMING.repairMs;
 const CHANGE_MS = 4 * DELETED_MS;
 const LOOK = { deadlineMs: 40 };

@@ -18,7 +18,8 @@ export async function recover(session: Session): Promise<void> {
   session.cutOff = null;
   await eventually(session, () => unready(session));
   if (hasPrimary(session)) await eventually(session, () => unhealthy(session) ?? disagreeing(session));
-  // A restart restores records that were purged since the last log rewrite, so wait for them to be purged again.
+  // A restarted node reloads records that it had purged since its log was last rewritten. If capacity is tight, wait until it has
+  // purged them again.
   if (world.capacity === "tight") await eventually(session, () => crowded(session));
 }
 

@@ -12,7 +12,10 @@ const HEALTH_MS = 400;
 /** Enough time for a write to reach the other replicas. */
 const SENT_MS = 10;
 
-/** In half of the runs, the last replica has earlier lost its memory and caught up. */
+/**
+ * Fails a key's primaries one after another. In half of the runs, the key's last replica first restarts with empty memory and
+ * catches up.
+ */
 export function checkFailingPrimaries(pick: RandomInt): Promise<string | null> {
   const hasRejoined = pick(2) === 0;
   const [replication, suspectedAfter] = [2 + pick(2), 1 + pick(3)];

@@ -45,7 +45,10 @@ function mustLead({ node, heard, forgotten }: TakeoverScene): void {
   node.mustBeIdle();
 }
 
-/** Checks that the node redirects a write to the first unsuspected replica. Returns that write, which the node must never execute. */
+/**
+ * Sends the node a write, and checks that it redirects the write to the first replica that it does not suspect of being down.
+ * Returns that write, which the node must never execute.
+ */
 function sendElsewhere({ pick, node, replicas }: TakeoverScene): Asked | null {
   const rank = replicas.indexOf(node.parts.self);
   if (rank === 0) return null;
@@ -60,7 +63,7 @@ function sendElsewhere({ pick, node, replicas }: TakeoverScene): Asked | null {
   return write;
 }
 
-/** Gives the node a random history: it may hold a record or have purged one, and may have followed a rival. */
+/** Gives the node a random history: it may hold a record or have purged one, and it may have heard from a competing primary. */
 function drawPast(scene: TakeoverScene): void {
   const { pick, node } = scene;
   const [epoch, past] = [pick(7), oneOf(pick, ["held", "forgotten", null])];

@@ -40,7 +40,8 @@ function drawOptions(pick: RandomInt): FakeOptions & { readonly members: readonl
     works: ["expiry"],
     hooks: { ...NO_HOOKS, sizes },
     timing: { graceMs: GRACE_MS, expiryMs: EXPIRY_MS, retryMs: 20 },
-    // Sometimes make the store tight, but only with a policy that never purges early, because this fuzzer tests the grace period.
+    // Sometimes give the store barely enough capacity. Use a policy that never purges tombstones early in that case, because this
+    // fuzzer tests the grace period.
     ...(pick(4) === 0
       ? { limits: { recordsMax: KEYS.length }, policy: { endsWithOperations: false } }
       : { limits: { recordsMax: 2 * KEYS.length } }),
@@ -142,7 +143,7 @@ async function mustDropInTime(
   const calmMs = kit.ttl.nowMs();
   const steps = Object.keys(kit.hooks.sizes ?? {}).length === 0 ? 2 : 4 * KEYS.length;
   const roundsMs = 5 * EXPIRY_MS + steps * STEP_MS;
-  // Include records that had expired but have some time left again, because the wall clock stepped back.
+  // The margin also selects records that had already expired, but have some time left again because the wall clock was set back.
   const ended = [...held.values()].filter(
     ({ key, expireAtMs }) => expireAtMs < calmMs + TTL_MS / 4 && !isBlocked(key),
   );

@@ -59,7 +59,7 @@ function start(scene: Calling, done: readonly string[], lingers: boolean): void 
   const isSpread = lingers && model.end === "complete" && call.request.type === "store";
   compare(scene, done, model.end === null || isSpread ? toAsk : []);
   if (model.end !== null) return;
-  // Replies carried over from an earlier call count as already requested.
+  // Mark the peers whose replies were carried over from an earlier call as already asked.
   for (const peer of model.counted.keys()) if (peer !== SELF) model.asked.set(peer, 0);
 }
 
@@ -92,8 +92,8 @@ function compare(
 }
 
 /**
- * Checks which replies a call still awaits after the local replica alone has completed it: none for a read, and all others for a
- * write.
+ * Checks which replies a quorum call still awaits if the local replica's reply alone completed it. A read must await none, and a
+ * write must await all other replicas.
  */
 function compareUnasked(done: string, model: QuorumModel, call: QuorumCall): void {
   const { type } = call.request;

@@ -31,7 +31,10 @@ const HOUR_MS = 3_600_000;
 const PART_BYTES = 1_000_000_000;
 /** The maximum number of other clients' values to import as well. */
 const OTHERS_MAX = 20;
-/** The share of the client's time that must remain for the restore step, which takes about as long as all earlier steps. */
+/**
+ * The test restores the backup only if this fraction of the client's deadline remains, because restoring takes about as long as
+ * all earlier steps.
+ */
 const RESTORE_SHARE = 2 / 3;
 
 /** The change applied to each key between the export and the import. */
@@ -68,13 +71,19 @@ interface Answer {
   readonly failed: number;
   /** Why the file or one of its values was rejected, or null if nothing was. */
   readonly refusal: string | null;
-  /** Whether values were skipped because the cluster claims to have purged tombstones. */
+  /**
+   * Whether the import skipped values because the cluster reports that it has purged tombstones, and so cannot tell whether those
+   * values were deleted.
+   */
   readonly isUndecidable: boolean;
 }
 
 /** Registers the handler that imports files on behalf of programs on other nodes. */
 export function answerImports(cache: Cache): void {
-  /** The imports started so far, by path. A request may be repeated while the first one is still running. */
+  /**
+   * The imports started so far, by file path. A repeated import request shares the result of the first one, which may still be
+   * running.
+   */
   const begun = new Map<string, Promise<Answer>>();
   cache.onAsk(IMPORT, async (path) => {
     const name = path as string;
@@ -139,7 +148,7 @@ export async function backup(apiCall: ApiCall): Promise<void> {
   if (left().deadlineMs >= restoreMs) await restore(apiCall, files, own);
 }
 
-/** Loads a value with a stale period, which does not count towards its TTL. */
+/** Loads a value that may be served stale for a while after it expires. That stale period does not count towards its TTL. */
 async function loadFor({ id, left }: ApiCall, part: Namespace): Promise<void> {
   const times = { ttlMs: HOUR_MS, staleMs: 2 * HOUR_MS, whenUnavailable: "fail" } as const;
   const loaded = await part.lookupOrLoad("loaded", () => valueOf("loaded", id), { ...times, ...left() });
@@ -160,7 +169,8 @@ async function shorten(
   saved: readonly SnapshotEntry[],
   namespace: string,
 ): Promise<number> {
-  // The prefix match also keeps the cleared namespace, whose values must not come back.
+  // Match by prefix, so that the file also keeps the entries of the test's cleared namespace. The import must not restore those
+  // values.
   const isOwn = (entry: SnapshotEntry): boolean => entry.namespace?.startsWith(namespace) ?? false;
   const leftOut = new Set(saved.filter((entry) => !isOwn(entry)).slice(OTHERS_MAX));
   if (leftOut.size === 0) return saved.length;
@@ -198,13 +208,14 @@ async function save(
   const own = entries.filter((entry) => entry.namespace === namespace);
   const found = new Set(own.map(({ key }) => key));
   const lost = before.find((key) => key !== SHORT && after.includes(key) && !found.has(key));
-  // During a membership change, the node may have handed a key over and received it back.
+  // A missing key is acceptable if the membership changed, because the node may have handed the key over during the export and
+  // received it back.
   const isRight = lost === undefined || cache.members().epoch !== epoch;
   must(isRight, `a node held "${lost}", and did not export it`);
   return entries;
 }
 
-/** Picks the node that imports. It may be the client's node or the one that changed the values. */
+/** Picks the node that will import the backup file. Any member may be picked, including the client's own node. */
 function nodeOf({ cache, number }: ApiCall): string {
   const { members } = cache.members();
   return members[(number >> 1) % members.length]?.id ?? cache.self;
@@ -243,7 +254,7 @@ async function restore(
     importOn(nodeOf(apiCall), apiCall, file, count),
     cache.namespace(namespace).set("replaced", NEW, FOREVER_MS, left()),
   ]);
-  // If the import reports no failure, every value must be present.
+  // If the import reported no failures, every imported value must be readable afterwards.
   const isSure = failed === 0;
   const restored = (key: Key): readonly Found[] => {
     const isSaved = saved.some((entry) => entry.key === key);
@@ -260,7 +271,8 @@ async function restore(
   if (!isSure) return;
   for (const [key, ttlMs] of Object.entries(TIMES_MS)) {
     const { value, remainingMs } = await cache.namespace(namespace).read(key, left());
-    // A file stores expiry as wall-clock time, so a clock that was set back lengthens the TTL.
+    // The backup file stores expiry times as wall-clock times, so allow the TTL to have grown by as much as the clock was set
+    // back.
     const isRight = value === undefined || isUpTo(ttlMs + apiCall.setBackMs, remainingMs);
     must(isRight, `"${key}" was stored for ${ttlMs} ms, and had ${remainingMs} ms after an import`);
   }
@@ -285,7 +297,7 @@ async function refuseDamaged(
     yield damage(lines).join("\n");
   }
 
-  // Even a file without values has two lines.
+  // An export file has two lines even if it contains no values, so any further line is a value.
   if (lines.length > 2) {
     await files.write(file, "", damaged());
     const { refusal } = await inTime(apiCall, importHere(apiCall.cache, file));

@@ -70,7 +70,7 @@ export async function overtake(apiCall: ApiCall): Promise<void> {
   source = AFTER;
   await changeSomewhere(apiCall, change);
   if (unawareMs > 0) await clock.sleep(ms(Math.min(unawareMs, left().deadlineMs)));
-  // A caller that arrives now must not join the load in progress.
+  // This call starts after the key was changed, so it must not share the result of the outdated load that is still in progress.
   const again = part.getOrLoad("value", load, { ...options, whenUnavailable: "fail", ...left() });
   const next = again.catch(failKnown);
   await clock.sleep(ms(PAUSE_MS / 10));

@@ -47,7 +47,7 @@ export function missedFaultTexts(rows: readonly CampaignRow[]): string[] {
   );
 }
 
-/** The check counts of each policy, for `--full`. */
+/** Lists how often each guarantee was checked under each policy. Shown with `--full`. */
 export function evidenceDetails(rows: readonly CampaignRow[]): string[] {
   return [...evidenceBySubject(rows)].map(
     ([subject, evidence]) => `Checks under ${subjectName(subject)}: ${countsText(evidence)}.`,

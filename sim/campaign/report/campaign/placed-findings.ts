@@ -74,7 +74,8 @@ export function placedFindings(
     const { kind, name, policy, system } = finding;
     const scenario = scenarioFileOf(document, finding);
     const story = storyOf(finding);
-    // A violated bound points to the scenario file, where the bound is declared.
+    // A violated performance bound is attached to the scenario file, which declares it. Other findings are attached to the
+    // system's file if there is one.
     const files = [...(system === undefined || kind === "bound" ? [] : [system]), scenario];
     return {
       id: group.id,

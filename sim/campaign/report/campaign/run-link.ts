@@ -12,7 +12,8 @@ export function runLink(finding: Finding, { linkOf }: PageLinks): string | null 
   const own = finding.diagnosis?.page?.split(/[\\/]/).slice(-2).join("/");
   const address = (own === undefined ? null : linkOf(own)) ?? linkOf(pageFileName(finding));
   if (address === null || finding.violation === null) return address;
-  // A run may violate one invariant several times. The link to any but the first violation therefore also includes its summary.
+  // The link names the violated invariant. A run may violate it several times, so for any violation but the first, the link also
+  // includes the violation's summary.
   const { name: invariant, summary, violation } = finding;
   const fields = { invariant, ...(violation.isLater === true && { summary }) };
   return `${address}#${new URLSearchParams(fields).toString()}`;

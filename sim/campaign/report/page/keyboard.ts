@@ -8,7 +8,7 @@ export interface Keyboard {
   readonly select: (event: number) => void;
   readonly selected: () => number;
   readonly mask: () => Uint8Array;
-  /** Goes to the next or previous step of the story. */
+  /** Goes to the next or previous step in the explanation of the selected violation. */
   readonly stepStory: (by: 1 | -1) => void;
   readonly violation: () => void;
   readonly copyLine: () => void;

@@ -34,7 +34,7 @@ function recorded(operation: Operation, index: number, hasTtls: boolean): Record
   const isSwap = kind === "compareAndSet" && effect !== "found" && hasCondition;
   const isRead = kind === "get" || effect === "found" || isOnlyLook;
   if (!isRead && (kind === "touch" || (isSwap && operation.result === "fail"))) return null;
-  // A loaded value may or may not have been stored.
+  // The value that a loader returned may or may not have been stored, so record it as an indeterminate write.
   const result = effect === "loaded" ? "indeterminate" : operation.result;
   const value = effect === "found" ? found : isOnlyLook ? null : operation.value;
   return {

@@ -33,7 +33,10 @@ const PROBES_MAX = 2000;
 /** The final reads get this much time for each key, and are repeated up to the limit if they fail. */
 const READ_BACK = { msPerKey: 2, limitMs: 5000 };
 
-/** Builds the plan of the probe run. Returns null if the system does not support probes, or the run has no writes. */
+/**
+ * Builds the plan for a second run that repeats each write on a separate key, to find out which writes are lost. Returns null if
+ * the system does not support this, or the first run has no writes.
+ */
 export function probedPlan({ plan: given, record }: Outcome, system: System): Plan | null {
   const { durabilityProbe, audit: read } = system.workload;
   if (durabilityProbe === undefined || read === null) return null;
@@ -48,7 +51,8 @@ export function probedPlan({ plan: given, record }: Outcome, system: System): Pl
   const writes = attempts.filter((each) => writeOf(each) !== null);
   if (writes.length === 0) return null;
 
-  // With CPU costs, the load must stay about the same: fewer writes are probed, and the reads remain.
+  // If the plan simulates CPU costs, the second run must have about the same load as the first. So it repeats fewer of the
+  // writes, and keeps the original reads.
   const hasCpu = plan.cpu !== undefined;
   const stride = Math.max(hasCpu ? EARLIER_WRITES_MAX + 1 : 1, Math.ceil(writes.length / PROBES_MAX));
   const repeated = (
@@ -119,7 +123,7 @@ export function probedPlan({ plan: given, record }: Outcome, system: System): Pl
   const thresholds = Object.entries(plan.thresholds ?? {}).filter(
     ([name]) => !durabilityProbe.capacityLimits.includes(name),
   );
-  // The due times are those of the run, whose phases may have been longer than planned.
+  // Use the phases as they actually ran, which may be longer than planned, because the repeated operations are timed by that run.
   const { phases } = record.plan;
   return withFinalReads(
     { ...plan, operations, phases, thresholds: Object.fromEntries(thresholds), nodeOptions: undefined },
@@ -146,7 +150,10 @@ function keyWithSameReplicas(name: string, original: string, { owners }: Outcome
   return null;
 }
 
-/** The last write before the next fault, which other replicas still hold if the fault blocks `write`. A failover may bring it back. */
+/**
+ * Returns the last write that completed before both `write` and the next fault, if any. Other replicas still hold its value if
+ * the fault blocks `write`, so a failover may bring that value back.
+ */
 function lastBeforeNextFault(write: Operation, writes: readonly Operation[], { faults }: Plan): Operation[] {
   const next = faults.find(({ endMs }) => endMs * 1000 > write.callUs);
   if (next === undefined) return [];
@@ -154,7 +161,7 @@ function lastBeforeNextFault(write: Operation, writes: readonly Operation[], { f
   return writes.filter(({ returnUs }) => returnUs < untilUs).slice(-1);
 }
 
-/** The last operation on another machine between a write and the end of the next fault. */
+/** Finds the last operation that ran on another machine after `write` returned and before the next fault ended. */
 function lastInNextFault(
   write: Operation,
   operations: readonly Operation[],
@@ -177,8 +184,8 @@ function overwriteInFault(write: Operation, writes: readonly Operation[], plan: 
 }
 
 /**
- * The probe run reads where the original run overwrote the key. Returns that read if it found nothing, or a value older than the
- * probe.
+ * Where the original run overwrote a key, the second run reads it instead. Returns that read if it missed the `probe` write, by
+ * finding nothing or an older value.
  */
 function blindOverwriteOf(probe: Operation, succeeded: readonly Operation[]): Operation | undefined {
   const read = succeeded.find(({ id }) => id === OVERWRITE + probe.key);
@@ -223,7 +230,8 @@ export function countLosses({ record }: Outcome): NonNullable<Outcome["probedWri
   const witnesses = succeeded.filter(({ id }) => id.startsWith(WITNESS));
   const momentOf = ({ machine, callUs }: Operation): string => `${machine} ${callUs}`;
   const lasting = new Set([...found, ...witnesses.filter(survives)].map(momentOf));
-  // An overwrite that is itself lost, such as that of a deposed primary, discards nothing.
+  // A write also counts as lost if another machine overwrote it without having seen it. That applies only if the overwrite itself
+  // survived, which one made by a deposed primary may not.
   const discarded = found.filter((probe) => {
     const overwrite = blindOverwriteOf(probe, ofKey.get(probe.key) ?? []);
     return overwrite !== undefined && lasting.has(momentOf(overwrite));

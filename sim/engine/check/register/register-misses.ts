@@ -47,11 +47,14 @@ import { findShortage, type Shortage } from "./window-cover.ts";
  * both others. The second needs b after c, at 12.
  */
 export interface MissConflict {
-  /** Misses whose windows do not overlap, so that each needs its own delete or expiry. */
+  /**
+   * Reads that found no value. The time windows in which their values must have vanished do not overlap, so each read needs its
+   * own delete or expiry.
+   */
   readonly misses: readonly Operation[];
   /** All deletes and expiring writes that overlap the windows of the misses. There is one fewer than there are misses. */
   readonly sources: readonly Operation[];
-  /** The cluster of the value that preceded each miss, in the order of the misses. */
+  /** For each miss, in order, the `Cluster` (a write and its reads) of the value that was stored before the miss. */
   readonly removed: readonly Cluster[];
   /** The counterexample: all operations of the misses, sources and removed values, in time order. */
   readonly operations: readonly Operation[];
@@ -92,8 +95,9 @@ function findUnexplained(
 }
 
 /**
- * Extends the removed values until the counterexample is a violation on its own. In isolation a value might simply expire,
- * although in the full history it was replaced first. Its replacement is then added, and so on.
+ * Adds values to the counterexample until it is a violation on its own. Seen alone, a miss might be explained by an expiry,
+ * although in the full history the value was overwritten before it could expire. The overwriting value is then added, and the
+ * check is repeated.
  */
 function withReplacements(
   clusters: readonly Cluster[],
@@ -110,7 +114,8 @@ function withReplacements(
       const replacement = absences.replacementOf(cluster);
       if (replacement !== null) shown.add(replacement);
     }
-    // In rare cases the replacements are not enough, so fall back to showing all clusters of the key.
+    // In rare cases, adding the replacing writes is not enough to show the violation. Then show all writes of the key, with their
+    // reads.
     if (shown.size === known.length) for (const cluster of clusters) shown.add(cluster);
   }
   return shown;

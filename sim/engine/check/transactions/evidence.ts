@@ -23,7 +23,10 @@ export interface ListOrder {
   readonly repeatedAt: number;
 }
 
-/** A marker in place of a part index, like `NOBODY` and `SEVERAL` in `writers.ts`. */
+/**
+ * Marks a list element that duplicates an earlier one. It takes the place of the writer's index, like `NOBODY` and `SEVERAL` in
+ * `writers.ts`.
+ */
 const REPEATED = -3;
 const NEVER = Number.POSITIVE_INFINITY;
 

@@ -12,8 +12,8 @@ const SINGLE = 2;
 const STEPS_MAX = 20_000_000;
 
 /**
- * Finds the most informative cycles of a component: the most severe one among data dependencies alone, and those with session or
- * real-time edges only if they are more severe.
+ * Finds the cycles worth reporting in one component of the dependency graph. It first finds the most severe cycle of data
+ * dependencies alone. Cycles that need session or real-time edges are added only if they are more severe.
  */
 export function findCycles(component: Component): Cycle[] {
   const cycles: Cycle[] = [];
@@ -89,7 +89,8 @@ function singleCycle(component: Component, order: number): number[] | null {
     if (shortest !== null && (shortest.length <= 2 || finder.steps > STEPS_MAX)) break;
     const reader = at(component.from, edge);
     const writer = at(component.to, edge);
-    // Outside cycles, edges lead only to lower heights. So a node that is lower than the reader has no path to the reader.
+    // `height` is a topological rank: outside cycles, every edge leads to a lower height. So the search can skip nodes below the
+    // reader, which have no path to it.
     const floor = height[reader] as number;
     if (of[reader] === -1 && (height[writer] as number) < floor) continue;
     const isAbove = (node: number): boolean => (height[node] as number) >= floor;

@@ -7,7 +7,7 @@ import { APPEND, FOUND_NOTHING, FOUND_VALUE, type TransactionLog, WRITE } from "
 /** For each key, its value numbers joined by commas. The empty string is the initial value. */
 type Store = readonly string[];
 
-/** Each search step copies the store, so the number of keys is limited. */
+/** The most keys for which the search is attempted. The limit is needed because each search step copies the whole store. */
 const KEYS_MAX = 500;
 
 export type SerialOrder =

@@ -5,16 +5,16 @@ import { type Column, createColumn, at, push } from "./columns.ts";
 import { createValueNumbers, type ValueNumbers } from "./numbers-of.ts";
 import type { TransactionValue } from "../formats/transaction-parts.ts";
 
-/** The kinds of "part", which is a single read or write in a transaction. */
+/** This and the following constants are the kinds of "part", which is a single read or write in a transaction. */
 export const APPEND = 0;
 export const WRITE = 1;
 /** A read of the initial state: no value, an empty list, or the initial value of a register. */
 export const FOUND_NOTHING = 2;
 /** A read of a single value. */
 export const FOUND_VALUE = 3;
-/** A read of a prefix of the key's longest list. The part's value is the length of the prefix. */
+/** A read of a prefix of the key's longest list. The value recorded for this read is the length of the prefix. */
 export const FOUND_LIST = 4;
-/** A read of a list that is not such a prefix. The part's value is an index into `otherLists`. */
+/** A read of a list that is not a prefix of the key's longest list. The value recorded for this read is an index into `otherLists`. */
 export const FOUND_OTHER_LIST = 5;
 
 /**

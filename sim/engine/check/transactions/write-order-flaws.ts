@@ -121,7 +121,7 @@ function explainFlaw(
 ): WriteOrderFlaw {
   const { instants } = places;
   if (conflict === null) return { anomaly: MILDEST[instants], order, cases: [], inferences: [] };
-  /** For each forced choice, the number of edges that the graph had before it. */
+  /** For each write order in `forced`, the number of edges that the graph had before that order's edges were added. */
   const lengths: number[] = [];
   const choices = new Map<number, number>();
   for (const [place, choice] of forced.entries()) {

@@ -24,7 +24,7 @@ export interface BankTransfer {
 export interface Bank {
   readonly accounts: readonly string[];
   readonly initial: Balances | null;
-  /** The amounts that add up to the bank's total, which the balances of every read must match. */
+  /** The amounts whose sum is the total money in the bank. The balances in every read must add up to that sum. */
   readonly total: readonly Data[];
   readonly reads: readonly BankRead[];
   readonly transfers: readonly BankTransfer[];

@@ -5,7 +5,10 @@ import { AUDIT_SLACK_MS } from "../scenario/scenario-check.ts";
 const STEP_MS_MAX = 50;
 /** If a client would have less time than this between two final reads, its reads are divided among several clients. */
 const ALONE_MS_MIN = 50;
-/** When reads are divided, each client gets this long between reads, which is enough for one to end before the next starts. */
+/**
+ * When the final reads are divided among several clients, each client gets this long between reads. That is enough for one read
+ * to end before the next starts.
+ */
 const SHARED_MS = 250;
 
 export interface AuditOptions {

@@ -12,7 +12,10 @@ const RERUN_OPERATIONS = 1000;
 const ALL_KEYS_MAX = { measurement: 1000, other: 10_000 };
 const SAMPLE = { popular: 25, others: 225 };
 
-/** Bounds in `expect` alone never reduce the checks: the scenario needs a rate, an origin or `measure: true`. */
+/**
+ * Whether the scenario is a long performance measurement, which gets reduced checks. It must have a request rate, an origin
+ * database or `measure: true`. Bounds in `expect` alone do not make it one.
+ */
 function isLongMeasurement(scenario: Scenario): boolean {
   return (
     isMeasurement({ ...scenario, expect: [] }) && scenarioOperationCount(scenario) >= LONG_FROM_OPERATIONS
@@ -43,7 +46,8 @@ function samplesKeys(scenario: Scenario, keyCount: number): boolean {
 export function sampledChecksOf(scenario: Scenario): string[] {
   const { trace } = scenario.workload;
   const [factor, keyCount] = [samplingFactorOf(scenario), realKeyCountOf(scenario)];
-  // The report cannot give the key count of a recorded trace, because each seed uses a different excerpt.
+  // With a recorded trace, each seed uses a different excerpt and so a different number of keys. The report can then only say
+  // above which number of keys sampling applies.
   const condition = trace === undefined ? "" : ` where a run had over ${ALL_KEYS_MAX.measurement}`;
   return [
     ...(factor > 1

@@ -6,11 +6,10 @@ import type { Scenario } from "../scenario/scenario.ts";
 import { FIRST_COUNT, partsOf } from "./varied-seed.ts";
 
 /**
- * Draws the plan of a seed that may encode variations: see `varied-seed.ts`. A variation takes its new operations or faults from
- * another plan of the same world, and stays within the fault budget.
- *
- * @param world the scenario, with the sizes that the first seed has drawn for it
- * @param drawIn draws plans that differ only in their operations and faults
+ * Generates the plan for a seed, and applies any variations that the seed encodes (see `varied-seed.ts`). A variation takes its
+ * new operations or faults from another plan of the same scenario, and stays within the fault budget.
+ * @param world the scenario, with the random sizes that the original seed chose for it
+ * @param drawIn generates plans that differ only in their operations and faults
  */
 export function drawVaried(
   world: Scenario,
@@ -43,7 +42,7 @@ interface Source {
   readonly draw: Draw;
   /** A plan with the same cluster and clients, and with other operations and faults. */
   readonly other: () => Plan;
-  /** Like `other`, but with more clients. */
+  /** Like `other`, but returns a plan with more clients. */
   readonly crowded: () => Plan;
 }
 
@@ -75,7 +74,10 @@ function oneMoreOperation(plan: Plan, { draw, crowded }: Source): Varied {
   return { clients: [...clients, client], operations: operations.toSpliced(place, 0, { ...added, key }) };
 }
 
-/** Adds a fault from the other plan. A `term` fault replaces the term with the same id. */
+/**
+ * Adds a random fault from the other plan. If it is a `term` fault (one leader's term) and this plan has one with the same id, it
+ * replaces that fault.
+ */
 function oneMoreFault({ faults }: Plan, { draw, other }: Source): Varied {
   const others = other().faults;
   if (others.length === 0) return {};
@@ -85,8 +87,8 @@ function oneMoreFault({ faults }: Plan, { draw, other }: Source): Varied {
 }
 
 /**
- * Replaces a fault that waits for a step by a fault of the other plan, at the same step. If none fits in time, it adds a fault
- * instead.
+ * Picks a fault that is triggered by a protocol step, and replaces it with a fault from the other plan that keeps the same
+ * trigger. If no fault of the other plan fits the time window, adds a fault instead.
  */
 function otherFaultAtStep(plan: Plan, source: Source): Varied {
   const others = source.other().faults;

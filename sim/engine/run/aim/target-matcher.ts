@@ -30,8 +30,8 @@ import {
 
 const RARE_COUNT_MAX = 3;
 /**
- * After this fraction of its time window, a fault chooses a new target step if the current one has not occurred in the second
- * half of the run so far. Some steps, such as those at startup, never recur.
+ * The fraction of a fault's time window after which it may choose a new target step. It does so if its target has not occurred in
+ * the second half of the run so far, because some steps, such as those at startup, never recur.
  */
 const PATIENCE = 0.3;
 
@@ -43,7 +43,10 @@ const hitsMax = (effect: FaultEffect): number => (CRASHING.includes(effect) ? 4 
 
 const GOLDEN_RATIO = 1.618_033_988_75;
 
-/** Picks a step kind for a turn. Multiples of the golden ratio spread evenly over the list, even if its length varies between runs. */
+/**
+ * Picks one of the step kinds for the rotation index `turn`. Multiples of the golden ratio spread the picks evenly over the list,
+ * even if its length varies between runs.
+ */
 function inTurn(kinds: StepKind[], turn: number): StepKind | undefined {
   return kinds.sort((a, b) => (a.name < b.name ? -1 : 1))[
     Math.floor(((turn * GOLDEN_RATIO) % 1) * kinds.length)
@@ -56,7 +59,7 @@ type Matcher = (kind: StepKind, nowUs: number, isUnusual?: boolean, machine?: st
 const isRequest = ({ name, effects, isOfClients = false }: StepKind): boolean =>
   effects.includes("delay") && !isOfClients && !name.includes(ANSWER);
 
-/** How long requests are counted before the busiest machine is chosen. */
+/** How long to count each machine's requests before choosing the busiest machine as the fault's target. */
 const COUNTED_US = 300_000;
 
 function createBusiestMatcher({ effect, startMs }: AimedFault): Matcher {
@@ -88,7 +91,7 @@ function createUnusualMatcher({ effect, pick = 0, share = 1 }: AimedFault): Matc
   };
 }
 
-/** No new hit follows within this time after the last one has ended, so that the machine's reaction to it can be observed. */
+/** The minimum pause between the end of one injected fault and the next injection, so that the machine's reaction can be observed. */
 const AFTERMATH_US = 400_000;
 
 /** Hits one request at a time, so that the other machines can make progress meanwhile. Rare request kinds are hit more often. */

@@ -39,7 +39,10 @@ export const foreignDisk = machineFault({
       .describe("How often the earlier cluster grew and shrank again."),
   },
   fields: {
-    /** How often the cluster that the foreign disk comes from grew and shrank again. Each time makes its membership look newer. */
+    /**
+     * The fault mounts a disk from a different cluster. This is how many times that cluster grew and shrank again, which makes
+     * the membership stored on the disk look newer.
+     */
     resizes: z.number().int().min(0).max(RESIZES_MAX),
   },
   ...shared,
@@ -49,7 +52,7 @@ export const foreignDisk = machineFault({
   start(world, { machine, resizes }) {
     world.crash(machine, { keepsDisk: true });
     world.disk(machine).mountForeign(resizes);
-    // Unlike `restart`, this also starts a spare that is out of use.
+    // Use `start` rather than `restart`, which would not start a spare machine that is out of use.
     world.machine(machine).start();
   },
   stop(world, { machine }) {

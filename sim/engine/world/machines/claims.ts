@@ -19,7 +19,10 @@ export interface ComparedClaims {
   readonly firstAtUs: readonly number[];
   /** The first claim of each position, in no particular order. The record of a run keeps them only for elections. */
   readonly firstClaims?: readonly Claim[];
-  /** The times at which a claim was compared with that of another machine or incarnation. */
+  /**
+   * The times at which one machine's claim about a position was checked for a conflict with the claim of another machine or
+   * incarnation.
+   */
   readonly comparedAtUs: readonly number[];
   /** Whether two different machines claimed one position at any time of the run. */
   readonly spansMachines?: boolean | undefined;

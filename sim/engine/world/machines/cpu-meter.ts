@@ -76,7 +76,7 @@ interface Write {
   readonly frames: Transmit[];
 }
 
-/** A link keeps its order by delivering a frame this long after the one before it. */
+/** The gap between the deliveries of two frames that share one write, which keeps them in order. */
 const BEHIND_US = 1;
 
 /** The measured cost model, of a Node.js process that handles all waiting input and then writes once to each peer. */

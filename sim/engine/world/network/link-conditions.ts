@@ -44,7 +44,7 @@ export interface LinkCondition {
   readonly duplicate?: number;
   readonly reorder?: number;
   readonly corrupt?: number;
-  /** Multiplies the delay, 1 or more. */
+  /** The factor by which message delays are multiplied. It is at least 1. */
   readonly delayFactor?: number;
   /** Added to the delay of each message that is sent meanwhile. Those of several conditions add up. */
   readonly addedUs?: number;

@@ -37,7 +37,7 @@ export class Keepalive {
     this.kernel.cancel(this.timer);
   }
 
-  /** Schedules the next check as a quiet event, since it runs no program code. */
+  /** Schedules the next keepalive check. The event is flagged as quiet, because it runs none of the program's code. */
   private checkAt(dueUs: number): Scheduled {
     return this.kernel.schedule(dueUs, 0, this.lane, this.cause, () => (this.timer = this.check()), true);
   }

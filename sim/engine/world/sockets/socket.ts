@@ -256,7 +256,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
     const { reader } = this;
     this.reader = null;
     this.keepAlive(null);
-    // The operating system continues to send what it has buffered.
+    // Release the socket now. As with a real operating system, any bytes that are still buffered continue to be sent.
     this.options.gone();
     if (reader !== null) this.later(() => reader.closed(null));
   }

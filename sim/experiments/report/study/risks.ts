@@ -28,7 +28,7 @@ const EVENTS: ReadonlyMap<string, { readonly name: string; readonly when: string
   ["memory-lost", { name: "data loss on a replica", when: "when a replica loses its data" }],
 ]);
 
-/** Lists the events that end a guarantee. The probes of a user's policy are given by name. */
+/** Lists in words the events that void a guarantee. An event that a user's policy defines has no description, so its name is shown. */
 export function eventsText(probes: readonly string[]): string {
   return alternatives(probes.map((probe) => EVENTS.get(probe)?.name ?? probe));
 }
@@ -38,8 +38,8 @@ export function riskText(losses: readonly Loss[]): string {
   return [...groupBy(losses, circumstances)]
     .map(([when, own]) => {
       const names = own.map(({ invariant }) => invariant);
-      // Omit redundant risks: "stale values" (the loss of `regular`) already covers its special cases, and the loss of
-      // linearizability.
+      // Omit a lost guarantee if another one in the list already describes the risk. Losing `regular` (stale values) covers its
+      // special cases, and also the loss of linearizability.
       const isCovered = (name: string): boolean =>
         name === "linearizable"
           ? names.includes("regular")
