@@ -20,8 +20,8 @@ export function prefixOf(name: string, generation: string): string {
  */
 export const LOG_KEY = lockKeyOf("");
 /**
- * The values of a log entry's `operation` field. A full store still accepts an entry that a new leader repeats, or the entry
- * could never be finished.
+ * The values of a log entry's `operation` field. `repeated` marks an entry that a new leader sends again. Even a full store
+ * accepts such an entry, since it could otherwise never be committed.
  */
 export const ENTRY = { new: 1, repeated: 2 } as const;
 

@@ -32,8 +32,8 @@ export async function joinCluster(options: ClusterOptions): Promise<ClusterCache
 }
 
 /**
- * @param prepare runs after a node with a write-ahead log has joined. If the cluster is being recovered from this node's data,
- * the other nodes wait for it.
+ * @param prepare called after a node with a write-ahead log has joined. If the cluster is being recovered from this node's data,
+ * the other nodes wait until this callback has finished.
  */
 export async function joinClusterOn(
   computer: Computer,

@@ -158,7 +158,7 @@ export interface Cache extends KeyedOperations {
    * that it throws are ignored. The returned function ends the subscription.
    */
   subscribe(listener: EventListener, filters?: EventFilters): () => void;
-  /** The policy's guarantees that hold with the chosen options. */
+  /** The guarantees of the replication policy that still hold with this node's options. */
   readonly promises: readonly PolicyPromise[];
   /**
    * The names of the background processes, and a function that makes one of them fail, to test that it
@@ -220,7 +220,8 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
     members: () => node.membership.configuration,
     changeMembers: (change, options) => changeMembers(node, client, change, options),
     stop,
-    // `get`, `set` and the other operations on keys. Only namespaces have a key prefix and counters of their own.
+    // Add `get`, `set` and the other operations on keys. The key prefix is empty and the counting callback does nothing, because
+    // only namespaces have their own prefix and counters.
     ...parts.createKeyedOperations(keyed, "", () => {}),
     ...createSnapshots(node, client, generations, resolved),
     ...createClusterCalls(node, listing, requireRunning),
@@ -250,7 +251,8 @@ function createKeyedParts(
   requireRunning: () => void,
 ): KeyedParts {
   const { values, clock, policy, policyName, membership } = node;
-  // A cycle: a read looks up the generations of the value's tags, and each lookup is itself a read.
+  // Use a late-bound reference to break a dependency cycle: a read looks up the generations of the value's tags, and each lookup
+  // is itself a read.
   const lateGenerations = new Late<Generations>("generation lookup");
   const client = parts.createClientOperations(node, latencies, requireRunning, (...args) =>
     lateGenerations.get().now(...args),

@@ -50,7 +50,8 @@ export function createLateVotes(options: LateVotesOptions): LateVotes {
   const openUntilMs = options.isOpen ? clock.now().monoMs + patienceMs : Number.NEGATIVE_INFINITY;
 
   function wait(from: string, request: RequestMessage): ReplyMessage | null {
-    // Senders never retry an `ask` request (a question). So if the queue is full, handle it at once instead of dropping it.
+    // Senders never retry a message of `cache.ask`. So if the queue is full, handle such a message at once instead of dropping
+    // it.
     const isOnce = request.type === "policy" && isQuestion(request);
     if (isOnce && waiting.length >= waitingMax) return answer(from, request);
     const untilMs = clock.now().monoMs + patienceMs;

@@ -13,7 +13,7 @@ export function createMayAnswer(
   return (node, { kind, key }) => {
     if (node !== self) return isThere(node);
     if (!catchUp.mayVote(key)) return false;
-    // This node's own response to a write may still be waiting for the disk.
+    // This node can still respond to a write, because its own acknowledgement may be waiting for the disk.
     if (kind !== "get") return true;
     // A read can only be waiting for other replicas or, if there are none, for this node's vote to reach the disk.
     const others = membership.ownersOf(key).filter((replica) => replica !== self);

@@ -31,7 +31,10 @@ export interface Replica extends Pick<Operations, "atOnce"> {
   readonly policy: string;
   readonly clock: CacheNode["clock"];
   readonly canUpdate: boolean;
-  /** Publishes the writes batched by `atOnce`. Call it before any command that reads more than single keys: see `Store.together`. */
+  /**
+   * Applies the writes that `atOnce` has batched to the store's state. Call it before any command that does more than look up
+   * individual keys: see `Store.together`.
+   */
   commit(): void;
   /** Runs transactions. Null if the policy or the options do not support them. */
   readonly transactions: Transactions | null;
@@ -93,7 +96,8 @@ export function createReplica(
     policy: node.policyName,
     clock: node.clock,
     canUpdate: node.policy.update !== undefined,
-    // With peers, the writes need no batching here, because replication already stores the writes of one tick together.
+    // Batch the writes with `store.together` only on a single node. With peers, replication already stores the writes of one
+    // event loop tick together.
     atOnce: (start) =>
       node.operations.atOnce(node.membership.others.length > 0 ? start : () => store.together(start)),
     commit: () => store.commit(),

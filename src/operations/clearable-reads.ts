@@ -26,8 +26,8 @@ export function createClearableReads(
   const inPresent = createReadLoop(parts, views);
 
   /**
-   * Validates the arguments before the read starts. After a `clear`, a read that returns a version would reject them too late for
-   * the retry loop to notice.
+   * Throws for invalid arguments before the read starts. Otherwise, once the namespace has been cleared, a read that returns a
+   * version would reject them asynchronously, too late for the retry loop to notice.
    */
   function requireRead(key: string, options: OperationOptions | undefined): void {
     const { deadlineMs = usualMs } = options ?? {};
@@ -137,7 +137,8 @@ function createReadLoop({ clock, resolved }: KeyedParts, { latest, present }: Ge
       const deadlineMs = Math.floor(untilMs - clock.now().monoMs);
       if (deadlineMs < 1) return onUnknown(new UnavailableError(TOO_LATE));
       left = { ...(options as Options), deadlineMs };
-      // The value expired during the wait. Read again instead of reporting a miss, because it may have been replaced first.
+      // The value expired while the namespace's generation was being looked up. Read again instead of reporting a miss, because
+      // the value may have been replaced before it expired.
       if (now === tried) return work(tried.uncounted, left);
     }
   };

@@ -58,7 +58,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
       try {
         await generations.end(group, options, deadlineMs);
       } finally {
-        // Even a failed `clear` may have taken effect, so this node stops serving older near copies.
+        // Even a failed `clear` may have taken effect, so in any case stop serving this node's local copies from before the call.
         cleared.noteEnd(group);
       }
     },

@@ -76,7 +76,7 @@ export function createGenerations(
     require: requireVersions,
 
     async now(group, deadlineMs, waitsForGone = true) {
-      // A policy without versions has no generations.
+      // Generations are identified by record versions. A policy without `fill` has no versions, and so no generations.
       if (policy.fill === undefined) return null;
       const name = `${deadlineMs} ${waitsForGone} ${group}`;
       let asked = upcoming.get(name);

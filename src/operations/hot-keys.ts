@@ -208,7 +208,8 @@ class OrderAdoption {
     const { questions, steps } = this.parts;
     const skipped = new Map(peersUp(this.kit).map((peer) => [peer, 0]));
     const recent = new Set<string>();
-    // Adopting more keys than the store holds would evict the hottest ones again.
+    // Take at most as many of the peers' recently used keys as this store has values, because fetching more would evict the most
+    // recently used ones again.
     const countMax = Math.min(KEYS_MAX, Math.max(1, recordsOf(state).valueCount));
     let isAnswered = false;
 

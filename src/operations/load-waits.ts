@@ -23,7 +23,10 @@ export interface LoadWaits {
   isWaitingForCaller(load: number): boolean;
   /** Records that the calling loader, if any, waits for this load. Returns a function that ends the wait. */
   begin(load: number): () => void;
-  /** Groups loads that share one loader call. Each load calls the returned function, and then counts as waiting for the first. */
+  /**
+   * Creates a group of loads that share one loader call. Each load joins by calling the returned function. For deadlock
+   * detection, later loads count as waiting for the first one.
+   */
   group(): () => void;
 }
 

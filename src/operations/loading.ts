@@ -233,8 +233,8 @@ class SharedLoads {
         return { json: decodeStored(found.value).json, ttlMs: 0, isStored, found };
       }
       next.seenVersion = again.seen;
-      // Meanwhile another local caller may have seen a newer version and started its own load. Share that load if the second read
-      // saw that version too.
+      // Meanwhile, another caller on this node may have seen a newer version and started its own load. Share that load unless the
+      // repeated read (`again`) saw an even newer version.
       const { flight } = loadState;
       if (flight !== null && flight !== next && isShareable(flight, next.seenVersion))
         return await flight.end;
@@ -292,7 +292,8 @@ class SharedLoads {
       const { json, ttlMs, isStored, found } = end;
       // A value that was found in the cache may have expired while this caller waited.
       if (found !== undefined && !this.client.isFresh(found)) return undefined;
-      // Use at least 1 ms, so that the caller that started the load always gets its value.
+      // Record until when the result may be shared. Treat a TTL of 0 as 1 ms, so that the caller that started the load still gets
+      // its value.
       if (flight.overMonoMs === Number.POSITIVE_INFINITY)
         flight.overMonoMs = flight.startMonoMs + (ttlMs || 1);
       if (json === null) return { status: "negative" };
@@ -327,6 +328,6 @@ function isShareable({ isOutdated, seenVersion }: Flight, own: SeenVersion): boo
 /** Whether version `a` is at least as new as `b`. The outcome of a failed read (undefined) only matches another failed read. */
 function isAsNew(a: SeenVersion, b: SeenVersion): boolean {
   if (a === undefined || b === undefined) return a === b;
-  // The tombstone that replaces an evicted value does not count as a newer write.
+  // `a` also counts as new enough if `b` is only the tombstone that replaced it after an eviction, which is not a newer write.
   return compareMaybeVersions(a, b) >= 0 || (a !== null && isMissOf(b, a));
 }

@@ -1,7 +1,7 @@
 /**
- * Runs transactions for the Redis server. Transactions that start together share one effect and deadline. In the statistics and
- * the audit log, each key of a transaction counts as a get, a set or an update. Events are created only if something receives
- * them.
+ * Runs transactions for the Redis server. Transactions that start together run as one `runEffect` operation with one deadline. In
+ * the statistics and the audit log, each key of a transaction counts as a get, a set or an update. Audit events are created only
+ * if there is a listener.
  */
 import { requireKey, requireTtl } from "../base/arguments.ts";
 import { IndeterminateError, messageOf } from "../base/errors.ts";
@@ -35,7 +35,10 @@ export interface Transaction {
   readonly prefix: string;
   /** The distinct keys of the transaction, and how it accesses each. */
   readonly uses: readonly Pick<Access, "key" | "kind">[];
-  /** Whether running the keys' accesses one after another keeps the order of the commands. See `PolicyTransaction.isSerial`. */
+  /**
+   * Whether accessing the keys one after another, in the order of `uses`, preserves the order of the client's commands. See
+   * `PolicyTransaction.isSerial`.
+   */
   readonly isSerial: boolean;
   /** True if the commands may also run one by one. The transaction is then declined if that is cheaper. */
   readonly isDivisible: boolean;
@@ -117,7 +120,8 @@ export function createTransactions(
           start(isReadOnly(transaction) ? "get" : "update", [transaction]);
         else (isReadOnly(transaction) ? reads : updates).push(transaction);
       }
-      // Reads and updates run as separate operations, because a flush aborts operations that write.
+      // Run the read-only transactions separately from the updating ones, because flushing the cluster aborts any operation that
+      // writes.
       start("get", reads);
       start("update", updates);
     },

@@ -165,7 +165,10 @@ function createUpdateEntry(
   };
 }
 
-/** Returns a function that runs an atomic update, and starts it again after it has checked the value's tags. */
+/**
+ * Returns a function that runs an atomic update. If the value has tags, the function first checks whether one of them was
+ * deleted, and then repeats the update.
+ */
 function createRunUpdate(parts: KeyedParts, { check, write, failWrite }: KeyCalls): RunUpdate {
   const { client, generations, policy, policyName } = parts;
   const { timing } = parts.resolved;

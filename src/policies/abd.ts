@@ -178,7 +178,8 @@ class AbdCoordinator implements Coordinator {
       }
       hooks.sometimes("expired-read");
       if (!ttl.isServable(newest, askedMs)) return null;
-      // The value expired during the read. It may have been replaced before that, so reporting a miss could be wrong.
+      // The value expired during the read, so read again. Reporting a miss could be wrong, because a newer value may have
+      // replaced this one before it expired.
       hooks.sometimes("read-again");
     }
   }
@@ -274,13 +275,13 @@ function answerRead(
   const isFull = store.isFull(record);
   const wantsRecord = wants === "record";
   const held = record?.version ?? null;
-  // A value that is loaded after a miss gets a version just above the forgotten counter of that moment. The next write must
-  // exceed it, so writers get the highest such counter ever.
+  // A value loaded after a miss gets a version just above `store.forgotten()`, the counter of purged records at that moment. The
+  // next write must exceed that version, so writers get the highest value that this counter has ever had.
   const counter = wantsRecord ? store.forgotten() : store.forgottenEver();
   const forgotten = held !== null && wantsRecord ? null : forgottenVersion(counter, self, incarnation);
   const version = compareMaybeVersions(forgotten, held) > 0 ? forgotten : held;
-  // A full replica also sends its record, so that the writer can compare sizes. The reply then has the record's version, since it
-  // can carry only one.
+  // A full replica sends its record to writers too, so that they can compare sizes. A reply can carry only one version, so the
+  // record is sent with the version computed above.
   const isSent = record !== undefined && version !== null && (wantsRecord || isFull);
   return {
     type: "read-reply",

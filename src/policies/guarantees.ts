@@ -27,7 +27,7 @@ export const REGISTER_PROMISES: readonly PolicyPromise[] = [
   ...NODE_PROMISES,
 ];
 
-/** The fault budget of a leaderless policy that needs any majority of a key's replicas. */
+/** The faults that a leaderless policy tolerates if it needs any majority of a key's replicas. */
 export const MAJORITY_BUDGET: Policy["faultBudget"] = {
   summary:
     "any minority of a key's replicas down, cut off or catching up at a time, for any time; any loss, duplication, and " +

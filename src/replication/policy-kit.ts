@@ -92,8 +92,8 @@ export interface PolicyKit {
   readonly hints: Hints;
   readonly underWay: InFlight;
   /**
-   * Tracks the absent nodes that are excluded. Present only with eviction. Work in `underWay` must not wait for an excluded node,
-   * or the records of evicted values could never be dropped.
+   * Tracks the unreachable nodes that the cluster has fenced off (excluded). Present only with eviction. Work registered in
+   * `underWay` must not wait for such a node, or the records of evicted values could never be dropped.
    */
   readonly fence?: Pick<Fence, "excludes" | "seal" | "onLift" | "hasWaitingBarrier"> | undefined;
   /** Writes to the audit log. Never throws. */

@@ -17,7 +17,10 @@ import type { ReplyMessage, RequestMessage, StoreRequest } from "../base/message
 import type { KeepRecord, RecordLog, WriteEnd } from "../storage/wal/record-log.ts";
 
 export interface WriteAhead {
-  /** Returns the response to a request. If it returns null, it may call `reply` instead. */
+  /**
+   * Returns the response to a request, or null if there is none yet. After returning null, it may deliver the response through
+   * `reply`.
+   */
   serve(from: string, request: RequestMessage, reply: (message: ReplyMessage) => void): ReplyMessage | null;
   /** Logs and stores the records that are newer than the stored ones. Calls back with false if that failed for any of them. */
   readonly keepAll: (records: readonly CacheRecord[], done: (areAllKept: boolean) => void) => void;
@@ -81,7 +84,8 @@ class PendingWrites {
     const { hooks, membership } = options;
     this.options = options;
     hooks.holds?.("records on their way to the disk", () => this.newestByKey.size);
-    // A node that gives up a key also drops its pending records, even if the key returns before the sync ends.
+    // When a membership change moves a key away from this node, discard the key's records that are waiting for the disk. They
+    // stay discarded even if the key moves back before the sync ends.
     membership.onLeave((next) => {
       const staysHere = membership.keptIn(next);
       if (staysHere === null) return;
@@ -114,7 +118,8 @@ class PendingWrites {
     const { membership, store } = this.options;
     this.batches.delete(batch);
     const records = batch.records.filter(({ key }) => membership.mayHold(key));
-    // Apply the records synchronously, because the next rewrite of the log copies the store.
+    // Apply the records to the store synchronously. The next compaction rewrites the log from the store, and would lose a record
+    // that is not there yet.
     const isStoreFull = result === "kept" && !store.applyAll(records);
     // Remove the pending entries only after applying them, so that each record is always either pending or stored.
     for (const { key } of appended)
@@ -191,7 +196,8 @@ class RequestGate {
         });
         return null;
       case "pull":
-        // Even after a crash, this node must report the requester's incarnation, and must not serve an older epoch.
+        // Sync the epoch and the known incarnations before responding. Even after a crash, this node must report the requester's
+        // incarnation, and must not serve an older epoch.
         log.keepLife((result) => {
           if (result === "kept" && membership.epoch === epoch) send(answer(from, request));
         });
@@ -204,7 +210,8 @@ class RequestGate {
       case "read":
       case "policy":
         if (!membership.isFlushed(request.key, this.durableEpoch)) return answer(from, request);
-        // Until the log has the flush, a crash would restore values that this response reports as deleted.
+        // The key was flushed in an epoch that is not yet on disk. Delay the response until it is, or a crash would restore
+        // values that the response reports as deleted.
         return this.afterEpochIsDurable(() => answer(from, request), send);
       case "erase":
       case "ping":
@@ -219,7 +226,10 @@ class RequestGate {
     }
   }
 
-  /** Handles a membership request, syncs the resulting state, and then handles the request again for the response. */
+  /**
+   * Handles a membership request, and syncs the resulting vote to disk. Then handles the request again, to compute an up-to-date
+   * response.
+   */
   private afterVoteIsDurable(respond: () => ReplyMessage | null, send: Send): void {
     const { log, hooks } = this.options;
     if (respond() === null) return;
@@ -227,7 +237,8 @@ class RequestGate {
       if (result !== "kept") return;
       hooks.crashpoint("after-vote");
       const response = respond();
-      // If the state has changed again, `keepLife` does not call back synchronously, and the response is dropped.
+      // Send the response only if the state behind it is already durable, in which case `keepLife` calls back synchronously. If
+      // the state has changed again, drop the response.
       let isDurable = false;
       log.keepLife((again) => (isDurable = again === "kept"));
       if (isDurable) send(response);

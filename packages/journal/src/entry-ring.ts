@@ -24,7 +24,7 @@ export class EntryRing<T> {
     return this.firstSequence + this.entries.length;
   }
 
-  /** Appends the entry numbered `nextSequence`. Not allowed once an entry has been replaced. */
+  /** Appends the entry whose sequence number is `nextSequence`. Must not be called after the first `replaceOldest`. */
   push(entry: JournalEntry<T>): void {
     this.entries.push(entry);
   }

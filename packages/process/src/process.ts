@@ -47,7 +47,7 @@ interface Stopping {
 }
 
 export class Process<TMsg, TState, TCtx> implements Child {
-  // The fields use `declare` and assignment, which V8 runs faster than class fields.
+  // These fields use `declare` and are assigned in the constructor, because V8 runs that faster than class field initializers.
   declare older: Child | undefined;
   declare newer: Child | undefined;
   declare isListed: boolean;

@@ -16,7 +16,7 @@ export interface InsideSettings {
   readonly sizes: Plan["thresholds"];
   /** The probability of taking each detour, which is a rare but legal code path. */
   readonly detours: Readonly<Record<string, number>>;
-  /** The probes, crash points and states that trigger faults. */
+  /** The names of the instrumentation points (probes, crash points and reported states) at which a fault is waiting to start. */
   readonly awaited: readonly string[];
   /**
    * Whether API operations that must read the latest acknowledged write are rejected, because this run does not guarantee such

@@ -123,7 +123,7 @@ async function answerTo(
     }
     return await perform(cache, clock, { ...request, ...own }, options.nearCopies !== undefined);
   } catch (error) {
-    // An exception here means that the cache gave a wrong response.
+    // An exception here means that the cache gave a wrong response, so report it to the simulator as a bug.
     const survived = `an operation threw ${String(error)}`;
     send({ kind: "note", note: { ...mistakeNote(survived), data: {} }, waits: false });
     return { result: "indeterminate", error: survived };

@@ -29,7 +29,7 @@ export function sendsSeveralCommands(plan: Plan): boolean {
   return namesIn(plan).some(isRedisOperation);
 }
 
-/** Whether the cache performs and counts operations beyond those in the clients' history. */
+/** Whether the cache's statistics may include operations that the clients' history does not list. */
 export function countsOthers(plan: Plan): boolean {
   return plan.protocol !== undefined || hasApiOperations(plan);
 }
@@ -56,8 +56,8 @@ export function usesNearCopies(plan: Plan, { acknowledgedBy }: Policy): boolean 
 }
 
 /**
- * Whether the run can check near copies. That needs a policy under which a replaced value never comes back, either always or
- * until an event such as a failover.
+ * Whether the run can check near copies (local copies of remote values). That needs a policy that never returns a replaced value
+ * again, or at least not before an event such as a failover.
  */
 export function promisesNearCopies(plan: Plan, guarantees: Policy): boolean {
   return (

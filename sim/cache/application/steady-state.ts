@@ -39,7 +39,8 @@ export function drawSteadyState(keys: readonly KeyRates[], retention: Retention,
       .flatMap((rates) => drawValue(rates, retention, idleMsMax, draw.at(rates.key)) ?? [])
       .sort((a, b) => a.idleMs - b.idleMs);
   const unlimited = byRecency(Infinity);
-  // Reloading an evicted value resets its TTL, so run a second pass with the idle limit that the first pass found.
+  // An evicted value gets a fresh TTL when it is loaded again. To model that, find how long a value can be idle before it is
+  // evicted, and draw all values again with that limit.
   const firstEvicted = retention.evicts ? unlimited[retention.capacity] : undefined;
   const values = firstEvicted === undefined ? unlimited : byRecency(firstEvicted.idleMs);
   return values.slice(0, retention.capacity).reverse();

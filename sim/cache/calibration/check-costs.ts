@@ -93,7 +93,7 @@ export interface Accuracy {
   readonly mean: number;
   readonly p90: number;
   readonly worst: number;
-  /** The mean error in absolute throughput. */
+  /** The mean error of the predicted throughput values themselves, as opposed to the ratios between policies. */
   readonly meanOfValues: number;
   readonly p90OfValues: number;
   readonly pairs: number;

@@ -11,11 +11,11 @@ import type { StatusSample } from "../../engine/contract/node-status.ts";
 import { time } from "../../engine/text/time-text.ts";
 import { findStreaks, type Streak } from "./streaks.ts";
 
-/** The time that a node gets to update its readiness, in multiples of its health check period plus its deadline. */
+/** A node must update its readiness within this many health check rounds. One round lasts the check's period plus its deadline. */
 const ROUNDS = 4;
 
 interface Period extends Streak {
-  /** The status samples taken after the node had had time to notice. */
+  /** The samples of the node's readiness within this period, starting once the node has had enough time to update its readiness. */
   readonly samples: readonly StatusSample[];
 }
 
@@ -86,7 +86,8 @@ function periodsIn(run: RunRecord, belongs: (operation: Operation) => boolean): 
     const samples = all.filter(({ atUs, incarnation }) => {
       const startedUs = all.find((each) => each.incarnation === incarnation)?.atUs ?? 0;
       const fromUs = Math.max(first.returnUs, startedUs);
-      // A paused node can neither notice anything nor respond to a probe.
+      // Count only the time in which the node was not paused, because a paused node can neither notice an outage nor respond to a
+      // probe.
       return atUs > fromUs && atUs <= last.callUs && run.ownTimeUs(first.machine, fromUs, atUs) > boundUs;
     });
     return { ...streak, samples };

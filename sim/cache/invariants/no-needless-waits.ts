@@ -27,7 +27,8 @@ export const noNeedlessWaits = defineInvariant({
     if (roundTrips === undefined || quiet === null) return [];
     const { journeyUs, operations } = quiet;
     const loaderUs = loaderTimes(run);
-    // The "many" protocol keeps its keys in a namespace, so each operation first reads whether the namespace was cleared.
+    // Clients of the protocol named "many" keep their keys in a namespace. Each operation therefore needs an extra read first, to
+    // learn whether the namespace was cleared.
     const firstly = run.plan.protocol === "many" ? roundTrips.get : 0;
     const following = roundTrips.again === undefined ? null : followingOwn(run.history);
     const late = new Map<string, { readonly needed: number; readonly operations: Operation[] }>();
@@ -100,7 +101,8 @@ function roundTripsOf(
     case "touch":
       return touch;
     case "compareAndSet":
-      // A client that has not seen a value of the key does a read instead of the compare-and-set.
+      // Allow for either operation, because a client that has not yet seen a value of the key sends a get instead of the
+      // compare-and-set.
       return Math.max(get, compareAndSet ?? 0);
     case "getOrLoad":
       return waitsForOthers(input) ? null : get + fill;

@@ -24,10 +24,16 @@ export const unlessRefused = (invariant: Invariant): Invariant =>
     invariant,
   );
 
-/** Nodes report when half of a limit is used. Their internal records count too, so the clients' keys may take less. */
+/**
+ * The fraction of the record limit that clients' keys must reach for a "nearly full" report to be plausible. Nodes report at half
+ * of the limit, but their internal records count too, so this fraction is lower.
+ */
 const CLIENT_SHARE_MIN = 1 / 4;
 
-/** Whether a node has reported that it is near a limit, and the plan and the history allow that. */
+/**
+ * Whether a node has reported that its store is nearly full, and the report is plausible given the plan's limits and the number
+ * of keys that clients used.
+ */
 function wasNearLimit(run: RunRecord): boolean {
   if (!storeEventsOf(run).wasNearLimit) return false;
   const { plan, history } = run;

@@ -22,7 +22,10 @@ export function forgottenTooEarly(
 
 export interface ForgettingWatch {
   forgot(record: CacheRecord): void;
-  /** Called when the node stores a record. Returns a violation or null. */
+  /**
+   * Called when the node stores a record. Returns a description of the violation if the record is older than one that the node
+   * has purged, and otherwise null.
+   */
   holds(record: CacheRecord): string | null;
 }
 
@@ -35,7 +38,10 @@ export interface ForgettingWatch {
  * one. The replicas that promised the last ballot reject that write, so it misses its quorum and is retried.
  */
 export function createForgettingWatch({ firstHeld }: ClusterView, self: SeenNode): ForgettingWatch {
-  /** For each key, the last purged version, and how many records had appeared on any node by then. */
+  /**
+   * For each key, the last version that this node purged, and how many distinct records the whole cluster had stored up to that
+   * purge.
+   */
   const forgotten = new Map<string, { readonly version: Version; readonly heldBefore: number }>();
   let incarnation: number | null = null;
 

@@ -296,7 +296,7 @@ function lock(call: Call): Promise<unknown> {
     held.signal.addEventListener("abort", () => void (command.endedUs ??= call.nowUs()));
     const release = held.release.bind(held);
     async function watchedRelease(): Promise<void> {
-      // Releasing a lost lock sends nothing.
+      // Record the release only if the lock was still held, because releasing a lock that was already lost sends no request.
       const wasHeld = command.endedUs === undefined;
       await release();
       if (wasHeld) command.releasedUs = call.nowUs();

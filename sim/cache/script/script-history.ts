@@ -36,7 +36,7 @@ interface WrittenKey {
   readonly emptyLoads: Pick<Operation, "machine" | "callUs" | "returnUs">[];
 }
 
-/** @param unchecked receives a phrase for each kind of call that no check judges */
+/** @param unchecked a set to which this function adds a description of each kind of call whose results are not checked */
 export function scriptHistory(
   calls: readonly RecordedCall[],
   { nearCopies }: NodeOptions,
@@ -109,7 +109,7 @@ function operationsOf(
       operation.commands = [...commands, { type: "read", found: loaded }];
     if (isNegative && !mayShareEmptyLoad(whole, written.get(key)))
       operation.commands = [...commands, NEGATIVE_READ];
-    // A load may store its value after its caller has given up.
+    // Treat a failed call with a load as indeterminate, because the load may still store its value after the caller has given up.
     if (operation.result === "fail" && commands.some(({ type }) => type === "load"))
       Object.assign(operation, { result: "indeterminate", returnUs: Infinity });
     // A local copy can explain only a hit. In a namespace it can also explain a miss, since the node may not yet know of a

@@ -37,7 +37,8 @@ export function storeEventsOf({ plan, keyEvents }: Pick<RunRecord, "plan" | "key
     for (const { event, key, atUs } of keyEvents) {
       const named = event === "evicted" ? namedKeyOf(key) : null;
       if (named === null) continue;
-      // A protocol may keep the keys of a plan in a namespace, which the history does not show.
+      // Ignore the namespace if clients use a `protocol`. It may store the plan's keys in a namespace, but the history records
+      // them without one.
       const namespace = plan.protocol === undefined ? (named.namespace ?? null) : null;
       pushTo(evictionsUs, historyKeyOf(namespace, named.key), atUs);
     }

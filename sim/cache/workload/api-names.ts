@@ -1,4 +1,7 @@
-/** The cache operations beyond those of a register. `sim/cache/workload/api/run-api-operation.ts` performs them. */
+/**
+ * The names of the workload operations that test the cache's API beyond single-key reads and writes.
+ * `sim/cache/workload/api/run-api-operation.ts` performs them.
+ */
 export const API_NAMES = [
   "near",
   "increment",

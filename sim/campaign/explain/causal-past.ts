@@ -129,8 +129,8 @@ function stepOf(events: readonly TraceEvent[], index: number): StoryStep | null 
   const event = events[index];
   if (event === undefined) return null;
   const { timeUs, machine, kind, data } = event;
-  // List the machines that the operation reached, unless other work completed it. Its messages then do not carry the operation's
-  // id.
+  // When an operation returns, list the machines that its messages reached. Skip this if another activity completed the
+  // operation, because the messages then carry that activity's id.
   const reached =
     kind === "client.return" && ownerOf(event) === event.activity ? reachedBy(events, event) : null;
   return { event: index, timeUs, machine, kind, activity: ownerOf(event), data, reached };

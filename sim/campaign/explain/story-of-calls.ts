@@ -12,7 +12,7 @@ export interface Pattern {
   readonly calls: readonly Call[];
   /** Other calls that are needed to understand the pattern. */
   readonly context: readonly Call[];
-  /** How suspicious the pattern is by itself, regardless of the violation, from 0 to 1. */
+  /** How likely this pattern of calls is to indicate a bug, from 0 to 1, regardless of the violation being explained. */
   readonly weight: number;
 }
 

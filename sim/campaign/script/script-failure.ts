@@ -30,7 +30,7 @@ export interface SimulationFailure extends Error {
 const REPORTS = "node_modules/.cache/cache-sim-scripts";
 const VIOLATIONS_SHOWN = 2;
 
-/** @param faults the list that replays the run, if there is one */
+/** @param faults a list of faults that reproduces the failure, if one was found */
 export async function errorOfFailedRun<Api>(
   runner: ScriptRunner<Api>,
   run: FinishedRun,

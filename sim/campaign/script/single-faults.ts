@@ -19,7 +19,7 @@ import type { MessageEffect, TrackedCall } from "./tracked-call.ts";
 
 export type CallOutcome = "fails" | "loses its response" | "is late";
 
-/** A fault at one call, whose length can still be chosen. */
+/** A fault that could be injected at one call of the script. Its duration can still be changed. */
 export interface Candidate {
   /** The scenario's entry that allows the fault. Its `count` limits how many such faults one run may have. */
   readonly source: Pick<FaultSpec, "count"> | undefined;
@@ -41,7 +41,10 @@ const KINDS = {
   origin: ["origin-outage", "slow-origin"],
 };
 
-/** For each effect of an `aimed` fault, the ordinary fault that does the same to a machine. */
+/**
+ * An `aimed` fault strikes at a chosen step of a program. This maps each of its effects to the ordinary fault that does the same
+ * to a machine.
+ */
 const AIMED: Readonly<Record<string, object>> = {
   crash: { kind: "crash", stops: "process" },
   "power-cut": { kind: "crash" },
@@ -58,7 +61,7 @@ export class SingleFaults {
   private readonly scenario: Scenario;
   private readonly plan: Plan;
   private readonly lateMsMax: number;
-  /** The entries of the scenario whose faults may begin at any time. */
+  /** The scenario's fault definitions that are not tied to a time, a trigger or a named target. */
   private readonly specs: readonly Spec[];
 
   constructor(scenario: Scenario, plan: Plan, lateMsMax: number) {
@@ -141,13 +144,17 @@ export class SingleFaults {
     };
   }
 
-  /** A write may also meet a failover, in which an isolated leader accepts writes that its successor never sees. */
+  /**
+   * Returns faults that partition or stop the leader during a call. They cause a failover, in which an isolated leader may accept
+   * writes that its successor never sees.
+   */
   private atLeaderOf(call: TrackedCall): Candidate[] {
     if (call.leader === undefined) return [];
     const cuts = this.onMachine("cut", call.leader, call).slice(0, 1);
     const stops = this.onMachine("stop", call.leader, call).slice(0, 1);
     if (call.leader !== call.machine) return [...cuts, ...stops];
-    // The called node is stopped in another run already, or is cut off there if the scenario cannot stop it.
+    // The leader is the node that the script called. Another run already stops that node, or partitions it if the scenario cannot
+    // stop it. So add the partition only if that other run uses a stop.
     return stops.length > 0 ? cuts : [];
   }
 

@@ -11,9 +11,9 @@ export interface BehaviourTally {
   /** Each observed feature, as `kind/name`, with the number of runs that showed it. Sorted by name. */
   readonly features: readonly (readonly [feature: string, runs: number])[];
   /**
-   * Hashes of transitions in ascending order, each with the lowest seed that shows it. If there are more than
-   * {@link TRANSITIONS_KEPT}, these are the smallest hashes. They are as good as a random sample, and the
-   * same however the seeds were distributed (the "k minimum values" of Bar-Yossef et al., RANDOM 2002).
+   * Hashes of the observed state transitions in ascending order, each with the lowest seed that showed it. Only the smallest
+   * {@link TRANSITIONS_KEPT} hashes are kept. They are as good as a random sample, and do not depend on how the seeds were split
+   * among workers (the "k minimum values" of Bar-Yossef et al., RANDOM 2002).
    */
   readonly transitions: readonly (readonly [transition: number, seed: number])[];
 }

@@ -1,4 +1,7 @@
-/** Notices when the search could not follow the leaders of a user's policy, or could not compare its commits. */
+/**
+ * Warns when a campaign could not tell which node was the leader under a user's consensus policy, or could not compare the
+ * commits of its nodes.
+ */
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 

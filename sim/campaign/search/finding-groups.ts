@@ -51,8 +51,9 @@ export function groupFindings(
 }
 
 /**
- * Merges groups of findings that point to the same bug. Two groups from trials are never merged, because a trial identifies its
- * cause exactly. A group from a seeded run joins a trial's group only if it matches no other trial.
+ * Merges groups of findings that point to the same bug. Two groups from trials (targeted tests of a service's requests) are never
+ * merged, because a trial identifies its cause exactly. A group from a randomized run joins a trial's group only if it matches no
+ * other trial.
  */
 function joinedByBug(groups: readonly FindingGroup[]): FindingGroup[] {
   const isOfTrial = ({ finding }: FindingGroup): boolean => isTrialScenario(finding.scenario);
@@ -100,7 +101,10 @@ export function findingIdentity(finding: Fingerprinted): string {
   return fingerprintIdentity({ ...finding, shape: isOwn ? null : comparableShape(finding.shape) });
 }
 
-/** A trial's finding has one identity for each piece of data that it damages. Any other finding has a single identity. */
+/**
+ * Returns the identifiers by which a finding is matched across reports. A finding from a trial (a targeted test of a service's
+ * requests) has one for each piece of damaged data. Any other finding has exactly one.
+ */
 export function damageIdentities(finding: Fingerprinted): string[] {
   const cause = trialCauseOf(finding);
   if (cause === undefined) return [findingIdentity(finding)];
@@ -108,8 +112,8 @@ export function damageIdentities(finding: Fingerprinted): string[] {
 }
 
 /**
- * A finding's identities in each report format: the current one, the older one that identifies trials by route, and the oldest
- * one without fingerprints.
+ * Returns a finding's identifiers as each version of the report format computes them: the current version, an older one that
+ * identified a trial's finding by its request route, and the oldest, which had no fingerprints.
  */
 export function identitiesOf(finding: Finding): string[][] {
   const shapes = new Set([finding.shape, finding.violation && formerShapeOf(finding.violation), null]);
@@ -125,7 +129,10 @@ export function isKnownIn(known: Pick<ReadonlySet<string>, "has">, finding: Find
   );
 }
 
-/** The findings of a row, with the seeds of all fingerprints of an invariant added up. */
+/**
+ * Merges the findings that have the same kind, name and `isExpected`, regardless of their fingerprints, and adds up their seed
+ * counts.
+ */
 export function seedsByName(
   findings: readonly Finding[],
 ): Pick<Finding, "kind" | "name" | "seedCount" | "isExpected">[] {

@@ -47,7 +47,7 @@ export function failureText(
       const story = isFirst ? stories.get(violation.invariant) : undefined;
       const shown = shownViolation(violation, plan);
       if (story === undefined) return ["", ...renderViolation(shown, null, plainPage)];
-      // Leave out the steps and notes, because the explanation includes them.
+      // Leave out the violation's steps and notes, because the explanation printed after it includes them.
       const { steps, ...rest } = shown;
       const certificate = { ...rest, notes: [], ...(steps !== undefined && { operations: [] }) };
       return ["", ...renderViolation(certificate, null, plainPage), ...indented(storyText(story), INDENT)];
@@ -57,7 +57,10 @@ export function failureText(
   ]);
 }
 
-/** The fewest operations for which a run can be reported as untested. A smaller plan may have only unsupported ones by chance. */
+/**
+ * A run is reported as having tested nothing only if its plan has at least this many operations. A smaller plan may consist of
+ * unsupported operations by mere chance.
+ */
 const MANY_OPERATIONS = 20;
 
 /** The reasons why a single run, as in a property test, proves nothing. A few unexplained misses are tolerated as chance. */

@@ -72,7 +72,7 @@ async function exploreStudies(
       if (report.rows.some(({ failed }) => failed.count > 0)) exitCode = EXIT.violation;
       if (report.policies.some((policy) => failureOf(report.rows, policy) !== null))
         exitCode = EXIT.violation;
-      // The extra seeds that confirm a candidate can also violate a guarantee, or fail to finish.
+      // Also fail if the additional runs that confirm a search candidate violated a guarantee or could not finish.
       if (report.search?.candidates.some(({ confirmation }) => confirmation?.eliminatedBy?.bound === null))
         exitCode = EXIT.violation;
       if (flags.out === undefined) continue;

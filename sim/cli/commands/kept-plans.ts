@@ -1,4 +1,7 @@
-/** Replays the plans of earlier failures before a campaign: the regressions, then the corpus. */
+/**
+ * Before a campaign, replays the saved plans of earlier failures: first the regression plans, then the corpus of failing plans
+ * that earlier campaigns collected.
+ */
 import { existsSync, readFileSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -41,7 +44,7 @@ export interface LoadedPlan<Kept extends Plan = RegressionPlan> {
   readonly plan: Kept;
 }
 
-/** A plan of the corpus that still fails, perhaps in another way than before. */
+/** A saved plan from the `--corpus` folder of earlier failures that still fails, perhaps in another way than before. */
 export interface CorpusFailure extends Omit<KeptPlan, "from"> {
   /** The `findingIdentity` of each violation that the plan causes. */
   readonly identities: readonly string[];

@@ -63,7 +63,10 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
   return isWritten && !isLacking ? EXIT.ok : EXIT.usage;
 }
 
-/** Merges in the report given with `--hunt`, and compares the result with the baseline and the base commit. */
+/**
+ * Adds the report given with `--hunt` (an additional search for bugs) to the campaign, and compares the result with the baseline
+ * report and the base commit.
+ */
 async function compare(
   campaign: CampaignDocument,
   flags: MergeFlags,
@@ -85,7 +88,7 @@ async function compare(
           await import("./base-experiment.ts")
         ).runExperiment(document, { cwd, base, baseline, seeds, budgetMs });
   const comparison = compareWith(document, baseline, experiment);
-  // Compare costs without the hunt's runs, because that comparison needs the same seeds on both sides.
+  // Leave out the runs of the `--hunt` report when comparing costs, because that comparison needs the same seeds on both sides.
   const { shifts } = hunt === null ? comparison : compareWith(campaign, baseline, experiment);
   return { document, comparison: { ...comparison, shifts } };
 }

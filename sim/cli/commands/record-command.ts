@@ -32,7 +32,7 @@ import { withEntry } from "../../services/record/tests/test-recording.ts";
 
 const MACHINE_FILE = /\.sim\.[cm]?[jt]s$/;
 
-/** Finds the machine file of an earlier recording. Returns undefined if there is none. */
+/** Finds the `.sim.ts` file that describes the service of an earlier recording. Returns undefined if there is none. */
 function knownFile(root: string, ofTests?: boolean): string | undefined {
   const namesIn = (folder: string): string[] =>
     existsSync(hostPath(folder)) ? readdirSync(hostPath(folder)) : [];
@@ -81,7 +81,8 @@ async function writeTests(
     status.clear(),
   );
   const works = tried.workedCount > 0;
-  // Advise rerunning `record` rather than `run`, because replaying the tests also discovers the providers that they mock.
+  // If the advice is to rerun in a container, suggest `record` rather than `run`, because replaying the tests also discovers the
+  // external services that they mock.
   const advice = works ? undefined : await containerAdvice(path, ["record"]);
   const lines = [
     "",
@@ -105,7 +106,10 @@ async function writeTests(
   return advice?.code ?? (works ? EXIT.ok : EXIT.violation);
 }
 
-/** Writes the machine file and its requests, replays them in the simulator, and reports which of them work. */
+/**
+ * Writes the `.sim.ts` file that describes the recorded service, and the recorded requests. Then replays the requests in the
+ * simulator, and reports which of them work.
+ */
 async function writeAndReplay(
   context: CliContext,
   root: string,
@@ -144,7 +148,8 @@ async function writeAndReplay(
         ...items(uncalled),
         "",
       ]);
-    // Exit successfully, because the search that follows will fail if fewer writes work than before.
+    // Untested routes are no reason to fail here, because the bug search that runs next fails if fewer writing routes work than
+    // before.
     return EXIT.ok;
   }
   noteLinks(root, file, recording, proof.learnedLinks?.() ?? []);

@@ -5,7 +5,10 @@ import type { Job } from "../../engine/registry/job.ts";
 import type { Unchanged } from "../../services/machine-file/changes/held-pairs.ts";
 import { type CliContext, printLines } from "../context.ts";
 
-/** Marks the request pairs that `--changed` skips, and prints why the others are still searched. */
+/**
+ * Implements `--changed`: marks the pairs of requests that need no new search for races because their code is unchanged, and
+ * prints why the other pairs are still searched.
+ */
 export function skippingUnchanged({ process }: CliContext, job: Job, unchanged: Unchanged | undefined): Job {
   const { trials, policy } = job;
   if (trials === undefined || unchanged === undefined) return job;

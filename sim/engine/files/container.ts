@@ -1,4 +1,7 @@
-/** The environment variables that a command with `--container` passes to the command that it starts in the container. */
+/**
+ * This and the next constants name the environment variables that a command run with `--container` passes to its process inside
+ * the container.
+ */
 
 export const CONTAINER_VARIABLE = "CACHE_SIM_CONTAINER";
 

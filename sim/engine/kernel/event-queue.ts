@@ -14,7 +14,7 @@ export interface Scheduled extends QueueEntry {
   readonly lane: number;
   readonly cause: Cause;
   readonly fire: () => void;
-  /** True if the event runs no code of the system under test, so that nothing needs to settle after it. */
+  /** True if the event runs no code of the system under test, so the kernel need not wait for promise callbacks after it. */
   readonly isQuiet: boolean;
   /** Trace index of the event that scheduled it. */
   readonly parent: number;

@@ -7,14 +7,14 @@ export interface PriorityOptions {
   readonly seed: number;
   /** The bug depth d of the PCT guarantee: one more than the number of priority change points. */
   readonly depth: number;
-  /** The site labels of the delay choices of each chain (a link whose messages keep their order). */
+  /** For each network link that gets a priority, the label of the random choice that decides its message delays. */
   readonly chains: readonly string[];
   /** All priority changes happen before this time. */
   readonly untilUs: number;
   readonly nowUs: () => number;
 }
 
-/** Demoted chains get quantiles from here up, which makes them slower than all others. */
+/** A link whose priority was lowered gets a latency quantile of at least this, which makes it slower than all other links. */
 const LOWERED_FROM = 0.99;
 
 /**

@@ -11,7 +11,8 @@ export const SMALL = { faultCount: 3, operationCount: 12 };
 export const plannedIdOf = ({ id }: Pick<Operation, "id">): string => id.replace(/~\d+$/, "");
 
 function lastOfEachKind(operations: readonly PlanOperation[]): PlanOperation[] {
-  // In a large plan, skip the operations of `term` faults, because most terms end before they have sent all of them.
+  // In a large plan, skip the operations that are tied to a leader's term (a `term` fault), because most terms end before all of
+  // their operations have been sent.
   const sent = operations.filter(
     ({ during }) => during === undefined || operations.length <= SMALL.operationCount,
   );
@@ -32,7 +33,7 @@ export function decisiveOperations({ operations, regression }: Plan): readonly P
   });
 }
 
-/** Describes each operation that the failure may need and that did not complete in this run. */
+/** Describes each operation that may be needed to reproduce the plan's failure, but did not complete in this run. */
 export function unfinishedOperations(plan: Plan, record: RunRecord): string[] {
   const decisive = new Set(decisiveOperations(plan));
   const isKnown = plan.regression?.operations !== undefined;

@@ -17,14 +17,17 @@ export interface FaultGate {
 const ALWAYS: FaultGate = { take: () => true, lose: () => true };
 
 interface LastFault {
-  /** The incarnation that the fault ended, or 0 if it is unknown whether it ended one. */
+  /**
+   * The number of the machine's incarnation (process lifetime) that the fault ended, or 0 if it is unknown whether the fault
+   * ended one.
+   */
   readonly incarnation: number;
   readonly forgets: boolean;
 }
 
 /**
- * Creates the gate. If a system does not report its recovery, all faults pass, because they were spaced out when the plan was
- * drawn.
+ * Creates the check that decides whether a fault may start. It permits every fault if the system does not report when it has
+ * recovered, because the faults were then spaced apart when the plan was generated.
  */
 export function createFaultGate(
   run: BudgetedRun,
@@ -38,7 +41,10 @@ export function createFaultGate(
   return movesMachines(plan) ? withLostMachines(crashes, run, budget) : { ...ALWAYS, ...crashes };
 }
 
-/** Wraps a gate to also block faults that would exceed the budget because of a `foreign-disk` or `new-name` fault. */
+/**
+ * Extends the check that permits crashes with the rules for two operator mistakes: restarting a machine on its disk from an
+ * earlier cluster (`foreign-disk`), or under a new name (`new-name`).
+ */
 function withOperatorFaults(crashes: Pick<FaultGate, "take">, budget: FaultBudget): Pick<FaultGate, "take"> {
   let renamed: string | null = null;
   return {
@@ -58,7 +64,10 @@ function withOperatorFaults(crashes: Pick<FaultGate, "take">, budget: FaultBudge
   };
 }
 
-/** Wraps a gate for clusters with discovery, where removing a machine destroys its disk. Such losses share the budget with crashes. */
+/**
+ * Extends the check that permits crashes for clusters with `discovery` on, where removing a machine destroys its disk. Destroyed
+ * and crashed machines count against the same limit.
+ */
 function withLostMachines(
   crashes: Pick<FaultGate, "take">,
   { plan, nodeOf }: BudgetedRun,
@@ -105,8 +114,8 @@ function createCrashGate(
   const { forgettingMax } = plan;
   const cluster = clusterOf(plan);
   if (forgettingMax === undefined) {
-    // Without `forgettingMax`, the faults were spaced out when the plan was drawn. Only machines that have since discarded their
-    // own data were not counted then.
+    // Without `forgettingMax`, the plan's faults were already spaced far enough apart when it was generated. So check only what
+    // was unknown then: machines that have since discarded their own data.
     return {
       take(fault) {
         const forgotten = budget.victimsOf(fault);

@@ -12,7 +12,10 @@ import type { MeasuredCall, OperationAnswer } from "../contract/workload.ts";
 export interface Measuring {
   readonly world: BuiltWorld;
   readonly meter: WindowMeter;
-  /** Whether clients run on the cluster's machines. False for programs, whose clients always use the simulated network. */
+  /**
+   * Whether clients run on the cluster's own machines. False when the system under test is a set of user programs, whose clients
+   * always connect over the simulated network.
+   */
   readonly areClientsEmbedded: boolean;
 }
 
@@ -83,7 +86,10 @@ export function createMeasuredCalls(
   };
 }
 
-/** The clients of a plan, and then the logical clients that an open loop has added. */
+/**
+ * Returns the names of the plan's clients, followed by the extra names (such as c1+1) under which an open-loop measurement
+ * recorded overlapping operations.
+ */
 export function clientNames({ plan, history }: Pick<RunRecord, "plan" | "history">): string[] {
   const added = plan.measurement === "open-loop" ? history.map(({ client }) => client) : [];
   return [...new Set([...plan.clients.map(({ id }) => id), ...added])];

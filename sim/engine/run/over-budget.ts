@@ -1,7 +1,10 @@
 import type { Invariant } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 
-/** The `endedBy` of a violation whose guarantee was waived because the faults exceeded the budget. */
+/**
+ * The value of a violation's `endedBy` field when the guarantee no longer applied, because the run had more faults than the
+ * system claims to tolerate.
+ */
 export const OVER_BUDGET = "fault-budget";
 
 /** The time from which an invariant is waived because the faults exceed the budget, or Infinity if it never is. */

@@ -1,4 +1,7 @@
-/** Drives a simulation through the phases of its plan: faults, progress of a quorum, recovery, and the final reads. */
+/**
+ * Drives a simulation through the phases of its plan: injecting faults, checking that a quorum of machines makes progress,
+ * recovery, and the final reads.
+ */
 import type { Invariant, MachineEnd } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
 import { collectRecord, type Phases } from "./collect.ts";
@@ -34,7 +37,10 @@ export const planDriver: RunDriver = async (simulation, options) => {
   return {};
 };
 
-/** Polling intervals for ending a run early: after the last operation of a generated workload, and after an early audit. */
+/**
+ * How often to check whether the run can end early. `last` applies while waiting for a workload's last operation, and `audit`
+ * while waiting for the final reads.
+ */
 const POLL_MS = { last: 2000, audit: 50 };
 
 /** @param shiftMs how much later than planned the final reads have begun */
@@ -62,8 +68,8 @@ function schedulePlan(simulation: Simulation): void {
 const TERMS_POLL_US = 100_000;
 
 /**
- * Runs the fault phase of a plan with leader terms. Elections vary in length, so it ends when nothing is left to do, or at
- * `healMs`.
+ * Runs the fault phase of a plan with `term` faults, which script a sequence of leaders. Elections vary in length, so the phase
+ * ends when all terms, faults and operations have ended, or at `healMs` at the latest.
  */
 async function runThroughTerms(
   { plan, kernel, clients }: Simulation,
@@ -120,7 +126,8 @@ async function runByProgress(
   clients.release(Infinity, settledMs - settleMs, micros(settledMs + endMs - settleMs + limitMs));
   await runToEnd(simulation, settledMs - settleMs);
   await runUntilIdle();
-  // After the final reads, wait only for the invariants that held before them. The others have already used up their time limit.
+  // After the final reads, wait only for the invariants that held before those reads. An invariant that did not hold then has
+  // already been waited for until its time limit.
   const afterReads = await runUntilMet(
     invariants.filter((each) => !beforeReads.unmet.includes(each)),
     settledMs,
@@ -132,8 +139,8 @@ async function runByProgress(
 }
 
 /**
- * Runs a plan without `progress`, whose phases have fixed times. Leaks are checked only if clients are idle one deadline before
- * the end.
+ * Runs a plan that has no `progress` field, so that its phases end at fixed times. Resource leaks are checked only if all clients
+ * are idle at least `deadlineMs` before the end.
  */
 async function runByTimes(simulation: Simulation): Promise<Phases> {
   const { plan, kernel, world, clients } = simulation;

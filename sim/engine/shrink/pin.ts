@@ -27,8 +27,8 @@ export async function pinTargets(attempts: Attempts, { record: { hits } }: Outco
  * operation may be late only because of earlier ones. Once it is pinned, the earlier ones can be removed.
  */
 export async function pinTimes(attempts: Attempts, { record }: Outcome): Promise<void> {
-  // If operations have `after`, the plan was shrunk before. Try it without those dependencies, so that the search resumes from
-  // the same plan and reaches the same result.
+  // Operations with an `after` dependency mean that the plan was already shrunk. Try removing those dependencies first, so that
+  // shrinking resumes from the same plan as last time and reaches the same result.
   const { plan } = attempts;
   if (plan.operations.some(({ after }) => after !== undefined)) {
     const unanchored = plan.operations.map((operation) => without(operation, "after"));

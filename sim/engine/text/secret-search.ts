@@ -160,7 +160,7 @@ export class SecretSearch {
           form[offset - before - 1] === simple[at - before - 1]
         )
           before++;
-        // The match extends a whole piece to the left, so the search has already found it from there.
+        // The match extends at least `PIECE_LENGTH` characters to the left, so it was already found at that earlier position.
         if (before === PIECE_LENGTH) continue;
         while (offset + length < form.length && form[offset + length] === simple[at + length]) length++;
         if (length < PIECE_LENGTH) continue;

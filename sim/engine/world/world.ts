@@ -66,7 +66,7 @@ export interface WorldOptions {
   readonly origin?: Origin | undefined;
   /** The kind of message in a frame. Only networks with a latency for each kind need it. */
   readonly kindOf?: KindOf | undefined;
-  /** A second, more specific kind that some messages have. */
+  /** Like `kindOf`, but returns the more specific kind that a replication policy gives to its own messages. */
   readonly ownKindOf?: KindOf | undefined;
   readonly syncLatency?: LatencyModel | undefined;
   /** The capacity of each disk. Default: no limit. */

@@ -37,7 +37,7 @@ export interface SearchScope {
   readonly machines: readonly string[];
   readonly calls: readonly ScopedCall[];
   readonly crashing: string | null;
-  /** How many operations may be in progress at a time. */
+  /** The maximum number of client operations that may be in progress at the same time. */
   readonly atOnce: number;
   /** If true, the search skips only interleavings that no machine and no client can distinguish from another one. */
   readonly isExact: boolean;
@@ -45,7 +45,7 @@ export interface SearchScope {
 
 export interface ScopedCall {
   readonly id: string;
-  /** The client calls this machine, or the next one while this is down. */
+  /** The machine that the client calls. While it is down, the client calls the next machine instead. */
   readonly machine: string;
   /** The serialized operation, which is equal for identical calls. */
   readonly content: string;

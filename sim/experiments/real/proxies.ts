@@ -16,7 +16,7 @@ export interface SimulatedSide {
   /** The simulated sockets of the current incarnation. Null while the machine is down. */
   readonly sockets: SocketsPort | null;
   readonly act: RunAsEvent;
-  /** Creates a tap for a new connection with another machine. */
+  /** Creates an observer for the messages of a new connection with another machine. */
   readonly listen?: (() => MessageTap) | undefined;
 }
 

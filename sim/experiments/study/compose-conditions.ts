@@ -43,7 +43,7 @@ export function composeConditions(
         // Turn off swarm testing and detours, because omitted faults and forced rare paths would distort a policy's costs.
         swarm: false,
         detours: { share: 0 },
-        // Monitors that scan the store change no figure, and can take most of a run's time.
+        // Use only the basic monitors. Those that scan the store affect no measured result, and can take most of a run's time.
         monitors: "basic",
         ...set(set(scenario, clusterPart), settingPart),
         name,

@@ -77,7 +77,10 @@ export interface SearchContext {
   readonly onProgress?: ((done: number, planned: number) => void) | undefined;
 }
 
-/** Searches the safe load of each subject. The results are in the same order, and are missing for searches that the signal stopped. */
+/**
+ * For each pair of a scenario and a policy, searches for the highest request rate from which the system recovers. The results are
+ * in the same order, and are undefined for searches that the signal aborted.
+ */
 export function searchSafeLoads(
   subjects: readonly Subject[],
   options: SafeLoadOptions,
@@ -184,7 +187,10 @@ export async function confirmRate(
   return { ...found, passed, failed };
 }
 
-/** The smallest relative step by which a rate is lowered. Smaller steps would take many runs, and only overfit the fresh seeds. */
+/**
+ * The smallest relative step by which `confirmRate` lowers a rate. Smaller steps would take many runs, and would only tune the
+ * result to the particular seeds used for confirmation.
+ */
 const STEP_MIN = 0.05;
 
 /** Sets the first rate of a scenario. Later rates keep their proportion to it. */

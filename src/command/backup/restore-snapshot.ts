@@ -39,7 +39,8 @@ export async function restoreSnapshot(
   ): Promise<void> {
     const results = await importBatch(entries);
     for (const result of results) {
-      // A write that timed out in an earlier attempt may have taken effect.
+      // On a retry, count a key that is already present as stored, because the earlier write that timed out may have taken
+      // effect.
       if (result === "present" && isRetry) counts.stored++;
       else if (typeof result === "string" && result !== "undecidable") counts[result]++;
     }

@@ -16,7 +16,7 @@ import type { Survey } from "./survey.ts";
 const KEYS_PER_PAGE = 2048;
 const PAUSE_MS = ms(20);
 
-/** @param onProgress called whenever a large store makes the count take longer */
+/** @param onProgress called each time that a node replies that it is still counting its keys */
 export async function countKeys(
   node: OperationHost,
   survey: Survey,
@@ -78,7 +78,10 @@ function viewsOf(answers: ReadonlyMap<string, CountAnswer>): KeyGroup[][] | null
   return views.some((view) => view.length === 0) ? null : views;
 }
 
-/** How many replicas must agree on a count. During a membership change, two new replicas could outvote those that hold the keys. */
+/**
+ * How many replicas must agree on a count: usually a majority. If a membership change adds two or more replicas, all must agree,
+ * because the new ones could outvote those that hold the keys.
+ */
 function quorumOf(view: readonly KeyGroup[], replication: number): number {
   const replicas = medianOf(view)[0].length;
   return replicas > replication + 1 ? replicas : majorityOf(Math.max(replication, view.length));

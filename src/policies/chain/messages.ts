@@ -45,7 +45,7 @@ export function readStatus(reply: ReplyMessage | null): KeyStatus | null {
 }
 
 export interface ChainWrite {
-  /** The coordinator, its incarnation, and the number of its request. */
+  /** The name of the node that coordinates the write. The next two fields are that node's incarnation and its request number. */
   readonly origin: string;
   readonly incarnation: number;
   readonly request: number;

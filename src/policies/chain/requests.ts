@@ -1,4 +1,7 @@
-/** The two steps that make up an operation: reading from replicas, and committing a record. Both restart in a new epoch. */
+/**
+ * The two steps of an operation in chain replication: reading from replicas, and committing a record. Either step starts over
+ * when the membership epoch changes.
+ */
 import type { PolicyRequest } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
@@ -20,8 +23,8 @@ export type Choose = (chain: readonly string[]) => string;
 
 export interface Requests {
   /**
-   * Reads from the replica that `choose` picks, or from all. Uses a majority during a membership change, or if the chosen replica
-   * has not finished its state transfer.
+   * Reads the key's status from the replica that `choose` picks, or from all replicas. Reads from a majority instead during a
+   * membership change, or if the chosen replica is still copying earlier writes from its peers.
    */
   readonly ask: (
     operation: Operation,
@@ -72,7 +75,8 @@ export function createRequests(kit: PolicyKit, { diagnose }: Probes): Requests {
         if (targets === undefined) assertQuorum(kit, operation, call, needed);
         const answers = call.replies.flatMap((reply) => readStatus(reply) ?? []);
         if (isChanging && kind === "get") {
-          // A new replica may not know yet what the old ones have forgotten.
+          // During a membership change, a new replica may not yet know which records the old ones have purged. So take the lowest
+          // counter among the old replicas and the lowest among the new ones, and use the higher of the two.
           const counter = call.leastOf((reply) => readStatus(reply)?.counter ?? 0);
           return answers.map((held) => ({ ...held, counter }));
         }

@@ -32,8 +32,8 @@ export interface Command extends Pick<CacheRecord, "key" | "value" | "expireAtMs
    */
   readonly firstTerm?: number | undefined;
   /**
-   * The commands of a transaction, one per key, applied atomically. Its reads have a `base` too. The enclosing command's other
-   * fields are copied from the first write.
+   * The commands of a transaction, one per key, applied atomically. Even its reads have a `base`, the state that their key must
+   * still be in. The enclosing command's other fields are copied from the first write.
    */
   readonly parts?: readonly Command[] | undefined;
 }
@@ -46,7 +46,10 @@ export interface Result {
   readonly counter: number;
   /** For a read that finds no record, the highest counter that the leader has forgotten, if any. Earlier releases neither send nor read it. */
   readonly forgotten?: number | undefined;
-  /** For a transaction with the outcome `holds`: the committed records that differ from its bases, with the index of their part. */
+  /**
+   * For a transaction with the outcome `holds`: the committed records that are not in the state (`base`) that the transaction
+   * expected, each with the index of its command in `parts`.
+   */
   readonly differing?: readonly (readonly [place: number, record: CacheRecord | null])[];
   /** False if `differing` was truncated to fit into a message. */
   readonly isWhole?: boolean;
@@ -59,7 +62,7 @@ export interface Job {
   readonly done: (result: Result) => void;
   /** True if the sender was still a follower in this term, and forms a quorum with the leader. A read then needs no heartbeat. */
   readonly confirmsLeader?: boolean | undefined;
-  /** The leader has already asked its followers for their capacity on behalf of this job. */
+  /** True if the leader has already asked its followers, on behalf of this job, how much free capacity they have. */
   readonly hasFreshStatus?: boolean;
   /**
    * The index of the transaction's key that was last found reserved. The next search starts there, or releasing n keys would take
@@ -80,8 +83,8 @@ export interface Row {
 }
 
 /**
- * A batch ends with the record that brings it to this many characters. The records before that one fit into a frame's spare
- * capacity, even as UTF-8.
+ * The size in characters at which a batch is closed. Only its last record crosses this limit. The records before it fit, even as
+ * UTF-8, into the room that a frame has beyond its largest record.
  */
 export const BATCH_CHARACTERS = 65_536;
 
@@ -115,7 +118,10 @@ export function matchesBase({ base }: Command, record: CacheRecord | null): bool
   return base === null || base === baseOf(record);
 }
 
-/** The records that do not match the bases of a transaction. A remote node gets only as many as fit into a message. */
+/**
+ * Returns the records that are no longer in the state (`base`) that the transaction expects. A remote node gets only as many as
+ * fit into a message.
+ */
 export function differingRecords(
   parts: readonly Command[],
   records: CurrentRecords,
@@ -123,8 +129,8 @@ export function differingRecords(
 ): Required<Pick<Result, "differing" | "isWhole">> {
   const differing: [number, CacheRecord | null][] = [];
   let charactersLeft = isLocal ? Infinity : BATCH_CHARACTERS;
-  // A large transaction may get a response of this size, which its sender has checked to fit into a frame. Smaller responses
-  // would take many rounds, and each round resends all keys.
+  // The response to a large transaction may use `KEY_BYTES` per key, which the sender has checked to fit into a frame. Smaller
+  // responses would need many rounds, and each round resends all keys.
   let bytesLeft = isLarge(parts.length) ? KEY_BYTES * parts.length : 0;
   for (const [index, part] of parts.entries()) {
     const record = records[index] ?? null;

@@ -5,7 +5,7 @@ import { hasLog } from "./entries.ts";
 import { isDiskFull } from "./full-disks.ts";
 import { type Body, type GroupKit, isQuorum, isReachable, type Round } from "./round.ts";
 
-/** A placeholder for asking the store whether an existing value may grow. */
+/** A dummy record to pass to `store.isFull`, to ask whether even an existing value has no room to grow. */
 const ANY_VALUE: CacheRecord = {
   key: "",
   version: { counter: 0, node: "", incarnation: 1 },
@@ -46,7 +46,10 @@ export class Followers {
     else fullDisks.delete(follower);
   }
 
-  /** Only a release with transaction entries reports its last position in a vote. */
+  /**
+   * Learns from election votes which replicas support transactions: only a release that supports them includes its last log
+   * position (`last`) in a vote.
+   */
   updateFromVotes(votes: Round["acks"]): void {
     const { kit, withoutLog } = this.group;
     for (const [node, { body }] of votes) {
@@ -65,7 +68,10 @@ export class Followers {
     );
   }
 
-  /** False if a follower runs a release without `pace.ts`, and so would replace a leader that works on a large transaction. */
+  /**
+   * False if a follower runs an older release that lacks `pace.ts`. Such a follower would take a leader that is busy with a large
+   * transaction for failed, and replace it.
+   */
   supportLargeTransactions(): boolean {
     return this.withoutPace.size === 0;
   }

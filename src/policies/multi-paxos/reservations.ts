@@ -18,7 +18,7 @@ export class Reservations {
   private readonly group: GroupKit;
   private readonly resume: (job: Job) => void;
   private readonly byKey = new Map<string, Reservation>();
-  /** By node, its last job that got a reservation. Duplicates get none. */
+  /** For each node, the last of its jobs that reserved keys. It is used to recognize resent jobs, which get no reservation. */
   private readonly lastHolders = new Map<string, Job>();
 
   constructor(group: GroupKit, resume: (job: Job) => void) {

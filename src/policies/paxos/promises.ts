@@ -39,9 +39,15 @@ export interface Promises {
   readonly lowest: (key: string) => number;
   /** For a key without a record, returns the counter up to which records may have been dropped and ballots are rejected. */
   forgotten(key: string): number;
-  /** Returns the highest promised counter that no record implies. See `PolicyNode.promised`. */
+  /**
+   * Returns the highest promised ballot counter, ignoring promises that a stored record's version already covers. See
+   * `PolicyNode.promised`.
+   */
   readonly highest: () => number;
-  /** Folds all promises into `Store.promisedUpTo`, which invalidates the ballots prepared with the previous replicas. */
+  /**
+   * Replaces all per-key promises by the store-wide bound `Store.promisedUpTo`. This invalidates the ballots that were prepared
+   * before a membership change.
+   */
   dropAll(): void;
 }
 
@@ -62,7 +68,10 @@ export function createPromises(
 ): Promises {
   const promises = new Map<string, Promised>();
 
-  /** Folds the oldest `count` promises into `Store.promisedUpTo`. */
+  /**
+   * Discards the oldest `count` per-key promises, and raises the store-wide bound `Store.promisedUpTo` so that it still covers
+   * them.
+   */
   function drop(count = promises.size): void {
     let left = count;
     let counter = 0;

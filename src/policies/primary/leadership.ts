@@ -29,7 +29,10 @@ export interface Leadership {
   nextVersion(key: string, lead: Lead): Version | null;
   /** Tries to become the key's leader. Calls back once this node or another one leads, and never if the attempt is inconclusive. */
   takeOver(key: string, then: () => void): void;
-  /** Follows a leader in this epoch. Returns false if a higher epoch is known: see `epochHeard`. */
+  /**
+   * Accepts another replica as the key's leader in this epoch. Returns false if this node already knows a higher epoch: see
+   * `epochHeard`.
+   */
   follow(key: string, epoch: number): boolean;
   epochHeard(key: string): number;
   /** Counts this node's lost writes, given the version `base` from which a later leader started. */
@@ -259,12 +262,14 @@ class KeyLeadership implements Leadership {
     const replicas = membership.quorumsOf(key);
     const leaders = leadersAmong(replicas);
     const floor = this.floorOf(key);
-    // The node may reuse the epoch of records that it has garbage collected. Otherwise each new key would use up an epoch.
+    // Subtract 1 so that the node may reuse the epoch of records that it has garbage collected. Otherwise each new key would use
+    // up an epoch.
     const above = Math.max(this.epochHeard(key), epochOf(this.counterFloor), epochOf(floor) - 1);
     const rank = leaders.indexOf(self);
     const epoch = nextEpoch(above, rank, leaders.length);
-    // Each epoch belongs to one replica rank, so a key has one primary per epoch. Skip the check for an epoch beyond the safe
-    // integers, which a peer can report.
+    // Assert that the new epoch is above all known ones, and that modulo the number of candidates it equals this node's rank.
+    // That gives a key at most one primary per epoch. Skip the check for an epoch beyond the safe integers, which a peer can
+    // report.
     this.kit.failStop.holds(
       (epoch > this.epochHeard(key) && epoch % leaders.length === rank) || !Number.isSafeInteger(epoch),
       () =>
@@ -328,7 +333,10 @@ class KeyLeadership implements Leadership {
   }
 }
 
-/** Counts the writes of a former leadership that the next leader missed, given the version that it started from. */
+/**
+ * Counts the writes that this node made as leader and that the next leader missed. `base` is the version from which the next
+ * leader started.
+ */
 function lostOf({ counter, first }: Lead, base: Version | null): number {
   const known = base?.counter ?? 0;
   return Math.max(0, counter - Math.max(first, known));

@@ -73,7 +73,8 @@ class Primary {
       if (asked.life !== rpc.incarnation) return this.answerWith(request, { outcome: "unknown" });
       const known = this.ledger.look(from, request.incarnation, asked);
       if (known === "over") return null;
-      // Redirect even if this node leads the key again, because the sender has turned to another node meanwhile.
+      // A write that was redirected once is redirected again, even if this node now leads the key, because the sender may have
+      // sent it to another node meanwhile.
       if (known === "refused")
         return this.answerWith(request, { outcome: "elsewhere", leader: this.preferredReplica(key) ?? self });
       if (known !== "fresh") {
@@ -151,7 +152,10 @@ class Primary {
     if (tombstone) this.kit.keep(tombstone, () => {});
   }
 
-  /** Takes over the key, then serves the request. A sole replica leads immediately, and must then return the response directly. */
+  /**
+   * Becomes the key's leader, and then serves the request. If this node is the only replica, that happens synchronously and the
+   * response is returned. Otherwise the response is sent later.
+   */
   private serveWhenLeading(
     from: string,
     request: PolicyRequest,
@@ -229,7 +233,8 @@ class Primary {
       lead.isWriting = false;
       if (end === "kept") {
         hooks.crashpoint("after-own-store");
-        // A new leader may have read this node's store before the record was in it.
+        // If this node lost the leadership or the key was flushed during the sync, the outcome is unknown: a new leader may have
+        // read this node's store before the record was in it.
         if (leadership.leadOf(key) !== lead || membership.isFlushed(key, epoch))
           notify({ outcome: "unknown" });
         else {
@@ -257,8 +262,8 @@ class Primary {
     const isMet = held !== undefined && (isFound || kind === "fill");
     const version = isMet ? formatVersion(held.version) : null;
     if (version === expected) return null;
-    // A read that missed an evicted value wrote a tombstone with the same counter. That is no newer write, so the loaded value
-    // may be stored.
+    // A read that finds an evicted value writes a tombstone with that value's counter. This does not count as a newer write, so
+    // the loaded value may still be stored.
     if (
       kind === "fill" &&
       isMet &&

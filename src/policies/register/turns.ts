@@ -4,11 +4,17 @@ import type { Operation } from "../../replication/operation.ts";
 
 /** A lock for each key, so that operations on the same node change it one at a time instead of outbidding each other. */
 export interface Turns {
-  /** Acquires the key's turn until the operation ends. Returns null if it is available at once, and otherwise a promise. */
+  /**
+   * Acquires the lock of the operation's key, and holds it until the operation ends. Returns null if the lock is available at
+   * once, and otherwise a promise.
+   */
   take(operation: Operation): Promise<void> | null;
-  /** Acquires the turn if it is free. The caller must release it with `pass`. */
+  /** Acquires the key's lock if it is free. The caller must release it with `pass`. */
   takeIfFree(key: string, operation: Operation): boolean;
-  /** Queues for a turn that is taken. Returns a function that cancels the wait. */
+  /**
+   * Waits for the key's lock, which another operation holds, and calls `begin` once it is acquired. Returns a function that
+   * cancels the wait.
+   */
   wait(key: string, operation: Operation, begin: () => void): () => void;
   pass(key: string): void;
   readonly isFree: (key: string) => boolean;

@@ -22,8 +22,8 @@ export function answerSettle(
   if (!own.every(isHeld)) hooks.sometimes("settled-late");
   takeOver(own, () => {
     if (membership.epoch !== epoch) return;
-    // Evict the values that the peer has evicted. Once the records of those evictions are dropped, nothing else would stop the
-    // values from returning from this store or its log.
+    // Also evict here the values that the peer has evicted. Otherwise those values could come back from this store or its log
+    // once the stubs (the records left by an eviction) are purged.
     const stubs = own.filter((record) => store.isStub(record));
     if (stubs.length > 0) store.evictLike(stubs);
     if (evictions === undefined) reply();

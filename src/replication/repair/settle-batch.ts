@@ -9,7 +9,10 @@ import { RECORD_CHARACTERS } from "./pull-host.ts";
 export class SettleBatch implements PendingCall {
   readonly records: readonly CacheRecord[];
   readonly sinceMs: number;
-  /** The latest time at which tombstone collection gives up on this batch, which is its first round after a full period. */
+  /**
+   * The latest monotonic time at which tombstone collection gives up on this batch. It runs every `expiryMs` and gives up on
+   * batches older than that, hence two periods after the start.
+   */
   readonly waitsUntilMs: number;
   readonly answers = new Map<string, SettleReply>();
   private readonly kit: BackgroundKit;
@@ -54,7 +57,7 @@ export class SettleBatch implements PendingCall {
   }
 
   onReset(): void {
-    // The next round retries these records.
+    // Nothing to do after a connection reset: the next round of tombstone collection retries these records.
   }
 
   end(): void {

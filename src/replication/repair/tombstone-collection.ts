@@ -60,7 +60,10 @@ class TombstoneCollector {
   /** The limit on records dropped in one step. The clock is checked after every `togetherMax` of them. */
   private readonly droppedMax: number;
   private readonly togetherMax: number;
-  /** The clock is also checked after skipping this many records that were replaced after all replicas had confirmed them. */
+  /**
+   * Some confirmed records are skipped because a newer version has replaced them since. After this many skips, the step checks
+   * whether its time is up.
+   */
   private readonly replacedMax: number;
   private readonly steps: ShortSteps;
   private readonly early: EarlyEnd;
@@ -156,11 +159,12 @@ class TombstoneCollector {
     const { graceMs, expiryMs } = timing;
     const records = recordsOf(state).observed();
     const roundMs = Math.floor(records.size / sizeOf(hooks, "recordsPerLook")) * PAUSE_MS;
-    // A record may have become due just after a round had looked at it.
+    // Allow two more scans of the store, because a record may have become collectable just after a scan had passed it.
     const lateMs = LATE_ROUNDS * expiryMs + 2 * roundMs;
     const nowMs = ttl.nowMs() - lateMs;
     const monoMs = clock.now().monoMs - lateMs;
-    // A backlog from a replica's absence takes one round trip per page, so it is not overdue while it shrinks.
+    // After a replica has been unreachable, the backlog of records needs one round trip per batch. While batches keep being
+    // confirmed, do not count unconfirmed records as overdue.
     const isWorking = this.batch !== null && clock.now().monoMs - this.lastSettledMs < expiryMs;
     let count = 0;
     for (const { key, version, expireAtMs } of records.values()) {
@@ -199,7 +203,8 @@ class TombstoneCollector {
       const next = new SettleBatch(this.kit, records, othersOf, () => {
         this.conclude(next);
         this.steps.begin();
-        // Continue the scan now. It has already waited for this response, and should not also wait for the next step.
+        // Resume the scan for collectable records now. It was paused until this batch was answered, and should not also wait for
+        // the next periodic call.
         while (this.due.found.length === 0 && !this.steps.isLong() && this.due.goOn());
         this.askNext();
         this.steps.end();

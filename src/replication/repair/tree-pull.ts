@@ -17,8 +17,8 @@ import type { PullHost } from "./pull-host.ts";
 const REQUESTS_MAX = 8;
 
 /**
- * Returns the top-level ranges as a stack. Each peer starts at a different range, so most are already equal when a second one
- * gets there.
+ * Returns the top-level hash ranges as a stack. The copy from each peer starts at a different range, so that most ranges are
+ * already up to date when the copy from a second peer reaches them.
  */
 export function firstRangesFor(host: Pick<PullHost, "others">, peer: string): TreePath[] {
   const others = host.others();
@@ -56,7 +56,7 @@ export class TreePull implements PendingCall {
     this.ranges = firstRangesFor(host, peer);
   }
 
-  /** Starts the pull, or resends the requests that have been open since the previous call. */
+  /** Starts copying the peer's records. Later calls resend the requests that were already unanswered at the previous call. */
   urge(): void {
     const { rpc } = this.host;
     for (const open of this.asked.values()) {
@@ -88,7 +88,7 @@ export class TreePull implements PendingCall {
   }
 
   onReset(): void {
-    // The next `urge` resends the requests.
+    // Nothing to do after a connection reset: the next call of `urge` resends the unanswered requests.
   }
 
   private finish(isWhole: boolean): void {
@@ -100,7 +100,8 @@ export class TreePull implements PendingCall {
   private goOn(): void {
     const { rpc, trees, hooks, epoch } = this.host;
     const { ranges, wanted, incarnation } = this;
-    // Check the epoch here, because `onMove` is called only while a request is open.
+    // Check for a new epoch here too, because `onMove`, which handles membership changes, is called only while a request is
+    // unanswered.
     if (epoch() !== this.epoch || rpc.incarnation !== incarnation) this.finish(false);
     const openMax = Math.ceil(REQUESTS_MAX / Math.max(2, this.host.others().length));
     const fetchedMax = sizeOf(hooks, "keysPerFetch");

@@ -39,7 +39,7 @@ export class Commands {
   /** Starts the command, or queues it if a transaction is open. @throws Failure */
   run(client: Client, words: readonly Text[]): Started {
     const command = this.commandOf(words);
-    // EXEC counts too, because a transaction may contain CLIENT TRACKING ON.
+    // EXEC may need client-side cache tracking even if it is off now, because the transaction may contain CLIENT TRACKING ON.
     const mayTrack = client.tracker !== null || command?.name === "EXEC";
     if (!mayTrack || command?.name === "CLIENT") return this.runOrQueue(client, words, command);
     const endCommand = (): void => this.host.tracking.endCommand(client);
@@ -90,7 +90,8 @@ export class Commands {
     const run = (plan: Plan | null | undefined): Reply | Promise<Reply> => {
       if (!plan || !hasSeveralKeys(plan)) return apart();
       const split = (): Reply | Promise<Reply> => {
-        // A script is never split across keys. It fails instead if it declares more than one key.
+        // Check that the command may fall back to running one key at a time. Lua scripts skip this check: they are never split,
+        // and fail instead if they declare more than one key.
         if (!name.startsWith("EVAL")) admitSplit(host, plan);
         return apart();
       };

@@ -106,7 +106,8 @@ async function randomKey(host: ServerHost, database: number): Promise<Reply> {
 async function flush(host: ServerHost, database: number): Promise<void> {
   const namespace = namespaceOf(database);
   const named = namespace === undefined ? null : host.cache.namespace(namespace);
-  // A small store does not free the values of a cleared namespace, so on a full disk delete them explicitly to free space.
+  // If the disk is full and the store is small, delete the keys one by one first. Clearing a namespace does not free its values
+  // in a small store, and so would free no disk space.
   const { stats, records } = host.cache.getStateSnapshot();
   if (named !== null && stats.disk?.problem === "full" && records.size <= SIZES.recordsPerStep)
     await deleteEach(host, database, named).catch(() => {});

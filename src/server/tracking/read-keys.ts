@@ -126,7 +126,7 @@ export class ReadKeys<Reader> {
     seen.reading--;
     const { reader, name, changes, first } = seen;
     if (seen.reading === 0) seen.changes = [];
-    // The entry was removed during the read.
+    // Do nothing if tracking of this key for this reader was dropped while the read was in progress.
     if (this.readers.get(name)?.get(reader) !== seen) return;
     if (read === null) {
       if (first === undefined) this.forget(reader, name);
@@ -145,7 +145,7 @@ export class ReadKeys<Reader> {
     const seen = this.readers.get(name)?.get(reader);
     if (seen === undefined) return;
     seen.first = undefined;
-    // Remove the scheduled expiry now, because it may be days away.
+    // Unschedule the invalidation for this value's expiry now. Otherwise the entry could stay in memory for days.
     const others = this.ends.get(seen.endTick);
     others?.delete(seen);
     if (others?.size === 0) this.ends.delete(seen.endTick);

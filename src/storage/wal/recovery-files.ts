@@ -12,7 +12,7 @@ export interface Recovery {
   readonly id: string;
   /** The node on whose folder the command ran, and which imports the values into the new cluster. */
   readonly survivor: string;
-  /** The identity of the cluster that the survivor has left, or null if that cluster had none. */
+  /** The id of the old cluster to which the `survivor` node belonged before the recovery, or null if that cluster had no id. */
   readonly leftClusterId: string | null;
 }
 

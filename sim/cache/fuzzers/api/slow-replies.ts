@@ -50,7 +50,10 @@ function latestEndOf(caches: readonly Cache[], key: string): number {
   );
 }
 
-/** The network drops all messages from a random step of a call onward. */
+/**
+ * Checks that a call ends within the default deadline when the network starts dropping all messages at a random point during the
+ * call.
+ */
 export function checkDefaultDeadlines(pick: RandomInt): Promise<string | null> {
   const links = createLinks(ONE_WAY_MS);
   const timing = { ...QUIET, deadlineMs: DEADLINE_MS };

@@ -1,4 +1,7 @@
-/** Fuzzers that partition, crash and slow down three nodes on a machine's clock, which may pause. */
+/**
+ * Fuzzers that partition, crash and slow down a cluster of three nodes. The nodes use the clock of the simulated machine that
+ * runs the fuzzer, and that machine may be paused.
+ */
 import { oneOf } from "../harness/random.ts";
 import { loseHolder } from "./abandoned-locks.ts";
 import { loadAfterCrash } from "./crashed-loaders.ts";
@@ -16,7 +19,7 @@ import { loseWrites, returnAlone, returnFromLoad } from "./returning-nodes.ts";
 import { endWithValue } from "./near-copy-ttl.ts";
 import { writeAhead, writeBurst } from "./clock-ahead.ts";
 
-/** Saved plans select from this list by index (the `own` operation), so its order must not change. */
+/** A saved plan's operation of the kind `own` selects a fuzzer from this list by index, so the order must not change. */
 export const CLUSTER_FUZZERS: readonly ((call: FuzzCall) => Promise<void>)[] = [
   answerLate,
   askWithoutOne,

@@ -10,7 +10,7 @@ const DELAY_MS = 40;
 const SOON_MS = 2;
 const TTL_MS = 60_000;
 const NEEDED_MS = 600;
-/** Names that each hash to a different node. */
+/** Names chosen so that each of them is placed on a different node. */
 const NAMES = ["one", "two", "three", "four"];
 
 function late(transport: Transport, clock: Clock): Transport {

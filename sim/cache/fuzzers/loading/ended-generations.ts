@@ -20,7 +20,10 @@ const KEY = "value";
 const LATE_MS = 10;
 const codec = createCodec({ frameBytesMax: 16_777_216 });
 
-/** The source changes, and a tag is deleted, just after the loader on a slow node has read the source. */
+/**
+ * Just after a loader on a slow node has read from its data source, the data changes and one of the value's tags is deleted. The
+ * outdated value must not be served afterwards.
+ */
 export function checkTagAfterRead(pick: RandomInt): Promise<string | null> {
   const late = oneOf(pick, [delayOutgoing, delayOutgoing, delayIncoming]);
   const options: TimedOptions = {
@@ -58,7 +61,10 @@ const READS: readonly ((part: KeyedOperations) => Promise<unknown>)[] = [
   (part) => part.getOrLoad(KEY, () => undefined),
 ];
 
-/** Under `quorum`, a clear reaches only one replica. A node sees it there, and then reads from the other replicas. */
+/**
+ * Under the `quorum` policy, the clearing of a namespace reaches only one replica. A client learns of it from that replica, and
+ * then reads from the other replicas, which have missed it.
+ */
 export function checkPartialClear(pick: RandomInt): Promise<string | null> {
   const name = `${API_NAMESPACE} ${pick(100)}`;
   const group = generationKeyOf(name);

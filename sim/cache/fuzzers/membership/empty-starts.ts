@@ -1,6 +1,7 @@
 /**
- * A node starts with empty memory among members in every state. It must catch up, start blank, delete keys that too few replicas
- * remember, proceed without silent members, or wait, exactly as `docs/decisions/0022-restarts.md` specifies.
+ * Starts a node with empty memory among fake members in various states. The node must copy their data, start without data, delete
+ * keys that too few replicas remember, proceed without unresponsive members, or wait, exactly as
+ * `docs/decisions/0022-restarts.md` specifies.
  */
 import { neededOf } from "../../../../src/replication/quorum/catch-up.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -43,7 +44,10 @@ function declaredMs(setting: Setting): number {
   return silenceMs + (hasRestarted ? WAITS.patienceMs.blank : silenceMs);
 }
 
-/** Returns when the node deletes the keys that too few members remember. Members that are also stuck take turns in name order. */
+/**
+ * Returns the time at which the node is expected to delete the keys that too few replicas still remember. Members that have also
+ * lost data go one after another, in the order of their names.
+ */
 function buriedMs({ self, peers, replication, isChanging, movedMs }: Setting): number {
   if (isChanging && movedMs === 0) return Infinity;
   const givers = peers.filter(({ role }) => role === "voter" || role === "partial");
@@ -61,14 +65,18 @@ function expectedOf(setting: Setting): Expected {
   const dueMs = declared.length > 0 ? declaredMs(setting) : isRemembered ? buriedMs(setting) : 0;
   if (dueMs === Infinity) return WAITING;
   const untilMs = dueMs + SPARE_MS;
-  // A member that sends its records and then goes silent misses only one poll, so the node may act earlier.
+  // Allow the node to act one silence period earlier if a member stops responding only after sending its records, because that
+  // member then misses just one poll.
   const fromMs = dueMs - (peers.some(fallsSilent) ? silenceMsOf(setting) : 0);
   if (present.length + 1 < quorum) return { deeds: declared, fromMs, untilMs: untilMs + WATCHED_MS };
   const blank = [...(isChanging ? [] : ["clears"]), ...givers.map(({ node }) => `pulls ${node} again`)];
   return { deeds: [...declared, ...(isRemembered ? ["buries"] : blank), "votes"], fromMs, untilMs };
 }
 
-/** Checks that the node received each member's records and state before it voted, and checks what it knows about past incarnations. */
+/**
+ * Checks that the node received each responding member's records and state before it voted. Also checks what the node has
+ * concluded about earlier incarnations (process lifetimes).
+ */
 function mustHaveAsked(
   { peers }: Setting,
   { deeds, heard, catchUp, incarnations }: Played,

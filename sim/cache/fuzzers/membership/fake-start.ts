@@ -23,8 +23,8 @@ export interface Peer {
   readonly node: string;
   readonly role: Role;
   /**
-   * The peer's state before it takes its `role`, which happens when the node first polls the members. A peer that is "empty until
-   * it is called" changes only after it has replied to that poll.
+   * The peer's initial state. It switches to the state in `role` when the node under test first polls the members. A peer that is
+   * "empty until it is called" switches only after it has replied to that poll.
    */
   readonly before: "empty" | "empty in another life" | "empty until it is called" | "down" | "over" | null;
   readonly knowsNode: boolean;
@@ -52,7 +52,7 @@ export interface Setting {
 }
 
 export interface Played extends MemberParts {
-  /** The time of the node's first action of each kind, such as "votes" or "declares b". */
+  /** The time of the node's first action of each kind, such as "votes", or "declares b" when it declares member b dead. */
   readonly deeds: Map<string, number>;
   /**
    * The replies that the node received before it voted, from members in their final role. "gift b" means that b sent its records,

@@ -13,7 +13,7 @@ import { idsOf, membersNamed, mustEqual, playInTurn } from "./member-parts.ts";
 import { FakeChange, REPLICATION, RETRIES, STEP_MS } from "./fake-change.ts";
 
 const STORIES = 20;
-/** How many members may be unavailable in each step of a change. */
+/** How many members may be unavailable in each step of a membership change. */
 const SPARE = REPLICATION - majorityOf(REPLICATION);
 /** The node must take a step within this time after the members make it possible. */
 const STEP_TAKES_MS = 2 * RETRIES.retryMsMax + 8 * STEP_MS;
@@ -71,7 +71,8 @@ function mustBeOnTime({ deeds, epochs, nowMs }: FakeChange, story: Story, what: 
       ),
     ],
   ];
-  // A later step may have to wait for an unreachable member to return.
+  // Find the time by which all temporarily unreachable members have caught up, because the steps after the proposal may have to
+  // wait for them.
   const backMs = Math.max(
     ...Object.values(story.habits).map(({ wholeMs, away }) => (away === null ? 0 : wholeMs)),
   );

@@ -1,4 +1,4 @@
-/** Model-test operations that act on all keys. */
+/** Operations that act on all keys, for the fuzzer that compares a cluster with a reference model. */
 import { type Cache, IndeterminateError, UnavailableError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { failKnown, must } from "../../workload/api/api-call.ts";
@@ -130,7 +130,8 @@ async function requireListed(session: Session, draw: Draw): Promise<void> {
   if (!isRepaired) return;
   const gone = world.keys.find((key) => model.presenceOf(key, span) === "absent" && listed.includes(key));
   must(gone === undefined, `"${gone}" had no value, and was on a page of ${cache.self}`);
-  // With clock differences, a value may have expired on the replica that counts it but not on the one that lists it.
+  // Do not compare the count with the listing if clocks differ, because a value may have expired on the replica that counts it
+  // but not on the one that lists it.
   if (world.isRelative || skewMsOf(world) > 0 || session.setBackMs > 0) return;
   // Values may expire during the listing, so bound its size by the counts before and after it.
   const [{ size }, countAfter] = [new Set(listed), await count()];

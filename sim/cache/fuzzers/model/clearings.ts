@@ -1,4 +1,4 @@
-/** Model-test events that clear the namespace. */
+/** Steps that clear the namespace, for the fuzzer that compares a cluster with a reference model. */
 import { ms } from "@phyxius/clock";
 import { createPlacement } from "../../../../src/index.ts";
 import { generationKeyOf } from "../../../../src/base/key-names.ts";
@@ -18,7 +18,8 @@ export async function clear(session: Session, draw: Draw): Promise<string | null
   const { world, cluster, clock, model } = session;
   if (world.namespace === undefined) return null;
   const cache = drawNode(session, draw);
-  // Include non-members, because only the replicas of the namespace's own record learn of the clear immediately.
+  // Spare nodes outside the cluster are candidates too. They are slower to learn of the clear, since only the replicas of the
+  // namespace's generation key see it immediately.
   const other = cluster.cacheOf(
     draw.pick("other", [drawNode(session, draw.at("other")).self, ...sparesOf(session)]),
   );
@@ -36,7 +37,10 @@ const LOOK = { deadlineMs: 40 };
 /** The message types that still get through, so that the primary responds to clients but replicates nothing. */
 const ANSWERS: ReadonlySet<string> = new Set(["policy-reply", "ping", "pong"]);
 
-/** A primary crashes and loses a clear that one node has already seen. That node must then see the same values as the others. */
+/**
+ * A primary clears the namespace, and crashes before replicating that. One node has already seen the namespace as cleared, and
+ * must afterwards see the same values as the other nodes.
+ */
 export async function loseClearing(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock, trail } = session;
   const { namespace, replication } = world;

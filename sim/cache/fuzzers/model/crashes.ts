@@ -1,4 +1,4 @@
-/** Model-test events in which nodes crash and restart. */
+/** Steps in which nodes crash and restart, for the fuzzer that compares a cluster with a reference model. */
 import { ms } from "@phyxius/clock";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -17,7 +17,8 @@ export async function restart(session: Session, draw: Draw): Promise<string | nu
   const { world, cluster, clock } = session;
   const isKept = world.syncMs !== null && draw.uniform("kept") < 0.6;
   if (!mayRestart(session) || (!isKept && world.replication < 2)) return null;
-  // Sometimes keep the partition: a node that has lost data must then wait for the unreachable member.
+  // Sometimes leave an existing network partition in place, so that a node that restarts without its data has to wait for the
+  // unreachable member.
   if (hasPrimary(session) || draw.uniform("silent") < 0.5) await recover(session);
   else await eventually(session, () => unready(session));
   const node = draw.pick("node", cluster.members().slice(isKept ? 0 : 1));
@@ -79,7 +80,7 @@ export async function crampedRestart(session: Session, draw: Draw): Promise<stri
 export async function fullRestart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, clock } = session;
   if (hasPrimary(session) || !mayRestart(session) || world.capacity === "tight") return null;
-  // A `multi-paxos` election has to write to disk.
+  // Skip `multi-paxos`, because its leader election has to write to disk, and so cannot succeed on full disks.
   if (world.policy === "multi-paxos") return null;
   // Under `paxos`, a read has to write if a replica holds a record that it did not vote for. This event avoids that by rewriting
   // all keys, but it cannot rewrite the records of cleared namespaces and deleted tags.
@@ -107,7 +108,8 @@ export async function forget(session: Session, draw: Draw): Promise<string | nul
   if (!isThree || world.syncMs !== null || hasPrimary(session) || !mayRestart(session)) return null;
   await recover(session);
   await Promise.all(others.map((node) => cluster.restart(node, "lost")));
-  // The first node may crash only if the membership never changes, since otherwise only it knows the current members.
+  // Also crash the first node only if the cluster has no spare nodes. Otherwise the membership may have changed, and that node is
+  // now the only one that knows it.
   const isLast = world.nodes.length === 3 && draw.uniform("last") < 0.5;
   if (isLast) {
     await clock.sleep(ms(draw.pick("after", [0, 30, 500])));

@@ -1,4 +1,7 @@
-/** A model-test event that fills the cluster. Full nodes must reject new keys, and nothing else, until space is freed. */
+/**
+ * A step that fills the cluster, for the fuzzer that compares a cluster with a reference model. Full nodes must reject new keys,
+ * and nothing else, until space is freed.
+ */
 import { ms } from "@phyxius/clock";
 import { IndeterminateError, type KeyedOperations, StoreFullError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";

@@ -1,6 +1,7 @@
 /**
- * A model-test event that injects brief faults while clients make calls with short deadlines. Calls may fail, but each must meet
- * its deadline, and a failed write may take effect only if its error is indeterminate.
+ * A step of the fuzzer that compares a cluster with a reference model. It injects brief faults while clients make calls with
+ * short deadlines. Calls may fail, but each must meet its deadline, and a failed write may take effect only if its error is
+ * indeterminate.
  */
 import { hasConsensus } from "./consensus.ts";
 import { ms } from "@phyxius/clock";

@@ -19,7 +19,10 @@ export class NearClient {
   readonly written: Written[] = [];
   /** The highest version counter that the reader has seen, by key. */
   readonly seen = new Map<string, number>();
-  /** The keys that the reader has offered as near copies, and not dropped since. */
+  /**
+   * The keys whose read results were passed to the reading node's store of near copies (local copies of remote values), and not
+   * dropped since.
+   */
   readonly offered = new Set<string>();
   private readonly world: NearWorld;
   private readonly pick: RandomInt;

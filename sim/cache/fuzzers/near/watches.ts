@@ -28,7 +28,7 @@ interface Peer {
   readonly channels: Set<number>;
   sequence: number;
   askedMs: number;
-  /** Whether the peer was silent for so long that the replica may have dropped it. */
+  /** Whether the peer has sent no request for so long that the replica may have stopped tracking its near copies. */
   wasSilent: boolean;
   /** The peer's near copies that the replica has confirmed, from least to most recently confirmed. */
   readonly copies: Map<string, CacheRecord>;
@@ -134,7 +134,10 @@ function noteChannel(world: NearWorld, peer: Peer, { channel }: WatchReply | Ren
   Object.assign(peer, { channel, askedMs: world.nowMs(), wasSilent: false });
 }
 
-/** Checks the invalidations sent to each peer. A silent peer may get none, but must then be given a new channel. */
+/**
+ * Checks the invalidations sent to each peer. A peer that has stopped polling may miss some, but must then be given a new channel
+ * number, which tells it of the gap.
+ */
 function requireReported({ world, peers }: Story, dueOf: (peer: Peer) => readonly string[]): void {
   const letters = world.letters.splice(0);
   for (const peer of peers) {

@@ -72,7 +72,10 @@ function handOn({ replica: { node, kit }, words }: Turn): void {
   must(reported >= promised, `an owner had promised the counter ${promised}, and would hand on ${reported}`);
 }
 
-/** An uncontested proposer retries above the counter that rejected it. It must get every vote, and the acceptor must report them. */
+/**
+ * Plays a proposer without rivals, which retries a rejected ballot with a higher counter. The acceptor must then vote for each of
+ * its proposals, and report those votes.
+ */
 function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
   const { store } = replica.kit;
   replica.mayVote = true;

@@ -1,4 +1,7 @@
-/** A record must list the changes that led to it correctly. See "A change is made once" in `docs/decisions/0023-paxos.md`. */
+/**
+ * Checks that a Paxos record correctly lists the changes that led to it, which keeps a retried change from being applied twice.
+ * See "A change is made once" in `docs/decisions/0023-paxos.md`.
+ */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { compareVersions, formatVersion, type Version } from "../../../../src/base/version.ts";
 import {
@@ -32,7 +35,7 @@ interface Effort {
 class History {
   private record: Changed | null = null;
   private counter = 0;
-  /** The ballot of the last change. For `written`, touches (TTL extensions) do not count. */
+  /** The ballot of the last change. `written` is the same, but ignores touches (TTL extensions). */
   private changed: Version | null = null;
   private written: Version | null = null;
   private readonly efforts = new Map<string, Effort>();
@@ -50,7 +53,7 @@ class History {
       this.efforts.set(node, { attempts, made: null, overtakers: goesOn ? before.overtakers : new Set() });
       return;
     }
-    // An earlier attempt may succeed after a later one has been sent.
+    // Sometimes add a later attempt that fails, to model an earlier attempt that succeeds after its retry has been sent.
     if (pick(4) === 0) attempts.push({ version: this.ballotOf(pick, node) });
     for (const [other, { overtakers }] of this.efforts) if (other !== node) overtakers.add(node);
     this.efforts.set(node, { attempts, made: version, overtakers: new Set() });

@@ -15,7 +15,7 @@ import { epochIn, FOLLOWS, FakePrimary, recordOf } from "./fake-primary.ts";
 
 const STORIES = 20;
 const REPLICATION = 3;
-/** An epoch above any in which the node starts. */
+/** An epoch higher than any that the node under test can start in. */
 const LATER_EPOCH = 20;
 
 const versionAt = (node: FakePrimary): Version | null => node.store.get(KEY)?.version ?? null;

@@ -42,7 +42,10 @@ export class FakeReplicas {
   private readonly stage: FakePeerStage;
   private readonly options: ReplicasOptions;
   private confirmations: Confirmation[] = [];
-  /** The purges that the node has announced to replicas but not yet carried out, as "replica counter key". */
+  /**
+   * The purges that the node has announced to replicas but not yet carried out. Each entry joins the replica's name, the version
+   * counter and the key with spaces.
+   */
   private readonly reported = new Set<string>();
 
   constructor(stage: FakePeerStage, options: ReplicasOptions) {

@@ -87,7 +87,10 @@ export function checkPullCompleteness(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Checks that copying a peer's records counts as in-flight work from the first page request. */
+/**
+ * Checks that `pulls.oldestMs()`, the start of the oldest running copy of a peer's records, is never later than that copy's first
+ * page request.
+ */
 function watchBeginnings({ nowMs, onSend }: FakePeerStage, pulls: Pulls): void {
   let first = { request: 0, sentMs: 0 };
   onSend((_to, page) => {

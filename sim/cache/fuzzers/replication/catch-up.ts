@@ -30,7 +30,7 @@ function drawConfiguration(pick: RandomInt, epoch: number, replication: number):
 }
 
 function createScene(pick: RandomInt, clock: Clock, replication: number, configuration: Configuration) {
-  // A policy's write quorum need not be a majority.
+  // Sometimes choose a random quorum size, because a policy's write quorum need not be a majority.
   const needed = replication > 1 && pick(3) === 0 ? 1 + pick(replication - 1) : undefined;
   const first = { incarnation: 2, mustCatchUp: true, replication, configuration };
   const state = createAtom(createInitialState(SELF, PEERS, first), clock);

@@ -1,4 +1,7 @@
-/** `quorum` orders writes by skewed wall clocks. It must reject exactly the documented timestamps, and lose no acknowledged write. */
+/**
+ * Tests the `quorum` policy, which orders writes by wall-clock timestamps, when clocks disagree. It must reject a timestamp only
+ * as documented, and must lose no acknowledged write.
+ */
 import { type Cache, createCache, createInMemoryNetwork } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { type Shift, shifted } from "../harness/skew.ts";
@@ -89,7 +92,7 @@ async function setAllBack(scene: Scene): Promise<void> {
   const { pick, caches, shift } = scene;
   await scene.pass(1);
   const first = oneOf(pick, caches).set(KEY, "before", FOREVER_MS);
-  // The other replicas receive this write only after the clock step.
+  // Set all clocks back while the write is in flight, so that the other replicas receive it with a timestamp from their future.
   shift.wallMs -= FAR_MS;
   await first;
   for (const cache of shuffled(pick, caches))

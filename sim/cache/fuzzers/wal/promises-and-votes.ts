@@ -1,6 +1,7 @@
 /**
- * A node with a write-ahead log may send a Paxos promise only once it would survive a restart, at a cost of about one sync per
- * second. It must log each vote once and within a second, never mistake a copy for a vote, and keep all votes through a rewrite.
+ * Tests a node with a write-ahead log. It may send a Paxos promise only once the promise would survive a restart, and may use
+ * about one sync per second for that. It must log each vote once and within a second, never mistake a record copied from a peer
+ * for its own vote, and keep all votes when the log is compacted.
  */
 import { createControlledClock } from "@phyxius/clock";
 import { createLogFormat } from "../../../../src/storage/wal/log-format.ts";

@@ -112,7 +112,10 @@ async function recover({ trail, clock, disk, node }: Story): Promise<void> {
   must(disk.jobs.length === 0 && clock.getPendingTimerCount() === 0, "it did not come to rest");
 }
 
-/** Checks that the log is rewritten once it exceeds both its slack and twice its initial size, and that this keeps all votes. */
+/**
+ * Checks that the log is compacted once it exceeds both `slackBytes` and twice its initial size, and that compaction keeps all
+ * votes.
+ */
 async function grow({ trail, disk, node, log, slackBytes }: Story): Promise<void> {
   trail.push("two rewrites");
   const key = KEYS.find(node.mayHold) as string;

@@ -13,8 +13,8 @@ const CHANGE = "change";
 const LOAD = "load";
 
 /**
- * Returns options that wait for another node's load slightly longer than the client's deadline. If the "load finished" message is
- * lost, the node waits for the whole time, which must therefore end before the run does.
+ * Returns load options that wait for another node's load slightly longer than the client's deadline. The wait is kept that short
+ * because it runs to its end if the "load finished" message is lost, and it must end before the run does.
  */
 export function waitingFor(left: ApiCall["left"]): Waiting {
   return { waitForOthersMs: left().deadlineMs + ANSWER_MS };
@@ -119,7 +119,8 @@ export async function ask({ cache, id, number, isCalm, left }: ApiCall): Promise
   must(isReported, `a program failed with "${id}", and who had asked heard of ${String(failure)}`);
   const { error: refusal } = await endOf(cache.ask(peer, TALK, id, left()));
   must(refusal instanceof UnavailableError, `a program gave an answer that is too long, and it came`);
-  // `left` throws if the deadline has passed. The peer must report the oversized response, rather than let the call time out.
+  // `left()` throws if the deadline has passed. That would mean the call above timed out, when the peer should have reported that
+  // its response was too large.
   left();
 }
 

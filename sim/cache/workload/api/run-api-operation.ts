@@ -73,7 +73,7 @@ async function load(apiCall: ApiCall): Promise<void> {
   }
 }
 
-/** The operations that work even under a policy that loses acknowledged writes. */
+/** The API test operations that work even under a replication policy that can lose acknowledged writes. */
 const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ApiName>(["ask", "load", "crowd"]);
 
 export type ApiRunFacts = Pick<
@@ -125,8 +125,8 @@ export async function runApiOperation(
     // In a fault-free run, an unexpected `LoadError` is a bug.
     if (!isFailure(error) || (facts.isUndisturbed && error instanceof LoadError)) throw error;
     const isRefused = error.code === REFUSED;
-    // Ignore a failure late in the deadline, which may only mean that the run is slow. A scenario's `expect` can check for
-    // slowness.
+    // Do not treat a failure in the second half of the deadline as a bug, since it may only mean that the run is slow. A
+    // scenario's `expect` field can check for slowness.
     const hasTimeLeft = 2 * (untilMs - clock.now().monoMs) > deadlineMs;
     const isNeedless = facts.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && hasTimeLeft;
     must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
@@ -150,7 +150,7 @@ function requirePlannedCluster({ cache, fixedCluster }: ApiCall): void {
   );
 }
 
-/** The policies whose guarantees and fault tolerance the model knows. */
+/** The policies that the fuzzer with a reference model can test, because it knows their guarantees and fault tolerance. */
 const MODELLED_POLICIES = ["abd", "quorum", "async-primary", "paxos", "multi-paxos"];
 
 function suitsModel({ policy, isUndisturbed }: ApiRunFacts, deadlineMs: number): boolean {

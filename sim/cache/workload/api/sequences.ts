@@ -13,7 +13,7 @@ import { STEPS } from "./sequence-steps.ts";
 const LENGTH = 8;
 /** The fraction of the deadline that is reserved for the last step. On a slow network, the sequence has fewer steps. */
 const LAST = 1 / 4;
-/** The value of the same key outside any namespace. */
+/** The value stored under the same key outside any namespace. Operations within the namespace must not affect it. */
 const OUTSIDE = -1;
 const NAMES = Object.keys(STEPS);
 

@@ -5,7 +5,10 @@ import type { Page } from "../text/page.ts";
 import { visible } from "../text/visible.ts";
 import { indented, wrap } from "../text/wrap.ts";
 
-/** Counts, for each step, the runs in which each fault effect hit it. */
+/**
+ * For each kind of step of the tested programs, such as a database call, counts the runs in which each effect of an `aimed` fault
+ * hit such a step.
+ */
 function triedIn(rows: readonly CampaignRow[]): Map<string, Map<string, number>> {
   const steps = new Map<string, Map<string, number>>();
   for (const [feature, runs] of rows.flatMap(({ tally }) => tally.behaviour.features)) {

@@ -126,7 +126,8 @@ function pageExplanation(
     violation: violation < 0 ? null : violation,
     faults: necessary.faults,
     operations: ids.map((id) => placeOf.get(id)).filter((place) => place !== undefined),
-    // List the operations that are not in the history as text. A trial sends its plan's operations under other ids.
+    // Necessary operations that are missing from the history are listed as plain text. This happens in a trial run, which sends
+    // the plan's operations under different ids.
     otherNecessary: [
       ...necessary.others,
       ...ids.filter((id) => !placeOf.has(id)).map((id) => `operation ${id}`),

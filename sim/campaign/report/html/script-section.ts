@@ -1,4 +1,7 @@
-/** The parts of a run's page that exist only for scripted tests: the script's timeline, and the lanes of origin queries. */
+/**
+ * The parts of a run's HTML report that only scripted tests have: the script's timeline, and a chart of the queries to the origin
+ * (the backing data source).
+ */
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import type { PageOperation, PagePayload } from "../page/payload.ts";
 import { shortText, timelineCells, type TimelineRow } from "../run/script-timeline.ts";

@@ -8,7 +8,7 @@ export function documentText(document: CampaignDocument): string {
   return `${JSON.stringify(document, (_name, value: unknown) => (value === Infinity ? NEVER : value), 1)}\n`;
 }
 
-/** Restores the values that `documentText` had to replace. */
+/** A reviver for `JSON.parse` that turns the string "never" in time fields back into Infinity, undoing `documentText`. */
 export function reviveNever(name: string, value: unknown): unknown {
   return value === NEVER && name.endsWith("Us") ? Infinity : value;
 }

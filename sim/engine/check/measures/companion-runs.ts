@@ -33,7 +33,8 @@ export async function withCompanionRuns(
   const probed = needs("probed-writes") ? probedPlan(withoutApplication(outcome), system) : null;
   const isCompared =
     needs("control") || (needs("control-with-origin") && outcome.record.origin !== undefined);
-  // The control run (the same seed without faults) can only shorten the recovery time, so skip it if that time is already 0.
+  // Recovery time is measured against a control run with the same seed and no faults. That comparison can only shorten the time,
+  // so skip the control run if it is already 0.
   const control = isCompared && (timeToRecoverUs(outcome) ?? 0) > 0 ? controlPlan(outcome, source) : null;
   return {
     ...outcome,
@@ -49,7 +50,10 @@ function controlPlan({ plan, rateChanges = [] }: Outcome, source: PlanSource | u
   return { ...steady, faults: [], monitors: "basic" };
 }
 
-/** Replaces the application in an outcome's plan with the calls that it made, so that its writes can be probed for loss. */
+/**
+ * Replaces the plan's simulated application with an explicit list of the calls that it made in this run, so that a further run
+ * can test whether those writes get lost.
+ */
 function withoutApplication(outcome: Outcome): Outcome {
   const { application, ...plan } = outcome.plan;
   if (application === undefined) return outcome;
@@ -61,7 +65,10 @@ function withoutApplication(outcome: Outcome): Outcome {
   return { ...outcome, plan: { ...plan, operations, traffic: undefined } };
 }
 
-/** A few operations come first, because a policy may start its background work only when it has data. */
+/**
+ * The run that measures an idle cluster first performs this many operations, because a policy may start its background work only
+ * when it has data. It then stays idle for `lastsMs`.
+ */
 const IDLE = { operations: 100, lastsMs: 30_000 };
 
 function idlePlan(given: Plan, { workload }: RunOptions["system"]): Plan {

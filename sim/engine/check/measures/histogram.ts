@@ -1,4 +1,7 @@
-/** A study keeps the figures of all its runs, and resamples them. Histograms bound the memory and time that this takes. */
+/**
+ * Compresses a run's measurements into histograms. A study keeps and resamples the measurements of all its runs, which would
+ * otherwise take unbounded memory and time.
+ */
 import type { Figure } from "./measure.ts";
 
 const EXACT_COUNT_MAX = 10_000;

@@ -1,12 +1,15 @@
 import { type Operation, isPlanned, REFUSED } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 
-/** The operations of the clients in the window. With an origin, those are the requests to the application. */
+/**
+ * Returns the client operations in the measurement window. If the run simulates an application with a backing data source
+ * (`origin`), these are the requests to that application.
+ */
 export function workloadOperations({ origin, history, plan }: RunRecord): readonly Operation[] {
   return inWindow(origin?.requests ?? history, plan);
 }
 
-/** The calls of the system under test in the window. */
+/** Returns the calls to the system under test that were due in the measurement window (see `inWindow`). */
 export function systemOperations({ history, plan }: RunRecord): readonly Operation[] {
   return inWindow(history, plan);
 }
@@ -18,7 +21,10 @@ export function inWindow<Each extends Operation>(history: readonly Each[], plan:
   return history.filter((each) => dueUsOf(each) >= fromUs && dueUsOf(each) < settleUs && isPlanned(each));
 }
 
-/** Removes the custom calls from a run's history, since only the system's own model can check them. */
+/**
+ * Removes the operations of kind `call` from a run's history. They are specific to a user's system, so only that system's own
+ * model can check them.
+ */
 export function withoutCalls(record: RunRecord): RunRecord {
   const isRegister = ({ kind }: Operation): boolean => kind !== "call";
   return record.history.every(isRegister)

@@ -41,7 +41,10 @@ export function isForward(cluster: Cluster): boolean {
   return cluster.earliestEndUs < cluster.latestCallUs;
 }
 
-/** The operations that define a cluster's zone: its write, the first to end, the last to be called, and any chain links. */
+/**
+ * Returns the operations that determine the time interval (zone) of a value: its write, the operation that ends first, the one
+ * that is called last, and those in `cluster.links`.
+ */
 export function witnesses(cluster: Cluster): readonly RegisterOperation[] {
   return [cluster.write, cluster.earliestEnd, cluster.latestCall, ...(cluster.links ?? [])];
 }
@@ -121,7 +124,10 @@ export function gatherClusters(operations: readonly RegisterOperation[]): Regist
   return "condition" in chained ? chained : { clusters: chained.clusters, misses };
 }
 
-/** Checks condition 3, then condition 4, and returns the earliest conflict. */
+/**
+ * Checks that no two forward zones overlap, and then that no backward zone lies inside a forward zone (conditions 3 and 4 at
+ * `Register`). Returns the earliest conflict.
+ */
 export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict | null {
   const forward = clusters.filter(isForward).sort((a, b) => a.earliestEndUs - b.earliestEndUs);
   for (let index = 1; index < forward.length; index++) {
@@ -142,7 +148,10 @@ export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict
   return first === null ? null : conflict("value-came-back", first.around, first.inside);
 }
 
-/** Checks all four conditions for a register that starts empty. Ignores misses. */
+/**
+ * Checks the four linearizability conditions listed at `Register`, for a register that starts empty. Ignores reads that found no
+ * value.
+ */
 export function checkRegister(operations: readonly RegisterOperation[]): RegisterConflict | null {
   const register = gatherClusters(operations);
   return "condition" in register ? register : findZoneConflict(register.clusters);

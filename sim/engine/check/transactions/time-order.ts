@@ -43,7 +43,10 @@ export function linkTimes(
   }
   beginUntil(Number.POSITIVE_INFINITY);
 
-  /** Links the current junction to all transactions that began by `end` and are not linked yet. */
+  /**
+   * Adds an edge from the current junction (a helper node for the latest transaction end) to each committed transaction that
+   * began by `end` and has no such edge yet.
+   */
   function beginUntil(end: number): void {
     for (; next < beginning.length; next++) {
       const transaction = beginning[next] as number;

@@ -50,7 +50,7 @@ export const totalQueue: Workload = {
       } else if (result === "ok" && answerOf(operation) !== null)
         entryOf(operation.output).takers.push(operation);
     }
-    // Without a drain, tests dequeue until they find nothing.
+    // A test without a `drain` operation dequeues until the queue is empty, so a final empty dequeue counts as the drain.
     const last = operations.findLast(({ f, result }) => f === "dequeue" && result === "ok");
     if (last?.output === null) drain ??= last;
 

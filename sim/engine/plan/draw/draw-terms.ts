@@ -1,4 +1,7 @@
-/** Completes the `term` faults of a plan: names them, draws their operations, and appends the terms that read everything back. */
+/**
+ * Completes a plan's `term` faults, each of which scripts one leader's term. Names them, generates their client operations, and
+ * appends final terms that read all keys back.
+ */
 import type { Plan, PlanOperation } from "../../contract/plan.ts";
 import type { Workload } from "../../contract/workload.ts";
 import type { Draw } from "../../kernel/draw.ts";
@@ -7,9 +10,15 @@ import { drawOrder, isTerm, LINGER_MS, type TermFault, type TermSpec } from "../
 import type { Scenario } from "../scenario/scenario.ts";
 import { type TermCall, drawPatterns, type KeyRotation, type TermSession } from "./term-patterns.ts";
 
-/** The number of final terms that read all keys back. A write that only some replicas have lost is noticed when one of them leads. */
+/**
+ * The number of leader terms at the end of a plan that read all keys back. A write that only some replicas have lost is noticed
+ * only when one of those replicas is the leader.
+ */
 const READ_BACK_TERMS = 2;
-/** Overwriting a key hides a lost write, but reveals a repeated or reordered one. This share of the seeds uses only one key. */
+/**
+ * The fraction of seeds whose plans use only one key. Overwriting that key hides a lost write, but reveals a repeated or
+ * reordered one.
+ */
 const ONE_KEY_SHARE = 0.1;
 /**
  * The possible delays before a client sends requests during an election. Some protocols elect a leader only while a client is

@@ -54,8 +54,8 @@ export function checkMembersStay(cluster: Plan["cluster"], changes: Scenario["ch
 }
 
 /**
- * Checks changes under discovery, where a removed machine is destroyed with its disk, and new machines know only the initial
- * members.
+ * Checks that membership changes leave enough machines when `cluster.discovery` is on. In that mode, a removed machine is
+ * destroyed with its disk, and new machines know only the initial members.
  */
 function checkLostMachines(cluster: Plan["cluster"], changes: Scenario["changes"]): ContentProblem[] {
   if (cluster.discovery !== true) return [];
@@ -137,8 +137,8 @@ function checkMoves(cluster: Plan["cluster"], changes: readonly Moves[]): Conten
 }
 
 /**
- * The fewest members allowed between two changes. With discovery a majority suffices, as a departed member's place is kept until
- * it is filled.
+ * The fewest members allowed between two membership changes. With `discovery` on, a majority of the replicas suffices, because a
+ * departed member keeps its place in the cluster until a new machine replaces it.
  */
 function leastMembers({ discovery = false, replication }: Plan["cluster"]): number {
   return discovery ? replication - minorityOf(replication) : replication;

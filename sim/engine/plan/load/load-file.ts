@@ -10,7 +10,7 @@ import type { Plan } from "../../contract/plan.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { didYouMean } from "../../text/suggest.ts";
 
-/** Reads files as text. All other parts of loading are pure functions of the text. */
+/** Reads and loads a scenario file. Only this module reads files: the rest of loading consists of pure functions of the text. */
 
 export function readScenario(file: string, known: Omit<KnownNames, "systems">): Loaded<Scenario> {
   const text = readTextFile(file, scenarioFile);

@@ -12,8 +12,8 @@ import {
 } from "./quantity-text.ts";
 
 /**
- * Schemas for quantities in files. A problem is a custom issue whose message begins with "expected". Its
- * params have a `suggestion` if it is clear what the user meant.
+ * Zod schemas for quantities, such as durations, in input files. Invalid input produces a custom Zod issue whose message begins
+ * with "expected". The issue's params have a `suggestion` if it is clear what the user meant.
  */
 
 /** @param jsonSchema describes the quantity to editors */
@@ -101,7 +101,8 @@ export const countRange = countRangeBetween(0, COUNT_MAX);
 /** A pattern for whole numbers from `min`, which must be 0 or 1, to `max`. */
 function countPattern(min: number, max: number): string {
   const digits = String(max);
-  // Numbers with as many digits as `max`: equal up to some digit, then a smaller one, then any.
+  // Match the smaller numbers that have as many digits as `max`: they begin with a prefix of `max`, then have a smaller digit,
+  // and then any digits.
   const smaller = Array.from(digits).flatMap((digit, index) => {
     const least = index === 0 && digits.length > 1 ? 1 : 0;
     const most = Number(digit) - 1;

@@ -61,7 +61,10 @@ export interface Socket {
   readonly waitingBytes: number;
   /** Whether there is data that the program has not read. */
   readonly hasUnread: boolean;
-  /** Injects a fault. With "lost", the next write breaks the connection. With a time, written bytes are held back until then. */
+  /**
+   * Injects a fault. With "lost", the next write breaks the connection. With a time in microseconds, written bytes are held back
+   * until that time.
+   */
   hinder?(untilUs: number | "lost"): void;
   /** Starts reading. Earlier data is kept until then. */
   open(reader: SocketReader): void;

@@ -76,7 +76,8 @@ function shareDuringRun(
   what: string,
 ): Chart {
   const faulty = rows[0]?.curves.faulty ?? [];
-  // A run with an origin lasts longer than planned, to finish its last requests. Only the timeline includes that extra time.
+  // A run that simulates an origin (the backing data source) lasts longer than planned, to finish its last requests. Take its
+  // duration from the timeline, which includes that extra time.
   const { timeline, durationMs: plannedMs } = rows[0] ?? {};
   const durationMs =
     timeline?.origin === undefined ? plannedMs : timeline.intervalMs * timeline.faults.length;

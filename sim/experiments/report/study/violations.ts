@@ -20,7 +20,7 @@ export function brokenRunOf({ ranAs: { policy, under }, broken, failed }: StudyR
   return seed === undefined ? null : { policy, under, seed };
 }
 
-/** The command that replays a run, using only the study's file. */
+/** Returns the command line that replays a run of a study. It needs no file other than the study's. */
 export function replayOf(studyFile: string, { policy, under, seed }: BrokenRun): string {
   return replayCommand(studyFile, { policy }, seed, underFlag(under));
 }
