@@ -21,8 +21,8 @@ import { registry } from "./known.ts";
 import { UsageError } from "./usage-error.ts";
 
 /**
- * Lists the subjects (`file#variant`) of a system file: the named variants, or all of them if none is named.
- *
+ * Lists the variants of a system file that are to be tested, as `file#variant`: the named variants, or all of them if none is
+ * named.
  * @throws UsageError for an unusable file or an unknown variant
  */
 export async function systemSubjects(
@@ -75,7 +75,10 @@ interface OneSystem {
   readonly policy?: string | undefined;
 }
 
-/** For commands that operate on a single run: resolves `--system` and `--variant` to one subject, and stores it in `policy`. */
+/**
+ * For commands that operate on a single run: resolves `--system` and `--variant` to one `file#variant` name, and stores it in the
+ * `policy` flag.
+ */
 export async function withSystem<Flags extends OneSystem>(flags: Flags, cwd: string): Promise<Flags> {
   const { system, variant, policy } = flags;
   const named = namedVariants({
@@ -132,7 +135,7 @@ function printNotes({ systems }: Registry): void {
   }
 }
 
-/** Checks that the tested system can use the releases, before anything is run. */
+/** Checks, before anything is run, that the tested system can run with the software releases that the scenarios name. */
 function requireReleases(
   { systems, releases: loaded }: Registry,
   subject: string,

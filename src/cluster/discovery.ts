@@ -46,7 +46,7 @@ export interface SeekingOptions {
 export interface Discovery {
   readonly configuration: Configuration;
   readonly founders: readonly NodeIncarnation[];
-  /** Whether this node is the one that founds the cluster, and notifies the other founders. */
+  /** Whether this node is the founding member that creates the cluster and notifies the other founding members. */
   readonly isFirst: boolean;
   /** The cluster's id. Null if an earlier release founded the cluster, and it has not been given an id yet. */
   readonly clusterId: string | null;
@@ -84,7 +84,7 @@ export function whyNotAlone({ address, outcome, isWithdrawn }: CallStatus, mesh:
     case "node":
       return mesh.isLinked(outcome.node) ? null : `${address} is being called`;
     case "silent":
-      // An address that was removed from DNS is taken to have no node.
+      // If an unresponsive address has been removed from DNS, assume that no node runs there.
       return isWithdrawn ? null : outcome.why;
     case "turned-away":
       return outcome.why;
@@ -117,7 +117,8 @@ function foundingViewOf(options: SeekingOptions): FoundingView {
   );
   const open = calls.flatMap((called) => {
     const { address, outcome, given } = called;
-    // A node that is down may return with a write-ahead log that ties it to an existing cluster.
+    // A refused connection does not rule out an existing cluster: the node at that address may be down, and may return with a
+    // write-ahead log from that cluster.
     const mayReturn = hasJournal && outcome.status === "refused" && given !== null && !givenMet.has(given);
     return mayReturn ? `nobody listens at ${address} yet` : (whyNotAlone(called, mesh) ?? []);
   });
@@ -149,7 +150,10 @@ function foundingViewOf(options: SeekingOptions): FoundingView {
   };
 }
 
-/** Creates the search for a node that has no write-ahead log to continue. Poll the returned function until it returns a cluster. */
+/**
+ * Creates the function with which a node that has no usable write-ahead log looks for a cluster to join or found. Poll it until
+ * it returns a cluster.
+ */
 export function createSeeking(options: SeekingOptions): () => Discovery | null {
   const { clock, self, zone, terms, expected, neighbours, onProblem } = options;
   const { mesh } = neighbours;

@@ -14,8 +14,8 @@ import type { Problem } from "./problems.ts";
 export function canCoexist(current: Configuration, other: Configuration): boolean {
   if (other.epoch < current.epoch) return true;
   if (other.epoch === current.epoch) return haveSameMembers(other.members, current.members);
-  // If `current` is in the middle of a change, that change may have completed unnoticed, and later ones do not need these nodes.
-  // So any later configuration is possible.
+  // If `current` is in the middle of a membership change, the change may have completed without these nodes noticing, and later
+  // changes do not need their votes. Any later configuration is then possible.
   return current.previous !== null || beginsAfter(current, other);
 }
 
@@ -54,8 +54,8 @@ export function createPeerScreen(
       return "foreign";
     }
     if (wasForeign) return "foreign";
-    // Trust an unknown peer only if a majority is in this node's configuration. Otherwise this node may be the one that has
-    // missed changes.
+    // Trust an unknown peer only if a majority of the members is connected and uses this node's configuration. Otherwise this
+    // node may be the one that has missed membership changes.
     const hasMajority = votersIn(configuration, linked).length >= majorityOf(configuration.members.length);
     return !isOutvoted && (isKnown || hasMajority) ? "trusted" : "undecided";
   };

@@ -29,7 +29,7 @@ import {
 
 /** The polling interval while a node waits to become ready or to finish leaving. */
 export const POLL_MS = ms(10);
-/** A notice lists at most this many ended incarnations of non-members, most recent first. */
+/** A node's status notice lists at most this many stopped incarnations of non-members, most recent first. */
 const ENDED_MAX = 16;
 
 export interface MaintenanceOptions extends MemberChangesOptions {
@@ -65,8 +65,8 @@ export class Maintenance {
   /** Whether transactions are atomic across keys while there are no more members than replicas. */
   private readonly hasTransactions: boolean;
   /**
-   * For each member, the time from which its absence counts: since this node has known it as a member and reached enough other
-   * members.
+   * For each member, the earliest time from which it can count as absent: when this node first knew it as a member and could also
+   * reach enough other members.
    */
   private memberSinceMs = new Map<string, number>();
   private memberCount: number;
@@ -122,7 +122,10 @@ export class Maintenance {
     this.announce(configuration, losses);
   }
 
-  /** Starts to watch this node's links. The returned function says why they make the running node unready, or returns null. */
+  /**
+   * Starts to monitor this node's connections to its peers. The returned function gives the reason why the state of those
+   * connections makes the node not ready, or null.
+   */
   watchLinks(): () => string | null {
     const watch = (this.linkWatch ??= new LinkWatch(this.options));
     this.step();
@@ -143,7 +146,8 @@ export class Maintenance {
     if (problem !== null) throw new StoppedError(`this node has ended its life, since ${problem}`);
     const { epoch, members, previous } = cache.members();
     const linked = neighbours.linked();
-    // A node with a write-ahead log may have started without comparing its options with those of its peers.
+    // Check here that the options match those of the peers, because a node that started from its write-ahead log may not have
+    // compared them yet.
     const mismatches = incompatiblePeers(linked, terms, this.options.usualParameters);
     const [mismatch] = mismatches;
     if (mismatch !== undefined && mismatches.size >= majorityOf(members.length))
@@ -172,7 +176,7 @@ export class Maintenance {
   async leave(): Promise<boolean> {
     const { clock, self, terms, cache } = this.options;
     this.isLeaving = true;
-    // A pending membership change may be about to make this node a member.
+    // Wait for any pending membership change, because it may be about to make this node a member.
     if (!this.isMember()) await this.changes.settled();
     const canBeSpared = (): boolean => this.isMember() && cache.members().members.length > terms.replication;
     await this.changes.insist({ drain: [self.name] }, canBeSpared);
@@ -231,7 +235,8 @@ export class Maintenance {
     const peers = neighbours.mesh.peers();
     const known = new Set([...nodes.keys(), ...incarnations.keys(), ...peers.map(({ name }) => name)]);
     const parts = nodesOf(cache.members());
-    // Peers that are merely silent may still be alive, so their state is not a leak yet.
+    // Exclude peers that are unresponsive but not known to be gone. They may still be alive, so keeping their state is not yet a
+    // leak.
     const silent = new Set(
       peers.filter((peer) => !peer.isGone && !this.isForgettable(peer)).map(({ name }) => name),
     );
@@ -261,7 +266,8 @@ export class Maintenance {
     const absent = names.filter((name) => !this.isSeen(name));
     // With this many members absent, some key may have lost its majority, and could not be handed over.
     if (absent.length > replication - majorityOf(replication)) {
-      // This node may be the isolated one. Restart the timers, so that the last peer to reconnect is not seen as dead.
+      // This node itself may be the one that is cut off. Restart the absence timers, so that the last peer to reconnect is not
+      // taken for dead.
       this.memberSinceMs.clear();
       return;
     }
@@ -324,11 +330,12 @@ export class Maintenance {
   private notifyNode({ members, previous }: Configuration): void {
     const { self, node, neighbours, transport } = this.options;
     const parts = nodesOf({ epoch: 0, members, previous }).filter((name) => name !== self.name);
-    // Accept the peers' reports of ended nodes, because this node cannot detect that for a node that it never reached.
+    // Accept the peers' reports of nodes that have stopped, because this node cannot tell that about a node that it has never
+    // reached.
     for (const { notice } of neighbours.linked().values())
       notice?.ended?.forEach((ended) => neighbours.mesh.noteEnded(ended));
-    // Stop excluding absent nodes if an excluded peer is starting. A starting node takes its configuration from its peers'
-    // notices, and could pass it on to other excluded nodes.
+    // Lift the fence that excludes absent nodes if one of them is starting again. A starting node takes its configuration from
+    // its peers' status notices, and could pass it on to other excluded nodes.
     for (const [name, { notice }] of neighbours.linked())
       if ((notice?.stage ?? "seeking") === "seeking" && node.fence?.epochFor(name) !== null)
         node.fence?.lift();
@@ -378,8 +385,8 @@ export class Maintenance {
   }
 
   /**
-   * Hands off this node's data but stays a member, because the cluster cannot spare one. The place is kept for this node's
-   * return, or for a replacement.
+   * Hands this node's data to its peers but stays a member, because the cluster has too few members to lose one. Its seat is kept
+   * until it returns or is replaced.
    */
   private async handOver(): Promise<boolean> {
     const { clock, self, cache, node } = this.options;

@@ -10,7 +10,7 @@ import type { Endpoint } from "./sockets.ts";
 
 export interface Neighbour {
   readonly life: number;
-  /** The latest notice from this incarnation, or null until it has sent one. */
+  /** The latest status notice from the peer's current incarnation, or null until it has sent one. */
   readonly notice: Notice | null;
 }
 
@@ -23,7 +23,7 @@ export type PeerScreen = (
 ) => Trust;
 
 export interface NeighboursListener extends Pick<MeshListener, "onMessage" | "onGone" | "onProblem"> {
-  /** Called when a link, a notice or the outcome of a call has changed. */
+  /** Called when a connection to a peer, a peer's status notice, or the outcome of a connection attempt has changed. */
   readonly onChange: () => void;
 }
 
@@ -91,7 +91,8 @@ export class Neighbours {
   }
 
   linked(): ReadonlyMap<string, Neighbour> {
-    // Maintenance calls this several times a tick, so it avoids temporary arrays.
+    // Build the map directly, without temporary arrays, because the periodic maintenance calls this method several times per
+    // tick.
     const linked = new Map<string, Neighbour>();
     this.heard.forEach((neighbour, node) => {
       if (this.isLinked(node)) linked.set(node, neighbour);
@@ -194,7 +195,10 @@ export class Neighbours {
     }
   }
 
-  /** Sends this node's notice to the given peers, or to all peers if it has changed. It lists the linked peers' addresses. */
+  /**
+   * Sends this node's status notice, which includes the addresses of its connected peers. It goes to the given peers, or to all
+   * peers if it has changed.
+   */
   private notify(nodes: readonly string[]): void {
     if (this.own === null) return;
     const addresses = this.mesh

@@ -84,7 +84,7 @@ export async function startNode(
     if (noted !== null && withFirstName(noted) !== withFirstName(policy))
       log("warn", `the journal was written under the policy ${noted}, and the node now uses ${policy}`);
     if (policy !== before) await savePolicy();
-    // If the folder was emptied while the node ran, the rewritten log needs its policy again.
+    // If the log's folder was emptied while the node ran, the file that records the policy is gone too, so write it again.
     const restorePolicy = async (): Promise<void> => {
       if ((await readPolicy(computer, journal).catch(() => null)) === null) await savePolicy();
     };
@@ -104,7 +104,10 @@ interface StartContext {
   readonly prepare: (cache: Cache) => Promise<void>;
 }
 
-/** Rejects a standalone start on a cluster member's log: assuming replication 1, it would drop the keys assigned to its peers. */
+/**
+ * Refuses to start a standalone node on the log of a cluster member. The node would assume a replication factor of 1, and drop
+ * the keys assigned to its former peers.
+ */
 async function requireNoPeers(
   computer: Computer,
   folder: string,

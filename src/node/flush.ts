@@ -37,7 +37,7 @@ const TIME_LIMITS = {
   drain: 1 / 8,
   /** The wait for a node to report that it is ready. */
   answer: 1 / 4,
-  /** The longest time that new operations are held back for the flush. */
+  /** The longest time for which a node delays new operations while it waits for the flush. */
   hold: 1 / 2,
   flush: 5,
   /** The limit for the whole flush if a membership change has to finish first. */
@@ -91,8 +91,8 @@ export class Flusher {
           reconfiguration.flush(context, {
             prepare: async () => {
               const isReady = await this.prepare();
-              // After a timeout this pause never resolves. So the flush is not proposed after the caller was told that nothing
-              // happened.
+              // If the task has timed out, this pause never resolves. That keeps the flush from being proposed after the caller
+              // was told that nothing happened.
               await pause(this.kit.clock, context, 0);
               return isReady;
             },

@@ -64,9 +64,9 @@ export interface RecoveredNode extends Recovered {
 }
 
 /**
- * @param recovered null for a node that keeps everything in memory. No closure may capture it, or the recovered
- *   records would never be garbage collected.
- * @param parts the factory of each part. The bug bank replaces one to plant a bug.
+ * @param recovered the state read from disk, or null for a node that keeps everything in memory. No closure may capture it, or
+ * the recovered records would never be garbage collected.
+ * @param parts the factory of each part. Tests of the simulator replace one to plant a known bug.
  */
 export function createNode(
   options: CacheOptions,
@@ -82,7 +82,7 @@ export function createNode(
   const knowledge = openKnowledge(context);
   const watches = createPeerWatches(context, knowledge);
 
-  // Access to peers and to the disk, and the parts that react to changes in the store.
+  // Create the access to peers and to the disk, and the parts that react to changes in the store.
   const messaging = createMessaging(context, knowledge);
   cycles.rpc.bind(messaging.rpc);
   cycles.writeAhead.bind(messaging.writeAhead);
@@ -95,10 +95,12 @@ export function createNode(
   const stop = createStop(context, messaging, operations);
   cycles.stop.bind(stop);
 
-  // The replication policy, such as multi-paxos. The kit is its interface to the parts above.
+  // Create the replication policy, such as multi-paxos. `kit` is the object through which the policy uses the parts created
+  // above.
   const storage = openPolicyStorage(context, recovered);
   const kit = createKit(context, knowledge, messaging, listeners, replication, operations, storage);
-  // The policy may write inside `create`, so the log must see the node's state by then.
+  // Connect the write-ahead log before the policy starts, because the policy's `create` may already write, and the log then needs
+  // the node's state.
   if (recovered !== null) connectLog(recovered, knowledge, operations, storage, kit);
   const policyNode = startPolicy(context, kit);
   cycles.policyNode.bind(policyNode);
@@ -110,7 +112,7 @@ export function createNode(
   const arrival = createJoinProtocol(context, knowledge, messaging, replication);
   cycles.arrival.bind(arrival);
 
-  // All cycles are bound, so the node can start to work.
+  // All circular dependencies between the parts are now resolved, so the node can start its background work.
   const background = startProcesses(context, replication, kit, protocols, arrival);
   registerCleanup(knowledge, listeners, operations, kit, arrival, background);
   exchangeClocks(context, knowledge, messaging);
@@ -221,7 +223,8 @@ function startPolicy({ parts, policy, log }: NodeContext, kit: NodeKit): PolicyN
   try {
     return parts.createPolicyNode(policy, kit);
   } catch (error) {
-    // A half-built node must not respond to its peers, or go on writing.
+    // The policy failed to start. Stop the parts that already run, so that the half-built node neither responds to peers nor
+    // keeps writing.
     kit.rpc.stop();
     log?.close();
     kit.timers.stop();
@@ -303,7 +306,7 @@ function logStartupEvictions(
   for (const record of recordsOf(state).values()) if (store.isStub(record)) evictions.add(record);
 }
 
-/** From now on, the write-ahead log takes the state and the records that it writes from the running node. */
+/** Attaches the write-ahead log to the running node, which from then on supplies the state and the records that the log writes. */
 function connectLog(
   { log, clusterStamp }: RecoveredNode,
   knowledge: Knowledge,

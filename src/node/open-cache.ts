@@ -81,7 +81,10 @@ export async function readJournal(
   return found;
 }
 
-/** Frees values until the replayed records fit into the heap. @param endMs only values that expire by this time may be freed */
+/**
+ * Drops the values of replayed records until the records fit into the heap.
+ * @param endMs only values that expire by this time may be dropped
+ */
 function withinHeap(found: RecordMap, endMs: () => number): RecordMap {
   let records = found;
   while (records.heapBytes > READ_HEAP_SHARE * HEAP_BYTES) {
@@ -137,8 +140,8 @@ export async function openNode(
   const membership = nodeState?.membership ?? { configuration: resolved.configuration, votes: NO_VOTES };
   const replicasOf = createReplicaSets(membership.configuration, resolved.replication);
   const isOurs = (key: string): boolean => !policy.hasFixedOwners || replicasOf(key).includes(transport.self);
-  // The log may still have keys that the node gave up in a membership change, so drop those again. Records past their grace
-  // period stay, because replicas may only drop them together.
+  // The log may still contain keys that moved to other nodes in a membership change, so drop those again. Keep records whose
+  // grace period has passed, because all replicas must drop such a record together.
   const { members } = membership.configuration;
   const ownsAll = members.length <= resolved.replication && members.some(({ id }) => id === transport.self);
   const records = ownsAll ? found.records : await found.records.only(isOurs, clock.giveWay);
@@ -176,7 +179,7 @@ export async function openNode(
     records.isVoted.bind(records),
   );
   const log = options.hooks?.journal?.watch(started, ownIncarnation) ?? started;
-  // Logs of earlier releases store promises in `forgotten`, so take the higher of the two counters.
+  // Earlier releases logged their Paxos promises in the `forgotten` counter, so take the higher of the two counters.
   const promisedUpTo = Math.max(forgotten, promised ?? 0);
   const recovered = { records, forgotten, promised, promisedUpTo, known, membership, policyState, log };
   const policyLog = new PolicyLog(started, policyEntries);
@@ -208,8 +211,8 @@ async function cutTornTail(disk: Disk, { droppedAt }: FoundLog): Promise<boolean
 }
 
 /**
- * Chooses the new incarnation number, and whether the node must catch up. An intact log decides both. If there is no log, the
- * `start` option says whether one was lost.
+ * Chooses the new incarnation number, and whether the node must catch up from its peers. Both follow from the write-ahead log if
+ * it is intact. If there is no log, the `start` option says whether the node is new or has lost its log.
  */
 function nextIncarnation(
   { status, life: nodeState, discarded }: FoundLog,
@@ -229,7 +232,8 @@ function nextIncarnation(
   if (status === "none" && start === "rejoin") return { incarnation, start };
   if (status === "none") return { incarnation: incarnation ?? 1, start: "new" };
   const isWhole = status === "whole" && nodeState?.isWhole === true;
-  // If the log may have lost the last number, use the wall time, which exceeds every incarnation counted from 1.
+  // If the log may have lost the last incarnation number, use the wall-clock time, which exceeds any number that was counted up
+  // from 1.
   const next =
     nodeState === null || discarded !== undefined ? Math.max(last + 1, Math.trunc(wallMs)) : last + 1;
   return { incarnation: incarnation ?? next, start: isWhole ? "new" : "rejoin" };

@@ -57,11 +57,15 @@ export interface FaultBudget {
    */
   readonly lossMax?: number;
   /**
-   * The nodes that the policy needs to make progress; `primary` means the key's first replica and a majority. The simulator keeps
-   * a fault on the other nodes and demands progress. Default: all replicas but `ownersLost`.
+   * The nodes that the policy needs to make progress; `primary` means the key's first replica and a majority. The simulator
+   * leaves a fault active on the other nodes, and checks that operations still succeed. Default: all replicas except as many as
+   * `ownersLost` allows.
    */
   readonly needs?: "one" | "majority" | "primary" | "all";
-  /** How much longer than usual operations may take after the loss of a replica. For information: a scenario bounds it with `expect`. */
+  /**
+   * How much longer than usual operations may take after a replica is lost. This is informational only; to enforce a limit, use a
+   * scenario's `expect`.
+   */
   readonly recoveryMs?: (settings: PolicySettings) => number;
   /** How much longer than usual operations may take during a membership change. Default: 0. */
   readonly changeMs?: (settings: PolicySettings) => number;
@@ -106,8 +110,8 @@ export interface PolicyCard {
   /** The guarantees with the default parameters. */
   readonly promises: readonly PolicyPromise[];
   /**
-   * Additional guarantees that hold in every run in which the given probe does not fire. A node that takes part in an event that
-   * voids such a guarantee must report the probe.
+   * Additional guarantees, keyed by the probe (a named event that nodes report) that ends them. They hold in every run in which
+   * that probe does not fire. A node that takes part in an event that voids such a guarantee must report the probe.
    */
   readonly promisesUntil?: Readonly<Partial<Record<Probe, readonly PolicyPromise[]>>>;
   /** The parameters of the policy, apart from the number of replicas. Default: none. */
@@ -121,7 +125,10 @@ export interface PolicyCard {
   readonly catchUpPeers?: (replication: number, parameters: PolicyParameters) => number;
   /** How many of a key's replicas must agree to a change of members. Default: majorities. See `Handover`. */
   readonly handover?: (replication: number, parameters: PolicyParameters) => Handover;
-  /** The hook points and messages that can occur under this policy. A campaign reports those that it never reaches. Default: all. */
+  /**
+   * The instrumented code points and the message types that can occur under this policy. A simulation campaign reports those that
+   * no run reached. Default: all of them.
+   */
   readonly reach?: readonly Reach[];
   /**
    * The kinds of the policy's own messages. The simulator then rejects other names in scenarios, and reports the kinds that no
@@ -153,20 +160,21 @@ export interface PolicyCard {
   /** True if the replicas of a key are always those of `Placement`. False if any node may store any key. */
   readonly hasFixedOwners: boolean;
   /**
-   * True if nodes send records for storage only on behalf of a running operation, or of work reported to `PolicyKit.underWay`.
-   * Old records may then be removed early when capacity is short.
+   * True if a node sends records to other replicas only during a running operation, or during work that it has registered with
+   * `PolicyKit.underWay`. No delayed write can then outlive that work, so old records may be removed early when capacity is
+   * short.
    */
   readonly endsWithOperations?: boolean | undefined;
   /**
-   * True if nodes never store, after a flush, a record that they read before it. `gather` and hints ensure this; other work must
-   * check `Membership.isFlushed`. If false, `FLUSHALL` deletes each key.
+   * True if a record that a node read before a flush is never stored after it. `gather` and hinted handoff already ensure this;
+   * other work must check `Membership.isFlushed`. If false, `FLUSHALL` deletes the keys one by one.
    */
   readonly supportsFlush?: boolean | undefined;
   /** The memory that the policy uses per key besides its record. It counts towards the store's share of the heap. Default: 0. */
   readonly heapBytesPerKey?: number | undefined;
   /**
-   * At least this many of a key's N fixed replicas store a write when it is acknowledged. Near copies, listings and
-   * the choice of an incarnation depend on it. A policy without versions or fixed replicas has none.
+   * Returns the minimum number of a key's replicas that store a write when it is acknowledged. Near copies, key listings and the
+   * choice of an incarnation number depend on it. Omit it if the policy has no versions or no fixed replicas.
    */
   readonly acknowledgedBy?: ((replication: number, parameters: PolicyParameters) => number) | undefined;
 }
@@ -200,7 +208,7 @@ export interface PolicyUpdate<Result> {
   readonly ttlMs: number;
   /** True if the new value expires when the old one would have, whatever `ttlMs` says. */
   readonly keepsEnd: boolean;
-  /** Returned when the update is complete, or when it is certain that there is nothing to change. */
+  /** The value to return to the caller once the update has completed, or once it is certain that nothing needs to change. */
   readonly result: Result;
 }
 
@@ -229,7 +237,7 @@ export type ChangeValue<Result> = (
   value: string | null,
   counter: number,
   remainingMs: number,
-  /** The version of the value, as `Found` names it. */
+  /** The version of the current value, or null if there is none. It is the same version that a read reports in `Found`. */
   version: Version | null,
   /** When the value expires according to its record. */
   expireAtMs?: number,
@@ -279,8 +287,8 @@ export interface PolicyNode {
   readonly update?: <Result>(operation: Operation, change: ChangeValue<Result>) => Promise<Result>;
   /**
    * Replaces the record `lost` with a tombstone, if it is still the key's last write and its value has expired or was evicted.
-   * Returns whether this call did so. The server announces the expiry or eviction only then, or, without `bury`, after a get
-   * misses.
+   * Returns whether this call wrote the tombstone, and only then does the server announce the expiry or eviction. If the policy
+   * has no `bury`, the server announces it after a get misses.
    */
   readonly bury?: (operation: Operation, lost: CacheRecord) => Promise<boolean>;
   readonly alone?: PolicyAlone;
@@ -297,13 +305,14 @@ export interface PolicyNode {
   /** Returns false for a record that must not be stored. `answer` must reject it too. By default all records are accepted. */
   readonly admits?: (record: CacheRecord) => boolean;
   /**
-   * Returns the highest counter up to which the node has promised not to vote, apart from promises that its records imply; 0 for
-   * none. Nodes that catch up or take over from this one receive it in `Store.promisedUpTo`.
+   * Returns the highest version counter up to which this node has promised to reject votes, or 0 if there is none. Promises that
+   * its stored records already imply need not be included. Nodes that catch up or take over from this one receive the counter in
+   * `Store.promisedUpTo`.
    */
   readonly promised?: () => number;
   /**
-   * Called when the node is about to stop. It must not vote or acknowledge any more, and a leader can hand over. A policy with
-   * this function still receives its own messages afterwards. Without it, `answer` is no longer called.
+   * Called when the node is about to stop. From then on the node must not vote or acknowledge writes, and a leader can hand over.
+   * If the policy has this function, it still receives policy messages afterwards. Otherwise `answer` is no longer called.
    */
   readonly retire?: () => void;
   /** How many groups of replicas this node leads, as far as it knows. The server's `INFO` shows it. */
@@ -320,7 +329,10 @@ export interface PolicyNode {
    * The checks `replicas-converge` and `replication-factor` read it too.
    */
   readonly copyOf?: (key: string) => unknown;
-  /** How long a node may serve reads alone after the others have left its epoch. A flush waits this long. Default: 0. */
+  /**
+   * How long a node may still serve reads on its own after the other nodes have moved to a newer membership epoch. A flush waits
+   * this long. Default: 0.
+   */
   readonly leaseMs?: number;
 }
 

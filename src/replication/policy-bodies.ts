@@ -3,7 +3,10 @@ import type { Version } from "../base/version.ts";
 import type { Json, PolicyReply, PolicyRequest } from "../base/messages.ts";
 import type { Incarnations } from "./membership/incarnations.ts";
 
-/** Builds the reply to a policy request. The first argument is the responding node's kit. */
+/**
+ * Builds the reply to a policy-specific request. The first argument supplies the responding node's incarnation number, and those
+ * that it knows of its peers.
+ */
 export function replyTo(
   { incarnation, incarnations }: { readonly incarnation: number; readonly incarnations: Incarnations },
   { request, incarnation: requester }: PolicyRequest,

@@ -18,7 +18,7 @@ export class CommandWindow {
     return this.size / this.connections;
   }
 
-  /** Whether a connection with this cost in flight has filled more than half of its share of the window. */
+  /** Whether a connection uses more than half of its part of the window. `used` is the total cost of its commands in flight. */
   isBusy(used: number): boolean {
     return 2 * used > this.share;
   }

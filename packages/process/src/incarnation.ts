@@ -66,7 +66,8 @@ export class Incarnation<TMsg, TState, TCtx> {
   schedule(after: number, msg: TMsg): () => void {
     requireDuration("after", after);
     if (this.isOver) return ignore;
-    // `init` starts its periodic messages again, so drop those left from the previous incarnation, or each would arrive twice.
+    // When `init` first schedules a message, drop the scheduled messages of the previous incarnation. `init` restarts its
+    // periodic messages, so each would otherwise arrive twice.
     if (!this.hasScheduled && this.state === undefined) this.process.dropScheduled();
     this.hasScheduled = true;
     if (after === 0) {
@@ -170,7 +171,10 @@ class ScheduledMessage<TMsg> implements Linked<ScheduledMessage<TMsg>>, Waiter {
   }
 }
 
-/** Builds the tools as standalone functions, so that callers can destructure them. */
+/**
+ * Builds the helpers that a process's handlers receive, such as `spawn` and `ask`. They do not use `this`, so callers can
+ * destructure them.
+ */
 function createTools<TMsg, TCtx>(
   incarnation: Incarnation<TMsg, unknown, TCtx>,
   environment: ProcessEnvironment,
@@ -193,7 +197,7 @@ function createTools<TMsg, TCtx>(
       return target.ask((reply) => start(reply, ignore), timeout);
     },
   };
-  // Create a system clock only if the process reads `clock`.
+  // Define `clock` as a getter, so that a system clock is created only if the process uses it.
   if (givenClock === undefined)
     Object.defineProperty(tools, "clock", { get: () => environment.clock, enumerable: true });
   return tools as Tools<TMsg, TCtx>;

@@ -109,7 +109,8 @@ function isStartingOver(cache: Cache): boolean {
 
 function talliesIn(cache: Cache, plan: Plan): Tally[] {
   const own = countsOthers(plan) ? talliesWithoutAnswers(cache) : talliesOf(cache);
-  // Skip the server's counters if there are pipelines or transactions, whose hits do not correspond to single operations.
+  // Do not check the server's counters if the plan has pipelines or transactions, because their hit counts cannot be matched to
+  // single operations.
   const server = sendsSeveralCommands(plan) ? undefined : serverCountsOf(cache);
   return [
     ...own.filter(({ name }) => name !== "hits" || !mayPeekAlone(plan)),

@@ -1,4 +1,7 @@
-/** When nodes may miss each other's pings. This follows from the plan and the network, so a node's own suspicion excuses nothing. */
+/**
+ * Determines when nodes may legitimately miss each other's pings. This is derived only from the plan and the network, so that a
+ * node's wrong suspicion of a peer cannot excuse a failure.
+ */
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -14,14 +17,14 @@ export function healthMsOf({ timing }: Pick<Plan, "timing">): number {
   return timing?.["healthMs"] ?? DEFAULT_TIMING.healthMs;
 }
 
-/** Whether the plan gives a node any reason to suspect a peer at this time of the run. */
+/** Whether the plan could make a node suspect that a peer is down at this time of the run. */
 export function maySuspectAt(plan: Plan, nowMs: number): boolean {
   const { faults, changes, cpu } = plan;
   const mayBeTooSlow =
     firstFaultUs({ ...plan, faults: [] }) === 0 ||
     cpu !== undefined ||
     healthMsOf(plan) < DEFAULT_TIMING.healthMs;
-  // A machine that leaves the cluster is stopped.
+  // A membership change also justifies suspicion, because a machine that leaves the cluster is stopped.
   if (mayBeTooSlow || changes !== undefined) return true;
   const sinceMs = nowMs - LINGERING_ROUNDS * healthMsOf(plan);
   return faults.some(
@@ -43,7 +46,10 @@ function reachesNodes({ kind }: Fault): boolean {
   return kind !== "slow-origin" && kind !== "origin-outage";
 }
 
-/** A clock may stay wrong, and a connection that one side has lost stays open until the other side notices. */
+/**
+ * Whether the fault can still have effects after it ends. A clock may stay wrong, and a connection that one side has lost stays
+ * open until the other side notices.
+ */
 function outlastsItsEnd({ kind }: Fault): boolean {
   return kind === "clock-jump" || kind === "clock-offset" || kind === "clock-drift" || kind === "half-open";
 }

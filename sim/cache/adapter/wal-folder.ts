@@ -16,7 +16,10 @@ const FOLDER = "/data/journal";
 const OPEN_MAX = 4;
 /** How many abandoned disks to open first, as a program does that restarts a node without closing the earlier disks. */
 const EARLIER_DISKS = 2;
-/** The simulator renames the folder's lock link from `owner-1` to `owner-9`, so that a single restart tests a two-digit number. */
+/**
+ * Two names of the link that locks the log folder. The simulator renames `owner-1` to `owner-9`, so that a single restart is
+ * enough to test a two-digit owner number.
+ */
 const OWNERS = { first: `${FOLDER}/owner-1`, ninth: `${FOLDER}/owner-9` };
 
 export interface JournalFolder {

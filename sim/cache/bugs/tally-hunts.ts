@@ -2,7 +2,7 @@ import { countEach } from "../../engine/kernel/collections.ts";
 import type { BugReport } from "./hunt-all.ts";
 import type { Detection } from "./hunt.ts";
 
-/** The median and 90th percentile over the seed ranges. Either is infinite if too few hunts found the bug. */
+/** The median and 90th percentile over the seed ranges. Either is infinite if the bug was found in too few of the ranges. */
 export interface Spread {
   readonly median: number;
   readonly p90: number;
@@ -10,7 +10,7 @@ export interface Spread {
 
 export interface BugTally {
   readonly ranges: number;
-  /** The number of ranges in which the defect was found. */
+  /** The number of seed ranges in which the bug was found. */
   readonly found: number;
   readonly seeds: Spread;
   /** The time spent running and checking until the bug was found, in milliseconds. */
@@ -24,7 +24,7 @@ export interface BugTally {
   readonly unexpected: number;
   /** Violations by the correct system on the same plans. */
   readonly falseAlarms: readonly Detection[];
-  /** The number of runs of the correct system. */
+  /** The number of runs of the system without the planted bug. */
   readonly soundRuns: number;
 }
 

@@ -98,8 +98,8 @@ function stepsOf(operation: Operation): Data[][] {
 }
 
 /**
- * An evicted list restarts empty, so treat each distinct first element as a separate list. Empty reads and unread appends cannot
- * be assigned to one, and are dropped.
+ * Splits each list's history at evictions. An evicted list restarts empty, so each distinct first element identifies a separate
+ * list. Empty reads, and appends that were never read, cannot be assigned to a list and are dropped.
  */
 function splitAtEvictions(transactions: readonly Data[][][]): Data[][][] {
   const firstOf = new Map<Data | undefined, Data>();
@@ -143,7 +143,8 @@ function timeReversal(run: RunRecord, transactions: readonly Operation[]): Viola
   const seenBy = ({ output }: Operation): TimedOutput => output as TimedOutput;
   const acknowledged = transactions.filter(({ result }) => result === "ok");
   for (const [key, ofKey] of groupBy(acknowledged, (operation) => operation.key)) {
-    // An evicted counter restarts, so after evictions only real time orders the transactions.
+    // Order the transactions by the counter value that they saw. An evicted counter restarts, so after any eviction order them by
+    // call time instead.
     const ordered = ofKey.toSorted((a, b) =>
       hasEvicted ? a.callUs - b.callUs : seenBy(a).count - seenBy(b).count,
     );

@@ -79,8 +79,8 @@ function lossAt(
   run: RunRecord,
 ): Counterexample | null {
   const { plan, history } = run;
-  // The time until all replicas know of a hit: a hit report, a fetch and its reply. Without faults, each takes under half the
-  // deadline.
+  // The longest time until all replicas know of a hit and have the value. That takes the reporting delay plus three messages: the
+  // hit report, a fetch and its reply. Without faults, each message takes under half the deadline.
   const spreadUs = 1000 * (REPORT_MS + 1.5 * plan.deadlineMs);
   const earlier = hits.filter(({ returnUs }) => returnUs < miss.callUs);
   for (const first of earlier.toReversed()) {

@@ -48,7 +48,8 @@ export const rejectionsHaveCauses = defineInvariant({
       const { kind, key, machine, result, error } = operation;
       if (kind !== "set") return "ignored";
       if (result === "ok") {
-        // A full store still overwrites the keys that it has, so only a new key shows that it has recovered.
+        // A full store still accepts overwrites of existing keys, so only a successful write of a new key shows that it is no
+        // longer full.
         if (fullMachines.has(machine) && stored.has(key)) return "ignored";
         stored.add(key);
         fullMachines.delete(machine);
@@ -98,7 +99,10 @@ function isDisturbed({ plan, ownersLost = 0 }: RunRecord, { machine, callUs, ret
   return absent.has(machine) || absent.size > ownersLost;
 }
 
-/** Whether only an operator can restore writes: a durable cluster has lost most of its disks, or this node is no longer a member. */
+/**
+ * Whether writes can succeed again only with an operator's help: a durable cluster has lost most of its disks, or this node is no
+ * longer a member.
+ */
 function needsOperator({ plan, machines }: RunRecord, { machine, returnUs }: Operation): boolean {
   const { durability, replication } = plan.cluster;
   const { forgettingFromMs = Infinity } = plan.overBudget ?? {};

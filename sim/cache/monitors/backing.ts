@@ -35,7 +35,10 @@ interface Replica {
   readonly heard: Set<string>;
 }
 
-/** The replicas that promised to invalidate one near copy, each with its position in its notification stream at that time. */
+/**
+ * The replicas that promised to invalidate a node's local copy of one key. Each maps to the position that its stream of
+ * invalidations had reached when it made the promise.
+ */
 type Agreements = Map<string, Position>;
 
 export function createBacking(): Backing {
@@ -53,7 +56,7 @@ export function createBacking(): Backing {
     if (message.type !== "watch-reply" && message.type !== "renew-reply" && message.type !== "invalidate")
       return;
     const agreements = byRequest.get(message.request);
-    // The response may be addressed to an earlier incarnation of this node.
+    // Ignore a response to an unknown request, which an earlier incarnation of this node may have sent.
     if (agreements === undefined && message.type !== "invalidate") return;
     const position = {
       incarnation: message.incarnation,
@@ -108,7 +111,7 @@ function read(frame: Uint8Array, take: (message: Message) => void): void {
   try {
     message = tracedFrames.decode(withoutStamp(frame));
   } catch {
-    // The frame was corrupted in transit.
+    // Ignore a frame that cannot be decoded, since it was corrupted in transit.
     return;
   }
   take(message);

@@ -15,7 +15,8 @@ export function missedWrite(view: ClusterView, key: string, readers: number): st
   const { nodes, confirmed } = view;
   const { record, epoch = Infinity } = confirmed.get(key) ?? {};
   if (record === undefined || !mayLack(nodes, record, readers)) return null;
-  // A load after a flush may rightly have a lower version counter than the write, if it ran on a replica that missed the write.
+  // Whether the replica holds a value that a loader stored after a flush. Its version counter may legitimately be lower than that
+  // of the confirmed write, if the load ran on a replica that missed the write.
   const isLoadAfterFlush = (vote: Vote): boolean =>
     vote.record?.version.node === "" && vote.epoch - epoch >= FLUSH_EPOCHS - 1 && isFlushable(key);
   const replicas = enoughOf(
@@ -75,7 +76,8 @@ export function tooFarAhead(
   writers: number,
 ): string | null {
   const { node, counter } = version;
-  // Continue only for a load that found no record. Only such a version has an empty node name.
+  // This check applies only to a value that was loaded for a key without a record. Only the version of such a value has an empty
+  // node name.
   if (node !== "") return null;
   const replicas = enoughOf(nodes, key, writers, ({ record, forgotten, forgottenEver = forgotten }) => {
     const heldNothing = record === null || (record.version.node === "" && record.version.counter === counter);
@@ -148,8 +150,8 @@ export function votesTooEarly(view: ClusterView, key: string): string | null {
     const vote = ask({ insights }, ({ voteOn }) => voteOn?.(key));
     if (vote === null || !isOutdated(vote, record, view)) continue;
     const { nodes: asked, groups } = vote.owners;
-    // Skip a node whose membership has changed since it lost its state, as the key may have moved. An unfinished change does not
-    // count.
+    // Skip the node if a membership change has completed since it lost its state, because the key may have moved to other
+    // replicas.
     if (vote.epoch - emptied.epoch >= groups.length) continue;
     const replicas = (groups[0] ?? []).map((place) => asked[place] as string);
     if (!replicas.includes(id) || replicas.length === 1) continue;

@@ -11,7 +11,10 @@ export interface Visibility {
   readonly consistentAtOnce: number;
 }
 
-/** Exact waits are measured for this many times as many slow trials as the quantile needs, to compute its confidence interval. */
+/**
+ * The exact wait is measured for more of the slowest trials than the quantile needs, by this factor, so that the quantile's
+ * confidence interval can be computed.
+ */
 const TAIL_FACTOR = 3;
 const STEP_FACTOR = 4;
 const FIRST_STEP_MS = 0.25;

@@ -1,8 +1,8 @@
 /**
- * Formats the cause of a trial's finding, which identifies it in baselines, `accept`, SARIF and grouping. It is a text that users
- * can copy, made of the rule and all the damaged fields: `lost-update: accounts.balance, accounts.note`.
+ * Formats the cause of a finding as the violated rule followed by all damaged fields, such as `lost-update: accounts.balance,
+ * accounts.note`. Users can copy this text, and it identifies the finding in baselines, `accept`, SARIF reports and grouping.
  *
- * Causes are compared field by field, so damage to another column counts as new, and a partial fix does not.
+ * Causes are compared field by field, so damage to another column counts as a new finding, and a partial fix does not.
  */
 
 export function causeText(rule: string, places: readonly string[]): string {

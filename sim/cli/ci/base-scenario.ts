@@ -18,7 +18,7 @@ import { foldersAbove, repositoryRoot } from "./checkout.ts";
 const SETTINGS = ["config", "cache", "cluster", "timing", "thresholds", "application"];
 
 interface BaseScenario {
-  /** The scenario's name or path on the base's command line. */
+  /** The name or path by which to pass the scenario on the command line when the base commit is tested. */
   readonly word: string;
   /** A temporary file or folder, which the caller removes. */
   readonly created?: string | undefined;
@@ -42,7 +42,8 @@ export function baseScenario(row: Row, cwd: string, folder: string): BaseScenari
   }
   if (fields["config"] === undefined && isDeepStrictEqual(fields, now)) return { word };
   const found = isDeepStrictEqual(fields, before) ? { word: counterpart } : writeBeside(counterpart, fields);
-  // Do not compare with a base that is configured with another policy, because `--policy` would override that configuration.
+  // Skip the comparison if the base commit is configured with another policy, because passing `--policy` would override that
+  // configuration.
   const [policiesNow, policiesBefore] = [policiesIn(word), policiesIn(found.word)];
   return policiesBefore.length === 0 ||
     policiesBefore.includes(row.policy) ||

@@ -1,4 +1,7 @@
-/** Computes the `searchedWrites` setting of a machine file that `init` or `record` has written, by trying its requests. */
+/**
+ * Counts the write requests that a bug search can cover, by sending the requests of a newly generated system definition file.
+ * `init` and `record` store the count in that file as `searchedWrites`.
+ */
 import { performance } from "node:perf_hooks";
 import { SCALE_OUT } from "../../campaign/trials/trials.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
@@ -8,7 +11,10 @@ import { createStatusLine, showWhile } from "../status-line.ts";
 
 const SURVEY_MS_MAX = 60_000;
 
-/** Returns the smallest count among the system's variants, or 0 if counting fails or takes too long. */
+/**
+ * Counts the write requests that a bug search can cover in each variant of the system, and returns the smallest count. Returns 0
+ * if counting fails or takes too long.
+ */
 export async function countSearchedWrites(stderr: NodeJS.WriteStream, file: string): Promise<number> {
   try {
     return await showWhile(
@@ -17,7 +23,8 @@ export async function countSearchedWrites(stderr: NodeJS.WriteStream, file: stri
       survey(file),
     );
   } catch (error) {
-    // The machine file works without the count, and a search reports its own errors in full.
+    // Only warn, because the generated system definition works without the count, and a later search will report the same error
+    // in full.
     const why =
       error instanceof AbortedError
         ? `took over ${SURVEY_MS_MAX / 1000} s`
@@ -34,8 +41,8 @@ async function survey(file: string): Promise<number> {
   const endMs = performance.now() + SURVEY_MS_MAX;
   const counts: number[] = [];
   for (const { name } of system.policies) {
-    // Any trial scenario would give the same count. `SCALE_OUT` covers every accepted request, without the cost of listing all
-    // races.
+    // The count is the same for every kind of search. Use `SCALE_OUT`, which covers every accepted request without the cost of
+    // listing all pairs of racing requests.
     const found = await system.trials?.findPairs(name, SCALE_OUT, () => performance.now() > endMs);
     counts.push(typeof found === "object" && "pairs" in found ? (found.requests?.searchable.length ?? 0) : 0);
   }

@@ -38,14 +38,20 @@ import { prepareCampaign, type PreparedCampaign } from "./prepare-campaign.ts";
 import { findingPlans, keepCauses } from "./save-findings.ts";
 import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
 
-/** The length of a round. Between rounds, the hunt shrinks its findings, and replaces its worker threads to free any leaked memory. */
+/**
+ * The length of one round of the search. Between rounds, failing plans are shrunk, and the worker threads are replaced to free
+ * any leaked memory.
+ */
 const ROUND_MS = 300_000;
-/** The report is saved after each tenth of the elapsed time, within these limits, so a killed hunt loses at most a minute. */
+/**
+ * The limits on the interval between saves of the report, which is otherwise a tenth of the elapsed time. A search that is killed
+ * thus loses at most a minute of results.
+ */
 const SAVE_MS_MIN = 2000;
 const SAVE_MS_MAX = 60_000;
-/** The time allowed for explaining warnings at the end of a hunt. */
+/** The time allowed for explaining warnings when the bug search ends. */
 const WARNINGS_MS = 10_000;
-/** A hunt gives up after this many runs if none of them has tested anything. */
+/** The bug search gives up after this many runs if none of them has tested anything. */
 const UNTESTED_RUNS_MAX = 20;
 
 /** Runs new seeds until it is stopped, favouring the jobs that still show new behaviour. */
@@ -106,7 +112,10 @@ export async function runHunt(
   }
 }
 
-/** Adds an explanation and a source line to each finding in services. The rounds have already shrunk the plans. */
+/**
+ * Adds an explanation and a source line to each finding, if the tested system consists of services. The failing plans were
+ * already shrunk during the search.
+ */
 async function withDiagnoses(
   context: CliContext,
   document: CampaignDocument,
@@ -131,7 +140,7 @@ interface HuntParts {
   readonly documentNow: () => CampaignDocument;
 }
 
-/** Runs rounds until the hunt ends. Returns the exit code if it was interrupted, and otherwise null. */
+/** Runs rounds of seeds until the bug search ends. Returns the exit code if the search was interrupted, and otherwise null. */
 async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts): Promise<ExitCode | null> {
   const { process, takeOver } = context;
   const { workers, hunt, prepared, files, documentNow } = parts;
@@ -141,8 +150,8 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
   const elapsedMs = (): number => performance.now() - startedMs;
   const leftMs = (): number => (forMs ?? Infinity) - elapsedMs();
   const status = createStatusLine(process.stderr);
-  // Do not report earlier bound violations again. Each is shown by its worst run so far, which keeps changing and so would look
-  // new.
+  // Mark the violated measurement bounds of an earlier search as already reported. Each is represented by its worst run so far,
+  // which keeps changing, so it would otherwise look like a new finding.
   const earlier = files.earlier === null ? [] : groupFindings(documentFindings(files.earlier));
   const done = new Set(earlier.flatMap(({ id, finding }) => (finding.kind === "bound" ? [id] : [])));
   const reportOf = (document: CampaignDocument) => {
@@ -201,7 +210,8 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
       const isOver = (): boolean => signal.aborted || pointless.signal.aborted || leftMs() <= 0;
       // While the system does not work at all, other failures are only side effects, and are not worth shrinking.
       if (testsNothing() && !isOver()) continue;
-      // An "untested" finding depends on all runs together, so it is only reported at the end.
+      // Whether a scenario tested nothing depends on all runs together, so "untested" findings are reported only when the search
+      // ends.
       const findings = findingsOf(hunt.report(), expectedViolations(registry, isStrict)).filter(({ kind }) =>
         kind === "untested" ? isOver() : !testsNothing(),
       );

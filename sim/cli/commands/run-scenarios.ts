@@ -140,7 +140,8 @@ function jobsOfShard(
   slice: SeedRange | null,
   hasSeeds: boolean,
 ): FileJob[] {
-  // `--seeds` selects request pairs only if every job is a trial. Otherwise it applies to the other scenarios.
+  // In a trial job (a search over pairs of requests), a seed is the index of a pair. `--seeds` selects pairs only if all jobs are
+  // trial jobs. Otherwise it applies only to the other jobs.
   const choosesPairs = hasSeeds && jobs.every(({ trials }) => trials !== undefined);
   const ofShard = jobs.flatMap((job) => {
     if (job.trials === undefined) return slice === null ? [] : job;
@@ -189,7 +190,10 @@ function failureLines(
   return [`${visible(failure.name)} failed: ${findingCommand(failure, file, invariantFiles)}`];
 }
 
-/** Notes about skipped scenarios, unsearched requests and weakened regression plans. */
+/**
+ * Returns notes on what the campaign did not test: skipped scenarios, requests that no search covered, and regression plans that
+ * now test less.
+ */
 function untestedNotes({ jobs, skipped }: PreparedCampaign, { remarks = [] }: FinishedCampaign): string[] {
   return [...skipped, ...jobs.flatMap(({ trials }) => trials?.notes ?? []), ...remarks];
 }

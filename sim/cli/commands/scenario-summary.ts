@@ -2,8 +2,9 @@ import { firstSentence } from "../../campaign/report/listing.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 
 /**
- * Summaries for built-in scenarios whose `story` does not start with a clear one. The story itself cannot be reworded: it is part
- * of a campaign's identity, so saved hunts could no longer resume, and their shards could no longer be merged.
+ * Summaries for the built-in scenarios whose `story` (description) does not start with a clear one. The story itself cannot be
+ * reworded, because it is part of the hash that identifies a campaign. Saved searches could then no longer be resumed, nor their
+ * shards merged.
  */
 const SUMMARIES: Readonly<Record<string, string>> = {
   "behind-a-load-balancer":

@@ -15,9 +15,12 @@ export interface Snapshot {
    * run.
    */
   describe(): unknown;
-  /** The machine's copy of a key as text, such as `a (3.n1@1)`, or null if it has none. Explanations follow its changes. */
+  /**
+   * The machine's copy of a key as text, such as `a (3.n1@1)`, or null if it has none. Failure explanations show how it changes
+   * during the run.
+   */
   copyOf?(key: string): string | null;
-  /** Protocol variables as JSON data. Explanations follow their changes too. */
+  /** The protocol's variables as JSON data. Failure explanations show how they change during the run. */
   readonly variables?: Readonly<Record<string, unknown>> | undefined;
 }
 
@@ -62,8 +65,8 @@ export interface SystemNode {
    */
   gauges?(): readonly Gauge[];
   /**
-   * The level of each resource that is held only by work in progress, and the most that background work may hold. It is called
-   * while the run waits for the system to become quiescent.
+   * Reports the resources that should be released when operations finish: how much of each is in use, and how much background
+   * work may keep. It is called while the run waits for the system to become idle.
    */
   leftovers?(): readonly Gauge[];
   /**
@@ -100,7 +103,10 @@ export function leaderAmong(
   return claims.filter(({ term }) => term >= 0).sort((a, b) => b.term - a.term)[0]?.machine;
 }
 
-/** The node of a whole program, which can be reached only over the network. */
+/**
+ * A stand-in node for a machine that runs a whole program. Such a program can be reached only over the network, so this node
+ * refuses direct operations.
+ */
 export const SILENT_NODE: SystemNode = {
   perform: () => Promise.resolve({ result: "fail", value: null, error: "refused" }),
   replicas: () => [],

@@ -1,11 +1,11 @@
 /**
- * Detects that every promise job has run.
+ * Detects that every pending promise job has run.
  *
- * Node runs the queue of `process.nextTick` only when the queue of promise jobs is empty, and the other way
- * round. So a tick that is requested *from within a promise job* runs exactly when all promise jobs have run,
- * including those that they started. This is exact, and four to eight times as fast as `setImmediate`.
+ * Node runs the `process.nextTick` queue only when the queue of promise jobs is empty, and vice versa. So a tick that is
+ * requested *from within a promise job* runs exactly when all promise jobs have run, including those that they started. This is
+ * exact, and four to eight times as fast as `setImmediate`.
  *
- * The functions are stored when this module loads, before any tripwire replaces them.
+ * The Node functions used here are saved when this module loads, before the guards against real timers and I/O replace them.
  */
 export interface Quiescence {
   /** Calls back outside of any promise job, once no promise job is left. */
@@ -21,7 +21,10 @@ const settled = Promise.resolve();
 /** Whether a tick of `queueTick` was queued or has run since the kernel last looked. */
 let hasTicked = false;
 
-/** `process.nextTick` for code in a run. The next event waits for the tick, and for the promise jobs that it starts. */
+/**
+ * Replaces `process.nextTick` for simulated code. The next simulation event waits for the tick, and for the promise jobs that it
+ * starts.
+ */
 export function queueTick(work: () => void): void {
   hasTicked = true;
   nextTick(() => {

@@ -78,12 +78,13 @@ export const FORBIDDEN_TO_USE: readonly Forbidden[] = [
   {
     prefix: "crypto.subtle.",
     owner: globalThis.crypto.subtle,
-    // Even the deterministic functions run in another thread, and finish at an unpredictable time.
+    // Even deterministic methods such as `digest` are forbidden, because they run in another thread and finish at an
+    // unpredictable time.
     properties: words(`
       decrypt deriveBits deriveKey digest encrypt exportKey generateKey importKey sign unwrapKey verify wrapKey
     `),
   },
-  // Methods of objects that may have been created before the run.
+  // Guard these methods on their prototypes, because the objects may have been created before the run.
   { prefix: "WeakRef#", owner: reached("WeakRef", "prototype"), properties: ["deref"] },
   {
     prefix: "Date#",

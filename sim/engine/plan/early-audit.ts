@@ -22,7 +22,8 @@ export function withEarlyAudit(
   const savedMs = Math.floor(phases.settleMs - settleMs);
   if (savedMs <= 0) return null;
   return {
-    // Use fixed phases, because waiting longer for recovery would only delay the confirming run of the full plan.
+    // Do not extend the phases to wait for recovery. A failure here is confirmed by running the full plan anyway, and waiting
+    // would only delay that.
     ...(workload.progress === undefined ? withFixedPhases(plan) : plan),
     operations: operations.map((operation) =>
       operation.atMs < phases.settleMs

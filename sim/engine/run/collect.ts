@@ -21,7 +21,7 @@ export interface Phases {
   readonly settled?: readonly MachineEnd[];
   /** How many messages of each kind had been sent before the final reads. */
   readonly sentBefore?: ReadonlyMap<string | null, number>;
-  /** When the phases really ended, if the plan has `progress`. */
+  /** When the phases really ended. Set only if the plan has `progress`, which lets a phase last longer than planned. */
   readonly times?: Plan["phases"];
   readonly quorum?: QuorumPhase | undefined;
   readonly pairs?: NonNullable<RunRecord["pairs"]>;
@@ -40,7 +40,10 @@ export function closeAccounts({ plan, kernel, world, nodes, observed }: Simulati
   });
 }
 
-/** Returns the plan as it really ran: with the actual phase times, the added operations, and the fault kept in the quorum phase. */
+/**
+ * Returns the plan as it really ran: with the actual phase times, the operations added during the run, and the fault that stayed
+ * active while quorum progress was checked.
+ */
 function extendedPlan({ plan, clients, exposePlan }: Simulation, { times, quorum }: Phases): Plan {
   if (times === undefined) return plan;
   const added = clients.added();
@@ -78,7 +81,8 @@ function earlyExpiryOf(
   history: RunRecord["history"],
   measuredUs: number | undefined,
 ): Pick<RunRecord, "expiryAllowanceUs"> {
-  // The history counts the stale period as part of the TTL, but a plain get misses during it.
+  // Allow for `staleMs`, the period in which an expired value may still be served. The history counts it as part of the TTL, but
+  // a plain get misses during it.
   const { staleMs = 0 } = application ?? {};
   if (nodeOptions?.ttlJitter === undefined && staleMs === 0)
     return measuredUs === undefined ? {} : { expiryAllowanceUs: measuredUs };
@@ -216,11 +220,11 @@ function countResults({ history, plan, origin }: RunRecord): RunStatistics["oper
 }
 
 /**
- * How long clients were still affected after the end of the last fault, in microseconds: until the end of the
- * last operation without the result `ok`. The result is 0 if there was none, and null if no operation
- * succeeded after a failed one. It is only as precise as the interval between operations.
+ * How long clients were still affected after the last fault ended, in microseconds: the time until the last unsuccessful
+ * operation returned. Returns 0 if none returned after the fault, and null if no operation succeeded afterwards. It is only as
+ * precise as the interval between operations.
  *
- * Invariants decide what must have recovered by the end of the settle phase.
+ * This is only a measurement; invariants check whether the system recovered in time.
  */
 export function recoveryUs(history: History, { faults }: Plan): number | null {
   const healUs = faults.reduce((latest, { endMs }) => Math.max(latest, Math.round(endMs * 1000)), 0);

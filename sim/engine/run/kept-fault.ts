@@ -1,4 +1,7 @@
-/** Chooses the fault that stays active while a quorum must make progress, and the machines that it affects. */
+/**
+ * Chooses one fault to leave active during the phase that checks whether the remaining quorum makes progress, and the machines
+ * that this fault affects.
+ */
 import { clusterOf, type Plan } from "../contract/plan.ts";
 import { parseSubject } from "../contract/subject-text.ts";
 import type { SubjectGuarantees, SubjectParameters } from "../contract/system.ts";
@@ -58,11 +61,10 @@ function isOf<Kind extends Fault["kind"]>(
 }
 
 /**
- * Picks the latest-ending fault that can be prolonged, and confines it to at most `spareCount` members. Returns null if there is
- * none.
- *
- * @param members the machines that may be left outside the quorum
- * @param mayForget whether a machine may lose its memory now
+ * Picks the plan's latest-ending fault that can be prolonged, and confines it to at most `spareCount` members. Returns null if
+ * there is none.
+ * @param members the machines that the fault may make unavailable
+ * @param mayForget whether the fault may make a machine lose its in-memory state
  */
 export function keptFaultOf(
   plan: Plan,
@@ -98,8 +100,8 @@ export function keptFaultOf(
       const isLeftSmaller = fault.right.length === 0 || fault.left.length <= fault.right.length;
       const side = isLeftSmaller ? fault.left : fault.right;
       if (fault.shape !== "one-way") return cut(side);
-      // Planned one-way partitions block outgoing messages. Also try incoming ones: a machine that sends but cannot receive
-      // disrupts leaders more.
+      // A planned one-way partition blocks outgoing messages. Sometimes block incoming ones instead, because a machine that can
+      // send but not receive is more disruptive to leaders.
       return cut(side, isLeftSmaller && createDraw(plan.seed).uniform("deaf") < 0.5 ? "out" : "in");
     }
     if (isOf(CUTTING, fault)) return cut(outsiders);

@@ -52,24 +52,30 @@ export interface Observations {
   readonly contradictions: string[];
   readonly behaviour: BehaviourRecorder;
   readonly hits: Hit[];
-  /** The kinds of steps that have occurred, by name. Empty unless the plan has an aimed fault. */
+  /**
+   * The kinds of protocol step that have occurred, by name. Empty unless the plan has an `aimed` fault, which strikes at such a
+   * step.
+   */
   readonly steps: Map<string, StepKind>;
-  /** The faults whose `when` step has occurred, and the leader terms that have begun. */
+  /** The conditional faults whose trigger (the step named by `when`) has occurred, and the leader-term faults that have begun. */
   readonly triggered: Set<Fault>;
   /** The operator faults that did not happen, because they would have exceeded the fault budget. */
   readonly heldBack: Set<Fault>;
   readonly killedProcesses: Set<string>;
   /**
-   * Maps each planned fault that depends on the leader to the fault as it really happened: with the leader's name, or with the
-   * course of the term.
+   * Maps each planned fault that targets the leader to the fault as it really happened: with the name of the machine that was
+   * leader, or with what occurred during the leader's term.
    */
   readonly atLeader: Map<Fault, Fault>;
   leadership?: RunRecord["leadership"];
   /** The planned outages and those that `mayCrash` has permitted. Undefined until its first call. */
   outages?: Outage[];
-  /** Lets a driver follow the faults in a run without a trace. */
+  /** Called when a fault starts or stops, so that the code that drives a run can follow the faults even if tracing is off. */
   onFault?: ((fault: Fault, to: "start" | "stop") => void) | undefined;
-  /** Receives the scheduled end event of a `when` or `aimed` fault, if the fault can safely be ended early. Only scripts set this. */
+  /**
+   * Receives the scheduled event that ends a triggered fault (`when` or `aimed`), if the fault can safely be ended early. Only
+   * scripted tests set this.
+   */
   onStopScheduled?: ((stop: Scheduled) => void) | undefined;
   /** Collects the assertions and logs of programs. Null if the machines run no programs. */
   readonly reports: ReportCollector | null;
@@ -94,7 +100,7 @@ export interface Simulation extends PlanKernel, Pick<RunOptions, "exposePlan"> {
   readonly budget: FaultBudget;
   readonly gate: FaultGate;
   readonly clients: Clients;
-  /** Measures early expiry. Null if the system does not need that for this plan. */
+  /** Measures how early values may expire. Null if the tested system needs no such measurement for this plan. */
   readonly meter: ExpiryMeter | null;
   /** Measures resource use. Undefined unless the plan is a measurement. */
   readonly windowMeter: WindowMeter | undefined;
@@ -290,7 +296,10 @@ function endIncarnation(
   else host.crashed(machine);
 }
 
-/** Passes a machine's journal entry to the ledgers, the trace, and the faults that wait for a step. */
+/**
+ * Passes a machine's journal entry to the records that the checks use, to the trace, and to the faults that wait for a particular
+ * step as their trigger.
+ */
 function observeNote(simulation: Simulation, machine: string, incarnation: number, note: SystemNote): void {
   const { plan, host, kernel, world, nodes, observed } = simulation;
   const { audit, health, accounts, rejections, contradictions, behaviour } = observed;
@@ -298,8 +307,8 @@ function observeNote(simulation: Simulation, machine: string, incarnation: numbe
   const { type, operation, edge, data } = note;
   accounts.note(machine, incarnation, note);
   behaviour.noted(machine, note);
-  // Ignore contradictions once the faults have exceeded the budget, because the monitors that report them assume that they have
-  // not.
+  // Ignore the violations that monitors report once there have been more faults than the system tolerates, because the monitors
+  // assume that this limit holds.
   if (note.contradiction !== undefined && isWithinBudget(plan, kernel.nowUs))
     contradictions.push(note.contradiction);
   if (note.survived !== undefined) rejections.push({ machine, message: note.survived });

@@ -53,8 +53,8 @@ export function cut(plan: Plan, fromMs: number, lengthMs: number): Plan {
 }
 
 /**
- * Maps every time in the plan through `move`. The later phases move with the end of the faults and keep their lengths, because
- * the system is entitled to its recovery time. A plan that was ended early has no such phases.
+ * Applies `move` to every time in the plan. The phases after the faults shift along with the end of the faults and keep their
+ * lengths, so the system still gets its full recovery time. A plan that was cut short has no such phases.
  */
 export function withTimes(plan: Plan, move: (ms: number) => number): Plan {
   const { healMs, settleMs, endMs } = plan.phases;

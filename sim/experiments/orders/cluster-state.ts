@@ -21,8 +21,8 @@ export interface StateSpace {
 }
 
 /**
- * Whether a message can have no effect, because the requesting machine no longer awaits it. That applies to responses and to read
- * requests.
+ * Whether a message can be dropped because the machine that made the request no longer waits for an answer. This applies to
+ * responses and to read requests.
  */
 export function isNeedless({ purpose }: MachineInput, machines: readonly MachineState[]): boolean {
   if (purpose === null) return false;
@@ -51,11 +51,12 @@ export function createStateSpace(scope: SearchScope, transitions: Transitions): 
     inputOf,
     inputsOf(state) {
       const { machines, underWay, clients } = state;
-      // Resets, and inputs for a crashed machine, are delivered first without trying other orders. A crashed machine reacts the
-      // same at any time, and its peers learn of the crash at once.
+      // Connection resets, and inputs for a crashed machine, are delivered first, without trying other orders. A crashed machine
+      // reacts the same way at any time, and its peers learn of the crash at once.
       const urgent = underWay.find(({ kind, to }) => kind === "reset" || machines[to]?.isDown);
       if (urgent !== undefined) return [urgent];
-      // Try calls last, so that interleavings with more precedence constraints are searched first.
+      // List new client calls after the pending messages. The search then starts with interleavings in which calls overlap less,
+      // and so have more ordering constraints.
       return clients.calls.length === 0
         ? underWay
         : [...underWay, ...clients.calls.map((call) => inputOf(state, call))];

@@ -1,4 +1,4 @@
-/** The search through all interleavings of one case, which is one row of the report, and its findings. */
+/** Searches all interleavings of one test case, and collects the violations that it finds. Each test case is one row of the report. */
 import { mergeEvidence, type RunEvidence } from "../../engine/contract/run-evidence.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -34,7 +34,10 @@ export interface Row {
   readonly broken: ReadonlyMap<string, Found>;
   readonly evidence: () => RunEvidence | undefined;
   readonly soFar: () => OrderSearch;
-  /** Whether some operation sent messages after the steps, in an order that was not varied. */
+  /**
+   * Whether some operation was still sending messages after the last step that the search controlled. Other orders of those
+   * messages were not tried.
+   */
   readonly wentOn: () => boolean;
   /** Whether the search is complete, or was abandoned because it needs too much memory. */
   readonly isOver: () => boolean;

@@ -24,7 +24,10 @@ export interface MachineState extends StateFingerprint {
   readonly awaited: readonly number[];
   /** The client calls that the machine has received, in order. */
   readonly calls: readonly { readonly input: MachineInput; readonly isOpen: boolean }[];
-  /** The two parts of the machine's state, or null if it does not implement `recall`. */
+  /**
+   * The machine's state, split into the part that answers requests (`kept`) and the part that tracks its own operations (`own`).
+   * Null if the system does not expose its state through `recall`.
+   */
   readonly parts: { readonly kept: ServingState; readonly own: OperationsState } | null;
   readonly next: Map<MachineInput, Transition>;
 }
@@ -46,7 +49,10 @@ interface ServingState {
   >;
 }
 
-/** The part of a machine's state that concerns its own operations, with the full states that contain it. */
+/**
+ * The part of a machine's state that tracks the client operations that it runs. `states` maps the rest of the state to the
+ * combined machine state.
+ */
 interface OperationsState {
   readonly states: Map<ServingState, MachineState>;
 }
@@ -88,7 +94,10 @@ export class Transitions {
     return state.next.get(input) ?? this.servedBefore(state, input);
   }
 
-  /** Records what a step did. Returns null if the machine has behaved differently in the same state before. */
+  /**
+   * Records the transition that one step of a run showed. Returns null if it conflicts with an earlier transition for the same
+   * state and input.
+   */
   learn(before: MachineState, input: MachineInput, step: OrderStep): Transition | null {
     const state = this.stateAfter(before, input, step);
     const sent = step.sent.map((each, at) => this.arrivalOf(before.machine, each, `${nameOf(state)} ${at}`));
@@ -116,7 +125,10 @@ export class Transitions {
     });
   }
 
-  /** @param origin identifies the input if its content is unknown */
+  /**
+   * Returns the input with which one machine's output arrives at its destination.
+   * @param origin identifies the input if the output's content is unknown
+   */
   private arrivalOf(
     from: number,
     { kind, to: name, content, exchange }: StepOutput,
@@ -163,8 +175,8 @@ export class Transitions {
   }
 
   /**
-   * Derives a transition without a run, if the machine has served the same request in the same `kept` state before. The state of
-   * the machine's own operations does not affect its response.
+   * Derives a transition without running the system, if the machine has served the same request before while the request-serving
+   * part of its state (`kept`) was the same. The state of the machine's own operations does not affect its response.
    */
   private servedBefore(state: MachineState, input: MachineInput): Transition | undefined {
     const served = state.parts?.kept.served.get(input);

@@ -69,16 +69,20 @@ export interface Loss {
   readonly invariant: string;
   /** Whether this candidate gives the guarantee too, but violates it. */
   readonly isBroken: boolean;
-  /** The conditions under which this candidate does not give the guarantee. Empty if it gives it under all. */
+  /**
+   * The study's conditions under which this candidate does not give the guarantee. Empty if it gives the guarantee under all of
+   * them.
+   */
   readonly under: readonly string[] | "everywhere";
-  /** The probes that end this candidate's guarantee, if it gives one. */
+  /** The names of the probes (events that the system reports during a run) after which this candidate's guarantee no longer holds. */
   readonly after: readonly string[];
 }
 
 /** The guarantees that users lose if they choose a candidate instead of the others. */
 export function lossesOf({ commitments }: Conduct, others: readonly Conduct[]): Loss[] {
   const losses = new Map<string, Loss>();
-  // Sort by position, so that each candidate's strongest guarantee comes first.
+  // Each candidate lists its strongest guarantee first. Sort by position in those lists, so that stronger guarantees are
+  // considered first.
   const all = others.flatMap((other) => other.commitments.map((theirs, place) => ({ theirs, place })));
   for (const { theirs } of all.sort((a, b) => a.place - b.place)) {
     const { invariant, conditions } = theirs;
@@ -115,8 +119,8 @@ export function risksOf({ rows }: StudyReport, conducts: readonly Conduct[], pol
     const isBroken = broken.some((each) => each.invariant === invariant && each.isPromised);
     const isLasting = ours.some(({ until }) => until.length === 0);
     const after = isLasting ? [] : [...new Set(ours.flatMap(({ until }) => until))];
-    // Also list the conditions in which an unconditional guarantee was violated, as happens when faults exceed the policy's
-    // budget.
+    // List the conditions under which the guarantee is not given. Add those under which it was given but violated, as happens
+    // when there are more faults than the policy tolerates.
     const under = own
       .filter(
         (row) =>

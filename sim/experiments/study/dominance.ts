@@ -71,7 +71,8 @@ function compare(name: string, a: StudyRow, b: StudyRow, index: number): Compari
   if ((ours.endlessCount ?? 0) > (theirs.endlessCount ?? 0)) return "worse";
   if (theirs.value === null) return "equal";
   if (ours.value === null) return "worse";
-  // If both latencies are "failed", compare the success rates, which may be very different.
+  // An infinite latency means that the quantile falls among failed operations. If both are infinite, compare the success rates,
+  // which may be very different.
   if (ours.value === Infinity)
     return theirs.value === Infinity && successShare(a) >= successShare(b) ? "equal" : "worse";
   if (areWithinError(ours, theirs)) return "equal";

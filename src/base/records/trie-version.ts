@@ -39,8 +39,9 @@ export class TrieVersion {
   }
 
   /**
-   * Returns the next version, with one entry changed as `changed` describes.
-   * @param undoBytesMax the limit of the undo log, if a new series begins. With 0, each change copies its path.
+   * Returns the next version, in which one entry is changed; see `changed` for the arguments.
+   * @param undoBytesMax the size limit of the undo log, if this change starts a new series of versions that share their nodes.
+   * With 0, each change copies the nodes from the root to its leaf.
    */
   with(hash: number, place: number, entry: Entry | null, mark: number, undoBytesMax: number): TrieVersion {
     const { root } = this;
@@ -53,8 +54,8 @@ export class TrieVersion {
   }
 
   /**
-   * Adds a change to this version, which must not be shared yet. Returns false, and changes nothing, if the undo list of
-   * `previous` cannot take the change.
+   * Changes this version in place, which is allowed only before other code has a reference to it. Returns false, and changes
+   * nothing, if the change cannot be recorded in the undo list of `previous`.
    */
   amend(previous: TrieVersion, hash: number, place: number, entry: Entry, mark: number): boolean {
     const { nodes, series } = this;

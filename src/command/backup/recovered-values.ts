@@ -24,8 +24,10 @@ const CONFLICT =
   'If "recover" ran on several nodes, those keys may now have outdated values: see docs/cache/runbooks.md#lost-majority';
 
 /**
- * The file is deleted only when all values are stored, so the next start resumes an interrupted import.
- * @throws Error if values are left, because readiness tells the operator that the recovery is complete
+ * Imports the snapshot that the `recover` command left in the folder. The file is deleted only when all values are stored, so the
+ * next start resumes an interrupted import.
+ * @throws Error if some values were not imported. The node must not become ready then, because the operator takes readiness to
+ * mean that the recovery is complete.
  */
 export async function importRecovered(
   platform: Platform,
@@ -62,7 +64,8 @@ export async function importRecovered(
   };
   try {
     const counts = await importAll();
-    // This node does not count the evictions of its peers, which may have less memory. A second pass reads every value back.
+    // Peers may have less memory and evict imported values, which this node would not notice. So run a second pass, which reads
+    // every value back.
     if (replica.hasPeers()) await importAll();
     await computer.rm(file);
     await syncFolder(computer, folder);

@@ -129,7 +129,8 @@ class Locks {
       text === null || this.seen.isOver(key, text) ? { ...put(counter, 0), result: counter } : leave(null),
     );
     if (token === null) return null;
-    // The node has stopped, so it could neither renew the lock nor tell the holder that it is lost.
+    // Do not return the lock if the node has stopped meanwhile, because it could neither renew the lock nor tell the holder that
+    // it is lost.
     if (this.hasEnded) throw new StoppedError();
     let renewals = 0;
     const lock = new HeldLock({

@@ -1,6 +1,7 @@
 /**
- * A membership change completes once a majority of each key's new replicas has its records, so that a dying node cannot block it.
- * The other replicas may lack committed writes. They count only as part of a majority until they have copied from one.
+ * Lets a replica fetch the writes that it missed in a membership change. A change completes once a majority of each key's new
+ * replicas has its records, so that a dying node cannot block it. The other replicas may lack committed writes, so until they
+ * have copied the records from a majority, they can be relied on only as part of a majority.
  */
 import { majorityOf } from "../../replication/membership/placement.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";

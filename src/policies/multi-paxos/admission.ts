@@ -23,14 +23,16 @@ export function admitWrite(
   current: CacheRecord | null,
 ): Admission {
   const { store, membership } = kit;
-  // If all nodes hold the same keys, they fill up together, and another leader would not help.
+  // Treat the leader as full only if nodes hold different keys. Otherwise they all fill up together, and another leader would not
+  // help.
   const isLeaderFull =
     membership.commonOwners === null && store.isFull() && store.fits(record) && !store.hasRoomFor(record);
   const isOnlyLeaderFull = isLeaderFull && log.followers.haveCapacityWithoutLeader();
   const areFollowersFull = followersLackCapacity(log, record, current);
   if (job.hasFreshStatus !== true && (isLeaderFull || areFollowersFull))
     return isLeaderFull && !isOnlyLeaderFull ? "ask-all" : "ask-quorum";
-  // A full leader, like a full follower, first uses the reserve beyond its limits. After that, another replica should lead.
+  // If only the leader is full, it first uses the reserve capacity beyond its limits, as a full follower would. Once that is used
+  // up, another replica should lead.
   if (isOnlyLeaderFull) return store.wants(record) ? "admit" : "hand-over";
   if (job.command.kind === "expire") return "admit";
   const fits = record.value === null ? store.wants(record) : !areFollowersFull && hasCapacity(kit, record);
@@ -72,7 +74,7 @@ function followersLackCapacity({ followers }: Log, record: Content, current: Cac
   return followers.lackCapacityFor("larger-value") && isLarger(record, current);
 }
 
-/** Avoids looking up the key while the store is not full. */
+/** Whether the store can take the record. While the store is not full, a size check is enough, which avoids looking up the key. */
 function hasCapacity({ store }: PolicyKit, record: Content): boolean {
   return store.isFull() ? store.hasRoomFor(record) : store.fits(record);
 }

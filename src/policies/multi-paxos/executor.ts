@@ -51,7 +51,7 @@ export class Executor implements StateMachine {
     this.reservations = new Reservations(group, (job) => this.execute(job));
   }
 
-  /** A job that has to wait starts here again afterwards, because anything may have changed meanwhile. */
+  /** Executes a command. A job that has to wait re-enters this method from the start, because anything may have changed meanwhile. */
   execute(job: Job, fromQuorum: QuorumRecords | null = null): void {
     const { leader, reservations } = this;
     const { command } = job;
@@ -88,8 +88,8 @@ export class Executor implements StateMachine {
   }
 
   onWritesAbandoned(): void {
-    // A key reservation starts to time out when its holder gets a response. Those responses may now never be sent, so end all
-    // reservations.
+    // A key's reservation starts to time out only when its holder gets a response. Abandoned writes get no response, so end all
+    // reservations to keep them from lasting forever.
     this.reservations.expireAtNextTick();
   }
 
@@ -153,7 +153,8 @@ export class Executor implements StateMachine {
     // Each key takes at most one log position, and a record that supersedes uncommitted earlier writes takes one more.
     if (log.positionsLeft() <= parts.length + 1) return leader.endTerm("term-exhausted");
 
-    // A transaction is atomic, so the session of one key tells whether it has happened.
+    // Detect a retried transaction. It is atomic, so the client session stored with any one of its keys shows whether it was
+    // already applied.
     const earlier = hasSession(command)
       ? this.sessions.positionOf(command, current[parts.findIndex(hasSession)] ?? null)
       : null;
@@ -187,7 +188,10 @@ export class Executor implements StateMachine {
     leader.appendEntry(records, characters, () => job.done(resultOf("written")));
   }
 
-  /** For a transaction that only reads, or whose condition has failed: responds with the records that differ from its bases. */
+  /**
+   * Handles a transaction that only reads, or whose condition has failed. Responds with the records that differ from the versions
+   * that the requesting node expected.
+   */
   private readTransaction(job: Job, parts: readonly Command[], current: CurrentRecords): void {
     const { leader, log, reservations } = this;
     const isFailedWrite = isWrite(job.command);
@@ -202,7 +206,8 @@ export class Executor implements StateMachine {
     if (isFailedWrite || !records.every((record) => leader.isCommitted(record))) log.afterCommit(respond);
     else if (job.confirmsLeader === true) respond();
     else log.confirmLeadership(respond);
-    // After a partial response, the node needs its reservations to read the rest.
+    // Release the key reservations only after a complete response. After a partial one, the requesting node still needs them
+    // while it reads the remaining records.
     if (isWhole) reservations.release(job, parts);
   }
 
@@ -210,7 +215,8 @@ export class Executor implements StateMachine {
     const { log } = this;
     if (position === "outdated") return;
     if (position === "unknown") return log.afterCommit(() => done(resultOf("unknown")));
-    // If a replica runs a release without transaction entries, an entry from an earlier term may never have been applied in full.
+    // Report the transaction as written only if it was certainly applied in full. That is not certain for an entry of an earlier
+    // term if some replica runs a release that lacks transaction entries.
     const isFinished = log.followers.supportTransactions() || position > startOf(log.term);
     log.afterCommit(() => done(resultOf(isFinished ? "written" : "declined")));
   }
@@ -228,7 +234,7 @@ export class Executor implements StateMachine {
 
   // Shared steps
 
-  /** The record that a write leaves, including the key's sessions. */
+  /** Builds the key's new record for a write, including the client sessions that detect retried writes. */
   private nextRecord(command: Command, current: CacheRecord | null, position: number): CacheRecord {
     const { kind, key, value, node, incarnation, operation } = command;
     const { expireAtMs } = command.keepsEnd && current !== null ? current : command;
@@ -254,7 +260,10 @@ export class Executor implements StateMachine {
     );
   }
 
-  /** A round ends with the fastest quorum, so a second round gives the other followers time to report their status. */
+  /**
+   * Waits for two commit rounds. One round ends as soon as the fastest quorum has responded, so the second gives the other
+   * followers time to report their status.
+   */
   private askAllFollowers(done: () => void): void {
     this.log.afterCommit(() => this.log.afterCommit(done));
   }

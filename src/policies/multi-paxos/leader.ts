@@ -15,10 +15,10 @@ import { newerOf, QuorumReads, type QuorumRecords } from "./quorum-reads.ts";
 import { failInvariant, type GroupKit, type Round } from "./round.ts";
 import { isTerm, startOf, termOf } from "./terms.ts";
 
-/** The application on top of consensus. It lives as long as its leader. */
+/** The layer that executes commands on top of the consensus log. It exists for as long as its `Leader` does. */
 export interface StateMachine {
   execute(job: Job): void;
-  /** When its oldest unfinished work began, or Infinity if it has none. */
+  /** When the state machine's oldest unfinished work began, or Infinity if it has none. */
   oldestMs(): number;
   tick(nowMs: number): void;
   /** The callbacks of uncommitted writes will never run. */
@@ -39,7 +39,7 @@ export class Leader {
   readonly stateMachine: StateMachine;
   /** False once the leader has stepped down, or has decided to. */
   acceptsCommands = true;
-  /** Set once full disks keep this term from committing. */
+  /** Non-null once full disks prevent commits in this term. The leader then serves only reads. */
   readOnly: ReadOnlyTerm | null = null;
   private readonly group: GroupKit;
   private readonly stepDown: LeaderOptions["stepDown"];
@@ -67,7 +67,10 @@ export class Leader {
     return newerOf(this.log.latest(key), fromQuorum?.get(key) ?? null);
   }
 
-  /** Leader Completeness (§3.6): until recovery ends, other replicas may hold a newer record from an earlier term. */
+  /**
+   * Whether the key must be read from a quorum first (Leader Completeness, §3.6). Until the leader's recovery ends, other
+   * replicas may hold a newer record from an earlier term.
+   */
   needsQuorumRead(record: CacheRecord | null): boolean {
     return !this.log.recovery.isComplete && !this.log.isFromThisTerm(record);
   }
@@ -122,7 +125,7 @@ export class Leader {
     });
   }
 
-  /** Replicas need an entry only until its records have committed. */
+  /** Deletes the transaction entry, which replicas need only until the transaction's records have committed. */
   protected deleteEntry(): void {
     if (this.log.hasOpenEntry() && isTerm(this.log.term))
       return failInvariant(this.group, "it deletes a transaction entry whose records have not committed");
@@ -143,7 +146,10 @@ export class Leader {
     return !this.isCommitted(record) && !this.log.isFromThisTerm(record);
   }
 
-  /** Returns the record, or a copy that it has appended. Either is committed by the next `log.afterCommit`. */
+  /**
+   * If the record is uncommitted and from an earlier term, appends a copy in this term and returns the copy. Otherwise returns
+   * the record. Either is committed by the time the next `log.afterCommit` calls back.
+   */
   recommitIfNeeded(record: CacheRecord | null): CacheRecord | null {
     if (record === null || !this.needsRecommit(record)) return record;
     const copy = this.copyIntoTerm(record);
@@ -151,7 +157,7 @@ export class Leader {
     return copy;
   }
 
-  /** The same write at a position of this term. Clients do not see the copy as a change. */
+  /** Returns a copy of the record whose version is a log position of the current term. Clients do not see the copy as a change. */
   copyIntoTerm(record: CacheRecord, position = this.log.lastPosition + 1): CacheRecord {
     const { self, incarnation } = this.group.kit;
     const version = { counter: position, node: self, incarnation };
@@ -166,8 +172,8 @@ export class Leader {
   }
 
   /**
-   * Supersedes any uncommitted transaction entry of an earlier leader. Any write in this term does that, so this writes only if
-   * the term is empty.
+   * Supersedes any uncommitted transaction entry of an earlier leader. Any write in the current term has that effect, so this
+   * writes only if the term has no writes yet.
    */
   fenceEntries(): void {
     if (this.log.lastPosition === startOf(this.log.term)) this.deleteEntry();
@@ -183,7 +189,10 @@ export class Leader {
     });
   }
 
-  /** Takes over an entry of an earlier term that is known to be finished. The next tick deletes it. */
+  /**
+   * Takes responsibility for a transaction entry of an earlier term whose records are known to be committed. The next tick
+   * deletes the entry.
+   */
   adoptEntry(position: number): void {
     this.group.commits.note(position);
     this.entryAppendedMs = this.electedMs;

@@ -133,7 +133,7 @@ class StreamedWrite implements PendingCall {
   /** When the write was first sent, on the monotonic clock. */
   readonly sinceMs: number;
   readonly silent: Set<string>;
-  /** The round of the next resend. `patience` is the number of rounds between resends. */
+  /** The number of the retry round in which this write is next resent. `patience` is the number of rounds between resends. */
   dueRound = 0;
   patience = 1;
   private readonly kit: PolicyKit;
@@ -171,6 +171,6 @@ class StreamedWrite implements PendingCall {
   }
 
   onReset(): void {
-    // The next round resends the write anyway.
+    // A broken connection needs no handling here, because the next retry round resends the write.
   }
 }

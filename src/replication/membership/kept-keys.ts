@@ -41,7 +41,7 @@ export function createKeptKeys(replication: number, hasFixedOwners: boolean): Ke
     }
     if (hasMissedChanges(from, to)) return () => false;
     const between = last.epoch === first.epoch ? [last] : [first, last];
-    // This node was a replica of every key throughout, so it keeps all records.
+    // If this node was a replica of every key in all these configurations, it keeps all records, which null indicates.
     if (between.every(({ members }) => members.length <= replication && includes(members, self))) return null;
     const placements = between.map((each) => createReplicaSets(each, replication));
     return (key) => placements.every((replicasOf) => replicasOf(key).includes(self));

@@ -42,18 +42,18 @@ export interface CatchUpWatch {
   mayVote(key: string): boolean;
   /** True when this node may vote on the next configuration. */
   mayVoteOnMembers(): boolean;
-  /** The peers from which this node has no complete, valid pull yet. Empty once it has caught up. */
+  /** The peers from which this node still needs a complete, valid transfer of records. Empty once it has caught up. */
   missing(): readonly string[];
-  /** The peers whose pull no longer counts, because another pull has shown a later incarnation of them. */
+  /** The peers whose records must be copied again, because a transfer from another peer has shown that they have restarted since. */
   outdated(): readonly string[];
-  /** True while this node has too few valid pulls to vote on any key. */
+  /** True while this node has copied records from too few peers since its restart to vote on any key. */
   isBlank(): boolean;
   /**
-   * The list that this node reports to peers that copy from it: `missing`, or all nodes including itself while it may vote on no
-   * key.
+   * The peers that this node has yet to catch up from, as reported to nodes that copy its records. It equals `missing`, or lists
+   * all nodes including this one while this node may not vote on any key.
    */
   reserves(): readonly string[];
-  /** The result of the last pull from the peer, whether or not it counts. */
+  /** The result of the last transfer of records from the peer, even if it no longer counts towards catching up. */
   lastGift(peer: string): Pulled | undefined;
   /**
    * Lets this node vote on every key, although it has not caught up.
@@ -62,11 +62,14 @@ export interface CatchUpWatch {
   begin(isFirst: boolean): void;
   /** Whether this node may vote, and no peer remembers an earlier incarnation of it. */
   isFirst(): boolean;
-  /** Registers a callback for each completed pull, and for `begin`. */
+  /** Registers a callback that runs whenever this node finishes copying records from a peer, and when `begin` is called. */
   onProgress(callback: () => void): void;
-  /** Discards all pull results, so that this node may vote on nothing. */
+  /** Forgets all progress in catching up from peers, so that this node may not vote on anything until it catches up again. */
   startOver(): void;
-  /** Records a completed pull of all keys that this node shares with the peer, together with the peer's membership votes. */
+  /**
+   * Records that this node has copied all keys that it shares with the peer, along with the peer's votes on the next membership
+   * configuration.
+   */
   notePulled(peer: string, pulled: Pulled, votes: Votes): void;
 }
 
@@ -100,8 +103,8 @@ export function createCatchUp(
     if (isDone && membership.configuration.previous === null) return;
     if (pulled.incarnation < incarnations.latestOf(peer)) return;
     const before = pulledFrom.get(peer);
-    // Keep the earlier pull unless the new one is more complete. A later pull reveals later restarts, which would invalidate the
-    // pulls from other peers.
+    // Keep the earlier transfer from this peer unless it has expired or the new one is more complete. A newer transfer may reveal
+    // more recent restarts of other peers, which would invalidate the transfers from them.
     if (
       before !== undefined &&
       before.missing.length <= pulled.missing.length &&
@@ -121,7 +124,8 @@ export function createCatchUp(
     });
   }
 
-  // Pulls from the previous configuration covered other peers and keys, so they must be repeated.
+  // When the membership changes, forget which peers' records were copied. Those transfers covered other peers and keys, so they
+  // must be repeated.
   membership.onMove(() => lastPulls.clear());
   // A node that is the only replica of all its keys is caught up from the start.
   state.swap((current) => rules.completed(current));
@@ -170,7 +174,10 @@ export function createCatchUp(
   };
 }
 
-/** Decides which of the completed pulls count, and what they allow this node to vote on. */
+/**
+ * Decides which completed pulls (transfers of a peer's records to this node) are still valid, and what they allow this node to
+ * vote on.
+ */
 class CatchUpRules {
   private readonly self: string;
   private readonly state: Atom<CacheState>;
@@ -189,8 +196,10 @@ class CatchUpRules {
   }
 
   /**
-   * Whether the pull from the peer no longer counts, because another pull has shown a later incarnation of it.
-   * @param isAllNeeded true if all other replicas are needed, in which case pulls do not expire
+   * Whether the records copied from the peer no longer count towards catching up, because a transfer from another peer has shown
+   * that it has restarted since.
+   * @param isAllNeeded true if this node must copy from all other replicas, in which case transfers expire only during a
+   * membership change
    */
   hasExpired(
     peer: string,
@@ -260,7 +269,10 @@ class CatchUpRules {
     return relied < Math.max(1, needed);
   }
 
-  /** Whether this node has valid pulls from enough members of the group, each of which could vote itself. */
+  /**
+   * Whether this node has validly copied the records of enough members of the group, counting only members that had themselves
+   * caught up.
+   */
   private relies(group: readonly string[], enough: number, pulledFrom: Map<string, Pulled>): boolean {
     const isAllNeeded = enough >= group.length - 1;
     let relied = 0;
@@ -273,8 +285,9 @@ class CatchUpRules {
   }
 
   /**
-   * Whether this node is certainly not a member, and so has nothing to catch up on. Its earlier incarnation could only have been
-   * in a newer configuration if a majority of the members had accepted that one, or moved to it.
+   * Whether this node is certainly not a member, and so has nothing to catch up on. Hearing from a majority of the members is
+   * enough: this node could have belonged to a newer configuration before its restart only if a majority had accepted or entered
+   * that configuration.
    */
   private isKnownToBeOut({ catchUp }: CacheState): boolean {
     const { members, previous } = this.membership.configuration;
@@ -288,7 +301,7 @@ export function neededOf(groupSize: number): number {
   return Math.min(Math.ceil(groupSize / 2), groupSize - 1);
 }
 
-/** Whether the source of a pull could itself vote in this group at the time. */
+/** Whether the peer whose records were copied had itself caught up enough to vote in this replica group at that time. */
 function isReliable(giver: string, { missing }: Pulled, group: readonly string[], enough: number): boolean {
   if (missing.length === 0) return true;
   let relied = 0;
@@ -296,7 +309,10 @@ function isReliable(giver: string, { missing }: Pulled, group: readonly string[]
   return relied >= enough;
 }
 
-/** Whether a pull from one of the other peers has shown a newer incarnation of this source. */
+/**
+ * Whether the peer `giver` has restarted since its records were copied, according to what another peer reported with its own
+ * records.
+ */
 export function isOutdated(
   giver: string,
   { incarnation }: Pulled,

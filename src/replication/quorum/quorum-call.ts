@@ -32,7 +32,7 @@ export interface Granted {
 }
 
 export interface QuorumCallOptions {
-  /** The replicas to ask, which may include this node. Default: the present replicas of the key. */
+  /** The replicas to ask, which may include this node. Default: the key's current replicas. */
   readonly targets?: readonly string[] | undefined;
   /** Further replicas to which the targets forward the request. All of them are needed, so errors name them too. */
   readonly passesThrough?: readonly string[] | undefined;
@@ -51,13 +51,16 @@ export interface QuorumCallOptions {
   readonly says?: ((reply: PolicyReply) => ReplicaAnswer["said"]) | undefined;
 }
 
-/** Improves timeout errors where a healthy replica may not respond, because it need not or is waiting for other nodes. */
+/**
+ * Supplies details for timeout errors in calls where a healthy replica may stay silent, either because it need not respond or
+ * because it is waiting for other nodes.
+ */
 export interface Diagnosis {
   /** Called when the request is resent. */
   onResend?(): void;
   /** Whether a replica without a reply responds at all; null if that is not known. */
   responds(node: string): boolean | null;
-  /** Text for a timeout error, explaining what the call may be waiting for if no replica is silent. */
+  /** Text for a timeout error. It explains what the call may be waiting for when all replicas are responsive. */
   readonly hint?: string;
 }
 
@@ -98,7 +101,7 @@ export class QuorumCall implements PendingCall {
   request: QuorumRequest;
   /** The membership epoch in which the request is sent. */
   epoch: number;
-  /** The counted answer of each target, by its index in `targets`. */
+  /** The answer of each target, by its index in `targets`. Null if the target has not answered, or its answer no longer counts. */
   replies: (ReplyMessage | null)[];
   readonly ended: Promise<QuorumCallEnd>;
   private readonly host: QuorumCallHost;
@@ -203,7 +206,7 @@ export class QuorumCall implements PendingCall {
     context.timeout(0);
   }
 
-  /** Hands the remaining responses over to another listener. */
+  /** Stops listening for responses, so that another listener can take the remaining ones. */
   leave(): void {
     this.isListening = false;
   }
@@ -214,8 +217,8 @@ export class QuorumCall implements PendingCall {
   }
 
   /**
-   * Returns the peers that were sent the request and have not responded. If this node completed a write alone, that includes all
-   * other replicas, since they lack the record.
+   * Returns the peers that were sent the request and have not responded. If this node's own response completed a write before
+   * anything was sent, it returns all other replicas, because they lack the record.
    */
   unanswered(): string[] {
     if (!this.sending.hasBegun && this.request.type === "read") return [];
@@ -332,8 +335,8 @@ export class QuorumCall implements PendingCall {
   }
 
   onReset(peer: string): void {
-    // The peer may restart within the deadline, and the next resend will reach it. Meanwhile, try the replicas that hedging has
-    // not contacted yet.
+    // Do not fail the call: the peer may restart within the deadline, and a resend will then reach it. Meanwhile, send the
+    // request to the replicas that were held in reserve.
     if (this.sending.isSparing && this.unanswered().includes(peer)) this.sending.toSpared(this.isSilent);
     if (!this.isOver) this.whenReset?.(peer);
   }

@@ -20,10 +20,10 @@ export type Reason = "touch" | "fill" | "burial" | "miss";
 
 export interface Revisions {
   /**
-   * Returns a unique version that sorts after `seen` and before every later write. A touch or burial also precedes every later
-   * load.
+   * Returns a unique version that sorts after `seen` and before every later write. The version of a TTL change ("touch"), or of
+   * the tombstone of an expired or evicted value ("burial"), also sorts before every later load.
    * @param seen the version that was read, or null if there was no record
-   * @param forgotten if there was no record, the counter up to which all responding replicas have forgotten
+   * @param forgotten if there was no record, the version counter up to which all responding replicas have purged old records
    */
   after(seen: Version | null, reason: Reason, forgotten?: number): Version;
 }
@@ -31,19 +31,19 @@ export interface Revisions {
 /** Revision numbers from this value up belong to loaded values (fills). Lower ones belong to TTL changes (touches). */
 const FILL_STEP = 4_294_967_296;
 /**
- * The highest revision number for a touch (a TTL change), which a node reaches after weeks of heavy traffic. Further touches are
- * nested in a placeholder revision with this number, as they would be in a load. The placeholder sorts before all real revisions
- * with that number.
+ * The highest revision number for a touch (a TTL change), which a node reaches after weeks of heavy traffic. Later touches are
+ * numbered inside a dummy parent revision with this number, just as touches of a loaded value are numbered inside that load's
+ * revision. The dummy sorts before all real revisions with this number.
  */
 const LAST_TOUCH = FILL_STEP - 1;
 /**
- * From this number on, a node numbers its loaded values with a separate counter. Its main counter jumps to the numbers that it
- * sees, so it could wrap around and repeat a number that the node has used.
+ * From this revision number on, a node numbers its loaded values with a separate counter. The main counter jumps ahead to the
+ * numbers that the node sees from others, so it could wrap around and repeat a number that the node has already used.
  */
 const HIGH_NUMBER = FILL_STEP / 2;
 /**
- * After this many loads on top of one write, revision numbers would exceed the safe integers, so the next load takes the next
- * version counter. It still sorts before a concurrent write with that counter.
+ * The most loaded values that can be numbered as revisions of one write before the numbers would exceed the safe integers. The
+ * next load takes the next version counter instead, and still sorts before a concurrent write with that counter.
  */
 const FILLS_MAX = 2_097_150;
 
@@ -58,7 +58,10 @@ const MISS = BURIAL / 2;
 /** A placeholder author that sorts before every node. */
 const NOBODY = { node: "", incarnation: 1 };
 
-/** Returns the load that a revision belongs to. For a value that was not loaded, returns a placeholder that precedes all loads. */
+/**
+ * Returns the revision of the load that produced the value. For a value that was written rather than loaded, returns a dummy
+ * revision that sorts before all loads.
+ */
 function loadOf(met: Revision | undefined): Revision {
   return met !== undefined && met.number >= FILL_STEP ? met : { number: FILL_STEP, ...NOBODY };
 }
@@ -97,8 +100,8 @@ export function createRevisions(self: string, incarnation: number): Revisions {
   }
 
   /**
-   * Returns the revision for the tombstone of an expired or evicted value. It is encoded as a TTL change that sorts after all
-   * real ones of the same load.
+   * Returns the revision for the tombstone of an expired or evicted value. It is encoded as a TTL change whose number sorts after
+   * every real TTL change of that value.
    */
   function burialAfter(met: Revision | undefined, first = BURIAL): Revision {
     return { ...loadOf(met), touch: { number: first + numberAfter(0), node: self, incarnation } };

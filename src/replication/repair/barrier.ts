@@ -36,15 +36,15 @@ interface NodeProgress {
   /** The barrier waits for the node's work that began before this time. */
   readonly untilMs: number;
   /**
-   * The node's last request number once its earlier work had finished, or null until then. All nodes will ignore its requests up
-   * to this number.
+   * The number of the last request that the node had sent by the time its earlier work finished, or null until then. All nodes
+   * will ignore its requests up to this number.
    */
   readonly lastRequest: number | null;
   readonly isOver: boolean;
 }
 
 const KIND = "barrier";
-/** The `key` field of a barrier request, if the barrier leaves out absent (fenced) nodes. */
+/** The value of a barrier request's `key` field when the barrier skips absent nodes that have been fenced off. */
 const FENCED = "fenced";
 
 /** The number of unanswered requests per node whose responses are still accepted. */
@@ -117,7 +117,8 @@ export class Barrier implements PendingCall {
 
   isComplete(): boolean {
     const { incarnations } = this.kit;
-    // A confirmation counts only from the latest incarnation, because a restart clears the ignored requests.
+    // A node's confirmation counts only if it came from the node's latest incarnation, because a restarted node forgets which
+    // requests it agreed to ignore.
     return (
       this.over() !== null &&
       this.others().every(
@@ -134,7 +135,8 @@ export class Barrier implements PendingCall {
 
   onReply(from: string, reply: ReplyMessage): void {
     if (reply.type !== "policy-reply") return;
-    // Earlier requests to this node may be lost, and their responses would add nothing.
+    // Stop waiting for this request and for earlier ones to the same node. They may have been lost, and their responses would be
+    // older than this one.
     for (const [request, node] of this.asked) {
       if (node === from && request <= reply.request) this.forget(request);
     }
@@ -147,7 +149,7 @@ export class Barrier implements PendingCall {
   }
 
   onReset(): void {
-    // The next `ask` retries the peer.
+    // A broken connection needs no handling here, because the next call of `ask` retries the peer.
   }
 
   /** Discards the progress of nodes that have restarted, so that they go through the barrier again. */
@@ -168,7 +170,10 @@ export class Barrier implements PendingCall {
     return barrierNodesOf(this.kit).filter((peer) => this.kit.fence?.excludes(peer) !== true);
   }
 
-  /** Returns the finished requests of every node, or null while some node still has earlier work in flight. */
+  /**
+   * Returns the number of the last finished request of each node, or null while some node still has work in flight that the
+   * barrier must wait for.
+   */
   private over(): readonly FinishedRequests[] | null {
     const over: FinishedRequests[] = [];
     for (const node of [this.kit.self, ...this.others()]) {
@@ -228,8 +233,8 @@ function ignoreFinished({ rpc }: PolicyKit, over: readonly FinishedRequests[]): 
 }
 
 function workReportOf({ clock, rpc, underWay, fence, hints }: PolicyKit): WorkReport {
-  // Drop the writes that are kept for excluded nodes (hints), because the barrier would wait for them. Repair brings those nodes
-  // the records later.
+  // Drop the writes that are queued for delivery to fenced-off nodes (hints), because the barrier would wait for them. Background
+  // repair sends those nodes the records later.
   if (fence !== undefined && fence.seal() !== null) hints.keepFor((node) => !fence.excludes(node));
   const sinceMs = underWay.oldestMs();
   return {

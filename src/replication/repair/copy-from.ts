@@ -20,7 +20,10 @@ export function createCopyFrom(
   retryMs: number,
 ): CopyFrom {
   const { clock, hooks } = host;
-  /** The running copies, with the time of their last progress. Their total duration is unlimited, since it grows with the store. */
+  /**
+   * The running state transfers, each with the time of its last progress. Their total duration has no limit, because it grows
+   * with the size of the store.
+   */
   const sessions = new Map<PullSession, number>();
   underWay.include(() => oldestOf(sessions.keys(), ({ beganMs }) => beganMs));
   hooks.holds?.("state transfers without progress", () => {

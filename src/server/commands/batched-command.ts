@@ -9,7 +9,7 @@ import { failureOf } from "./failures.ts";
 import type { KeyCommand } from "./key-command.ts";
 import { hasSeveralKeys, isChange, KeyPlan, type Plan, planFor } from "./plan.ts";
 
-/** This many bytes of arguments add as much weight to a command as one more key. */
+/** When the size of a batch is measured, this many bytes of a command's arguments count as much as one more key. */
 const LENGTH_PER_KEY = 256;
 
 export function keyPlanOf(
@@ -30,8 +30,8 @@ export function weightOf(words: readonly Text[]): number {
 }
 
 /**
- * Call this before a command runs key by key under a policy that normally runs it atomically. @throws Failure if the server
- * rejects split writes
+ * Call this before running a command one key at a time under a policy that normally runs it atomically.
+ * @throws Failure if the server is set to reject writes to several keys that would not be atomic
  */
 export function admitSplit({ splitGuard }: ServerHost, plan: Plan): void {
   if (hasSeveralKeys(plan) && plan.uses.some(isChange)) splitGuard.admit();

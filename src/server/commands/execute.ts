@@ -44,7 +44,7 @@ export function partOf(
 ): Part {
   const isOverwrite = isBlind?.(words, nowMs) === true;
   const key = keyOf(words[1] as Text);
-  // Planning also rejects wrong arguments before the command is queued.
+  // Call `plan` even if it is called again at execution, because it rejects invalid arguments before the command is queued.
   const work = plan(words, nowMs, sources.random);
   return {
     key,
@@ -74,7 +74,7 @@ function wordsPerKey(step: number, words: readonly Text[]): readonly (readonly T
   return parts;
 }
 
-/** Runs one command through the key queues, with a fast path for single-key commands. */
+/** Runs one command, queued behind earlier commands on the same keys. Single-key commands take a fast path. */
 export function runKeyCommand(
   { keyed, queues }: Database,
   command: KeyCommand,
@@ -146,7 +146,7 @@ export async function runTogether(
       steps.push({ part, emit: (reply) => void ((replies[place] as Reply[])[index] = reply) });
     }
   }
-  // Commands without keys, such as TIME, run within the step of the first key.
+  // Commands without keys, such as TIME, run as part of the atomic operation on the first key.
   const [firstKey] = byKey.keys();
   const keyless = commands.filter(({ parts }) => parts.length === 0);
   const keylessReplies = new Map<PerKeyPlan, Reply>();

@@ -45,7 +45,8 @@ function importCommand(mode: ImportMode): PlainCommand {
     arity: 3,
     run: async (host, _client, [, , entries = ""]) => {
       const results = await backupsOf(host).importBatch(parseEntries(entries), mode);
-      // The `restore` of an earlier release knows only "superseded", and would not report other skipped keys.
+      // Report "removed" as "superseded", because the `restore` command of earlier releases knows no other result for a skipped
+      // key and would not report it.
       return JSON.stringify(results.map((result) => (result === "removed" ? "superseded" : result)));
     },
   };

@@ -57,7 +57,10 @@ export class WallSteps {
     return excessMs === 0 ? record : { ...record, expireAtMs: record.expireAtMs - excessMs };
   }
 
-  /** Records a backward step for all unexpired values. Repeated steps add up in one correction per version. */
+  /**
+   * Records that the wall clock was set back by `byMs`, so that the expiry times of all unexpired values can be corrected.
+   * Repeated steps add up to one correction for each version.
+   */
   private remember(byMs: number, nowMs: number): void {
     const next = new Map<string, readonly Correction[]>();
     for (const [key, corrections] of this.corrections) {

@@ -40,8 +40,8 @@ export class PatchReader {
   }
 
   /**
-   * Adds a patch to its chain, and returns a placeholder record. Returns null if its base is missing, so it was never
-   * acknowledged.
+   * Adds a patch to the key's chain of patches, and returns a record with an empty placeholder value. Returns null if the version
+   * that it patches is missing from the log, in which case the patch was never acknowledged.
    */
   notePatch({ record, base, patch }: LogEntry & { readonly type: "patch" }): CacheRecord | null {
     const chain = this.chains.get(record.key);

@@ -40,7 +40,7 @@ export function checkLoadsWithNodesDown(pick: RandomInt): Promise<string | null>
     const leave = (): void => gone.forEach((node) => network.leave(node));
     if (way === "had left") leave();
     else if (way === "left meanwhile") {
-      // Start loads on the rival first, so that the node under test has to queue behind them.
+      // Start some loads of the same keys on another node first, so that the node under test has to queue behind them.
       for (const call of calls) if (pick(2) === 0) void endOf(loadSlowly(pick, cluster, rival, call));
       void pass(LOAD_MS).then(leave);
     } else {
@@ -87,7 +87,8 @@ async function requireSoon(
   what: string,
 ): Promise<void> {
   const { key, place, options } = call;
-  // A plain read does wait for down nodes, but it must not delay the load.
+  // Sometimes start a plain read of the same key first. That read waits for the nodes that are down, and it must not delay the
+  // load.
   if (pick(3) === 0) void endOf(place.at(cache).getMany([key]));
   const startMs = cluster.clock.now().monoMs;
   const value = await loadSlowly(pick, cluster, cache, call);

@@ -11,7 +11,10 @@ export interface Place {
   readonly text: string;
   /** The namespace's name, or undefined for the root. */
   readonly name: string | undefined;
-  /** Returns this place on a node. It returns the same object each time, since each object keeps its own statistics. */
+  /**
+   * Returns this namespace, or the root, on the given node. Repeated calls return the same object, because each object keeps its
+   * own statistics.
+   */
   readonly at: (cache: Cache) => KeyedOperations;
 }
 

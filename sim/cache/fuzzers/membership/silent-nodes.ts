@@ -128,7 +128,8 @@ async function takeBack(scene: Scene): Promise<string | null> {
   await until(RESTARTED.untilMs, () => declarers.length > 0);
   const [gone, other] = declarers[0] === a ? [first, second] : [second, first];
   await until(RESTARTED.untilMs, () => votes(other) && votes(third));
-  // Skip the run if both nodes declared the peer dead at the same time, because the peer has then received the announcement.
+  // Continue only if the other nodes have declared `gone` dead and it has not learned of that. If two nodes declared the silent
+  // peer dead at the same time, the announcement got through, and there is nothing to test.
   const isUnheard = incarnationOf(gone) < (third.getStateSnapshot().incarnations.get(gone.self) ?? 1);
   if (!isUnheard || !(await write(scene, other, third))) return null;
   const [incarnation, ended] = [incarnationOf(third), incarnationOf(gone)];

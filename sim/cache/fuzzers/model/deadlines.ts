@@ -15,7 +15,7 @@ const TAGS = ["slow"];
 
 type Call = (part: KeyedOperations, key: string, cache: Cache) => Promise<unknown>;
 
-/** The calls to time out. Their value is tagged, which adds a step to most of them. */
+/** The calls that are made to time out. Values are written with a tag, because tag handling adds a step to most of these calls. */
 const CALLS: Readonly<Record<string, Call>> = {
   set: (part, key) => part.set(key, 1, KEPT_MS, { tags: TAGS, ...LIMIT }),
   get: (part, key) => part.get(key, LIMIT),

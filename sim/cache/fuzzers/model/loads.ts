@@ -61,8 +61,8 @@ export async function getOrLoad(call: Call): Promise<boolean> {
   const span = { ...answered, untilMs: nowMs(session) };
   // If the old value had not expired on all replicas, either value may win.
   if (model.keptOf(key, span) === "either") return overwrite(call);
-  // The load may also skip storing if a replica has meanwhile purged the old record, since it cannot order the value after that
-  // record.
+  // The loaded value may also go unstored if a replica has meanwhile purged the key's old record, because the new value can then
+  // not be given a version above that record's.
   const isExcused = wasImpatient || mayGiveUp(session, cache) || countRecords(session, key) < heldBefore;
   const isStored = loaded.status === "loaded" ? loaded.isStored : !isExcused;
   must(isStored || isExcused, `${what} was not stored`);

@@ -14,7 +14,10 @@ const READERS = 8;
 /** Increments whose sums are exact in floating point. */
 const STEPS = [1, -3, 0.5, -0.25, 1e12];
 
-/** After any earlier events, the lock must be free, be exclusive, and have a higher fencing token than before. */
+/**
+ * Takes and releases a lock. Whatever happened earlier in the test, the lock must be free, be exclusive, and have a higher
+ * fencing token than before.
+ */
 export async function passLock(session: Session, draw: Draw): Promise<void> {
   if (!hasConsensus(session.world.policy)) return;
   const [holder, other] = [drawNode(session, draw), drawNode(session, draw.at("other"))];

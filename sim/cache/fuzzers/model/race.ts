@@ -50,7 +50,7 @@ const KINDS = [
 const TAG = "race";
 const SPREAD_MS = 90;
 const HURRY_MS = 25;
-/** A value for `waitForOthersMs` that is longer than all loads combined. */
+/** A value for the `waitForOthersMs` option that is longer than all loads of one test round combined. */
 const WAIT_MS = 450;
 /** A load long enough that, under memory pressure, replicas would purge a tombstone unless they waited for the load. */
 const LONG_LOAD_MS = 500;
@@ -93,7 +93,8 @@ export function judgeRace({
       return (isOnce || node === second.node) && second.fromMs < fromMs + ttlMs - earlyMs - BEFORE_LOADER_MS;
     });
     if (first === undefined) continue;
-    // The second load is justified if another load finished in between, because that one may have changed the key's record.
+    // The second loader call is not redundant if a third load finished between the two, because that load may have changed the
+    // key's record.
     const isNewer = loads.some((other) => {
       return (
         other !== first && other.untilMs >= first.fromMs - BEFORE_LOADER_MS && other.untilMs <= second.fromMs

@@ -13,7 +13,10 @@ export const SELF = "a";
 type Group = readonly string[];
 
 const idsOf = (members: readonly Member[] | null): Group => (members ?? []).map(({ id }) => id);
-/** Returns how many other nodes of a group are needed to intersect every majority that included this node. */
+/**
+ * Returns how many of a group's other nodes this node must contact to be sure of reaching one from every majority that included
+ * this node.
+ */
 const meetingMajorities = (size: number): number => size - Math.floor(size / 2);
 
 export class CatchUpModel {

@@ -1,6 +1,6 @@
 /**
- * Under `quorum`, some clocks are far ahead. Each node must report and count the writes that it rejects for that. These scenarios
- * leave the clocks skewed, so they run last.
+ * Tests the `quorum` policy while some clocks are far ahead. Each node must report and count the writes that it rejects because
+ * of their timestamps. These scenarios leave the clocks skewed, so they run last.
  */
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";

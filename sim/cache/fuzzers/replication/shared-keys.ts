@@ -60,7 +60,7 @@ export function trySharedKeys(pick: RandomInt, clock: Clock): void {
     const changes = [...new Set(keys)]
       .map((key): Change => ({ held: before.get(key), record: records.get(key), hash: hashText(key) }))
       .filter(({ held, record }) => held !== record);
-    // Sometimes skip the notification, as happens when records expire.
+    // Sometimes do not tell the Merkle trees about the changes, as happens when records expire.
     if (pick(15) > 0) trees.note(changes, before, records);
     // Let an incremental tree build advance between changes.
     timers.advanceBy(waitMs % 3);

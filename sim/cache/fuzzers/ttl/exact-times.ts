@@ -34,7 +34,7 @@ export function checkWaitingWrites(pick: RandomInt): Promise<string | null> {
   const partOf = drawPart(pick);
   return inTimedCluster(pick, options, async ({ caches, shift, pass }) => {
     const any = (): KeyedOperations => partOf(oneOf(pick, caches));
-    // This first write establishes the primaries of the key and the tag.
+    // Write once beforehand, so that the key and the tag already have their primary nodes.
     await any().set(KEY, 0, TTL_MS / 2, { tags: ["tag"] });
     if (pick(2) === 0) await any().delete(KEY);
     const names = Array.from({ length: 2 + pick(2) }, () => oneOf(pick, Object.keys(WRITES)));

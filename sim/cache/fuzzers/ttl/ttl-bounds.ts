@@ -39,7 +39,10 @@ function createTime() {
   };
 }
 
-/** The wall clock steps back during an operation. Steps within the configured skew are already allowed for, and need no correction. */
+/**
+ * Checks TTLs when the wall clock is set back during an operation. A step within the configured clock skew is already allowed
+ * for, and needs no correction.
+ */
 function tryWall(pick: RandomInt): string | null {
   const { clock, shift, pass } = createTime();
   const [skewMs, ttlMs, tookMs] = [oneOf(pick, [0, 100]), 1000 + pick(5000), pick(300)];

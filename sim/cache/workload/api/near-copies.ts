@@ -8,7 +8,7 @@ import { type ApiCall, FOREVER_MS } from "./api-call.ts";
 const ROUNDS = 5;
 const MADE_MS = 100;
 const LOOK_MS = 10;
-/** A wait so long that a near copy survives it only if its replicas renew it. */
+/** A wait so long that a node's local (near) copy of a value outlasts it only if the key's replicas renew the copy. */
 const KEPT_MS = 1.5 * NEAR_STALE_MS;
 
 /**
@@ -22,7 +22,7 @@ export async function staysNear(apiCall: ApiCall): Promise<void> {
   const key = `near ${id}`;
   // The value must not expire, or the final comparison of replicas could find it on some nodes and not on others.
   await cache.set(key, id, FOREVER_MS, left());
-  // Only the use of another key on this node can displace the copy.
+  // Track whether this node uses any other key, because only that can evict the local copy of this one.
   let hasRival = false;
   function noteRival(event: CacheEvent): void {
     hasRival ||= "key" in event && event.key !== key;

@@ -6,12 +6,12 @@ import type { PagePrograms, PageStory } from "../page/calls/payload.ts";
 import type { PageOperation } from "../page/payload.ts";
 import type { Page } from "../text/page.ts";
 
-/** Interprets the calls of a run for its reports. The system that recorded the calls provides it. */
+/** Turns the calls recorded in a run into parts of reports. The tested system that recorded the calls provides the implementation. */
 export interface CallReporter extends CallAnalysis {
   /** @param isFull false to show only the decisive steps */
   renderCallStory(story: CallStory, page: Page, isFull?: boolean): string[];
   renderCalls(replay: Replay, page: Page): string[];
-  /** Converts the story to the form that `--json` prints. */
+  /** Converts the account of the calls that led to a violation to the form that `--json` prints. */
   describeCalls(story: CallStory): object;
   findingStory(replay: Replay, violation: Violation): FindingStory;
   pagePrograms(replay: Replay): PagePrograms | null;

@@ -88,7 +88,10 @@ export function renderCampaign(
   ];
 }
 
-/** Reports how many runs checked liveness. Trials are excluded, because they have no liveness phase. */
+/**
+ * Reports how many runs checked liveness. The short runs that search pairs of requests (trials) are excluded, because they have
+ * no liveness phase.
+ */
 function progressLines(rows: readonly CampaignRow[], { width, style }: Page): string[] {
   const tallies = rows.filter(({ scenario }) => !isTrialScenario(scenario)).map(({ tally }) => tally);
   const runs = sumOf(tallies, ({ seedCount }) => seedCount);
@@ -146,8 +149,8 @@ interface TimedRow {
 
 function bySubject(timed: readonly TimedRow[]): TimedRow[] {
   return [...groupBy(timed, ({ row }) => row.policy).values()].map((own) => {
-    // Leave expected bounds and idle runs out of the total. Each scenario has its own bounds, and some scenarios are idle by
-    // design.
+    // Leave the checks of measurement bounds and the count of idle runs out of the total. Each scenario has its own bounds, and
+    // some scenarios are idle by design.
     const tally = own
       .map(({ row }) => ({ ...row.tally, gates: [] }))
       .reduce<CampaignRow["tally"]>(mergeTallies, emptyTally);

@@ -154,7 +154,8 @@ function drawEvents(
     const y = layout.machineY(machine);
     if (y < top || y > bottom) continue;
     const us = model.timeUs[event] ?? 0;
-    // Count pixels from the start of the run, so that panning keeps the same events.
+    // Only one event is drawn per pixel. Count pixels from the start of the run rather than the edge of the view, so that panning
+    // does not change which events are drawn.
     const pixel = Math.floor(us / usPerPixel);
     if (lastPixel[machine] === pixel) continue;
     lastPixel[machine] = pixel;

@@ -61,7 +61,10 @@ export interface DocumentRow extends CampaignRow {
   readonly mustHold: readonly string[];
   /** The effective `--monitors` level, whether from a flag, the scenario or the default. Absent if the system has no levels. */
   readonly monitorLevel?: MonitorLevel | undefined;
-  /** For services, whose runs do not count their checks: the system's invariants that the scenario selects. */
+  /**
+   * The system's invariants that the scenario selects. Set only when services are tested, because their runs do not record which
+   * invariants they checked.
+   */
   readonly invariants?: readonly string[] | undefined;
   /** Every coverage feature that these runs could reach, named as in `Behaviour`. */
   readonly reachable: readonly string[];
@@ -71,7 +74,7 @@ export interface DocumentRow extends CampaignRow {
 export interface ListedFinding extends Pick<Finding, "kind" | "name" | "policy" | "shape" | "seedCount"> {
   readonly id: string;
   readonly scenarios: readonly string[];
-  /** Every route on which trials found the bug. */
+  /** Every route of the tested service on which the search found the bug. */
   readonly routes?: readonly string[];
   /** The scenario and lowest seed of the example run. */
   readonly scenario: string;
@@ -103,10 +106,13 @@ export interface ListedTested {
   /** The operations that never succeeded: those that always failed, and those that no run sent. */
   readonly neverWorked?: readonly string[] | undefined;
   readonly neverSent?: readonly string[] | undefined;
-  /** The number of operations that were seen to write, and how many of those succeeded at least once. */
+  /** The number of operations that were seen to write data. `workedWriteCount` is how many of them succeeded at least once. */
   readonly writeCount: number;
   readonly workedWriteCount: number;
-  /** The number of writing operations that a trial has judged. `notSearched` names the others. Both are absent if no trials ran. */
+  /**
+   * The number of write operations that a request-pair search (a trial) has checked. `notSearched` names the other write
+   * operations. Both are absent if no trials ran.
+   */
   readonly searchedWriteCount?: number | undefined;
   readonly notSearched?: readonly string[] | undefined;
   /** The kinds of bug that the runs did and did not check for. */
@@ -114,9 +120,12 @@ export interface ListedTested {
   readonly notLookedFor: readonly string[];
   /** How many request pairs and interleavings the race search tried, and how many exist. */
   readonly races?: Omit<RaceCounts, "ordersExpected"> | undefined;
-  /** The counts of the partial-failure search: injection points, faults, and the outcomes by request and fault. */
+  /**
+   * Statistics of the search that makes requests fail partway: the injection points, the faults, and the outcomes by request and
+   * fault.
+   */
   readonly faults?: Omit<FaultCounts, "ordersExpected"> | undefined;
-  /** The counts of the scale-out search, in which each "pair" is a sequence of requests. */
+  /** Statistics of the scale-out search. It uses the same fields as the race search, but each "pair" is a sequence of requests. */
   readonly scaleOut?: Omit<RaceCounts, "ordersExpected"> | undefined;
   /** The user's own invariants, which may detect any kind of bug. */
   readonly invariants: readonly string[];
@@ -134,7 +143,7 @@ export interface RegressionCounts {
   readonly wrong: readonly string[];
 }
 
-/** A plan of an earlier failure whose replay had an unexpected result. */
+/** A saved plan of an earlier failure, which gave an unexpected result when it was replayed. */
 export interface KeptPlan {
   readonly from: "regressions" | "corpus";
   /** The plan file's path, as it should appear in printed commands. */
@@ -149,7 +158,10 @@ export interface NamedJob extends Job {
 export interface DocumentOptions {
   readonly jobs: readonly NamedJob[];
   readonly isStrict: boolean;
-  /** Whether this is a hunt. A hunt has no last seed, so its shards belong together whichever seeds they have reached. */
+  /**
+   * Whether this is an open-ended bug search (a hunt). It has no last seed, so its shards can be merged whichever seeds each has
+   * reached.
+   */
   readonly isHunt?: boolean;
   readonly shard: Shard | null;
   readonly regressions: RegressionCounts;

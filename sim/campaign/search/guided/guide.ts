@@ -4,8 +4,9 @@ import type { SeedRange } from "../../../engine/registry/job.ts";
 import type { BehaviourTally } from "../behaviour-tally.ts";
 
 /**
- * Chooses the plans that a guided campaign runs instead of each seed's own. Seeds run in generations, and a generation learns
- * only from earlier ones, so the result does not depend on which worker runs which seed, or when.
+ * Chooses the plans of a coverage-guided campaign, where a seed may run a mutation of an earlier plan. Seeds run in batches
+ * (generations), and each batch learns only from earlier ones, so the result does not depend on which worker runs which seed, or
+ * when.
  */
 export interface Guide {
   /** Whether this seed may run yet, which requires the results of all earlier generations of seeds. */
@@ -14,7 +15,7 @@ export interface Guide {
   readonly last: number;
   /** Ends the current generation, and starts the next. @param transitions the transitions that all seeds so far have reached */
   learn(transitions: BehaviourTally["transitions"]): void;
-  /** The generations to which the seeds belong, for {@link guidedSeed}. */
+  /** Returns the generations (batches of seeds) that overlap this range, to pass to {@link guidedSeed}. */
   generationsOf(seeds: SeedRange): readonly Generation[];
 }
 
@@ -49,7 +50,10 @@ export function createGuide({ first }: SeedRange): Guide {
   };
 }
 
-/** Returns the seed whose plan runs instead of this one's. Later plans found rarer transitions, so they are mutated more. */
+/**
+ * Returns the seed to run in place of `seed`: either `seed` itself, or one that mutates an earlier plan. Plans that were kept
+ * later found rarer state transitions, so they are chosen more often.
+ */
 export function guidedSeed(seed: number, generations: readonly Generation[]): number {
   const kept = generations.find(({ seeds }) => seed <= seeds.last)?.kept ?? [];
   const draw = createDraw(seed).at("guide");

@@ -5,7 +5,7 @@ import { createGuide, guidedSeed } from "./guide.ts";
 
 /** The guided strategy for seeds that run sequentially in one thread. */
 export interface Learner {
-  /** Returns the seed whose plan runs instead of this seed's. */
+  /** Returns the seed to run in place of the given one. It may be a seed that mutates an earlier plan. */
   seedFor(seed: number): number;
   learn(seed: number, behaviour: Behaviour): void;
 }

@@ -55,7 +55,10 @@ function nsTextOfMs(text: string): string {
 
 /** Creates a function that parses a timestamp to nanoseconds, and returns null for any other text. */
 function createClock(): (text: string) => number | null {
-  /** Long and short timestamps must share one origin, or they could not be compared. */
+  /**
+   * The time that is subtracted from all numeric timestamps. It must be the same for timestamps with many digits and with few, or
+   * they could not be compared.
+   */
   let originNs: bigint | null = null;
   let firstDateNs: bigint | null = null;
   return (text) => {

@@ -45,7 +45,8 @@ export function createKeyNotes(): KeyNotes {
       const [ownKey, value] = pair;
       const isSwap = isCompareAndSet(f);
       if (value === null && !isSwap) isCertain = true;
-      // The argument of a compare-and-set is a pair even without keys, and its elements may be pairs too.
+      // The argument of a compare-and-set is a pair, [old, new], even in a history without keys. So it suggests a key only if it
+      // has the form [key, [old, new]] and its first element is not a pair.
       if (isSwap && (!isPair(value) || isPair(ownKey))) isLikely = false;
       if (output !== null && !(isPair(output) && keyText(output[0]) === keyText(ownKey))) isLikely = false;
     },

@@ -12,7 +12,7 @@ export interface Remarks {
 export interface Disorder {
   /** The number of events with an earlier timestamp than a previous line. */
   readonly count: number;
-  /** The line of the first out-of-order event. `laterLine` is the previous line that has a later timestamp. */
+  /** The line of the first out-of-order event. `laterLine` is the line before it whose timestamp is later. */
   readonly line: number;
   readonly laterLine: number;
 }

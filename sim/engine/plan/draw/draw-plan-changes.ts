@@ -41,7 +41,7 @@ export function drawChanges(
     else {
       const { min, max } = givesUp.after;
       const once = { ...repeated, givesUpMs: Math.max(1, Math.round(own.between("patience", min, max))) };
-      // Do not abandon this change if later changes need the members that it adds.
+      // Do not let the operator abandon this change if later changes would then leave fewer members than the replication factor.
       const fewest = fewestMembers({ cluster, changes: [...drawn, once, ...changes.slice(index + 1)] });
       drawn.push(fewest < cluster.replication ? repeated : once);
     }

@@ -1,6 +1,7 @@
 /**
- * Patterns for leader terms. Each combines faults with the operations that can reveal their damage, which independent draws
- * seldom do. A pattern names only roles, so it suits any protocol.
+ * Test patterns for one term of a leader. Each combines faults with the operations that can reveal their damage, a combination
+ * that independent random choices seldom produce. A pattern refers to machines only by role, such as leader or peer, so it suits
+ * any protocol.
  */
 import type { Turn } from "../../contract/workload.ts";
 import type { Draw } from "../../kernel/draw.ts";
@@ -26,8 +27,8 @@ interface Pattern {
   readonly fault: TermFault;
   readonly sessions: readonly TermSession[];
   /**
-   * The machines, by role, to which clients send requests from the start of the term until there is a leader. Default: only the
-   * `peer`, after a random delay.
+   * The roles of the machines to which clients send requests from the start of the term until a leader is elected. Default: only
+   * the `peer` role, after a random delay.
    */
   readonly waiting?: readonly During["at"][];
 }
@@ -43,7 +44,7 @@ const writes = (count: number, keys: KeyRotation): TermCall[] =>
 const reads = (stage: During["stage"], at: During["at"], keys: readonly string[]): TermSession[] =>
   keys.map((key) => [stage, { at, key }]);
 
-/** Returns a term that cuts off the leader, and lasts until the new leader's operations have ended. */
+/** Returns a leader-term fault that isolates the current leader, and lasts until the operations sent to the new leader have ended. */
 function failover({ kind, startMs, endMs, id, key, order, waitMs, cut }: TermFault): TermFault {
   return {
     kind,
@@ -59,8 +60,8 @@ function failover({ kind, startMs, endMs, id, key, order, waitMs, cut }: TermFau
 }
 
 /**
- * Keeps the term as it was drawn. The old and the new leader both get writes, and each gets reads of keys that the other may have
- * written.
+ * Leaves the randomly generated leader-term fault unchanged. The old and the new leader both get writes, and each gets reads of
+ * keys that the other may have written.
  */
 const mixed: DrawPattern = (fault, keys, draw) => {
   const sessions: TermSession[] = [];
@@ -94,7 +95,10 @@ const diverging: DrawPattern = (drawn, keys, draw) => ({
   ],
 });
 
-/** The new leader is interrupted at its first response, which may depend on uncommitted entries from earlier terms. */
+/**
+ * The new leader's term is ended at its first response to a client. That response may depend on uncommitted entries from earlier
+ * terms.
+ */
 const firstResponse: DrawPattern = (drawn, keys, draw) => ({
   fault: { ...failover(drawn), responses: 1 },
   sessions:
@@ -120,7 +124,7 @@ const burst: DrawPattern = (drawn, keys, draw) => {
   };
 };
 
-/** Reads race with a write on slow disks, and the term ends at one of the responses. */
+/** Reads race with a write while the disks are slow, and the leader's term is ended at one of its responses to clients. */
 const unsynced: DrawPattern = (drawn, keys, draw) => {
   const { order } = drawn;
   const call = write("leader", keys);
@@ -187,7 +191,10 @@ const unheard: DrawPattern = (drawn, keys) => ({
   sessions: [["elected", write("leader", keys)]],
 });
 
-/** The leader stays, and gets a write. The term ends after only a few of that write's messages have arrived, or none. */
+/**
+ * The leader stays in place and gets a write. The fault ends that leader's term after only a few of the write's messages have
+ * arrived, or none.
+ */
 const unfinished =
   (counts: readonly number[]): DrawPattern =>
   (drawn, keys, draw) => ({
@@ -216,7 +223,7 @@ const overwriting: DrawPattern = (drawn, keys) => {
   };
 };
 
-/** All links work, so that the retries of waiting clients arrive. */
+/** No network link is cut in this pattern, so that the retries of waiting clients get through. */
 const retried: DrawPattern = (drawn) => {
   const { cut: _cut, ...fault } = failover(drawn);
   return { fault: { ...fault, lingerMs: LINGER_MS }, sessions: [], waiting: ["peer"] };
@@ -253,7 +260,7 @@ const rivals: DrawPattern = (drawn, keys) => ({
   waiting: ["peer", "rival"],
 });
 
-/** At the end of the term, all machines lose power except those in the spared roles. */
+/** Extends a pattern so that all machines lose power when the leader's term ends, except those with the roles in `spares`. */
 const thenRestart =
   (pattern: DrawPattern, ...spares: During["at"][]): DrawPattern =>
   (drawn, keys, draw) => {
@@ -295,7 +302,10 @@ const SEQUENCES: Readonly<Record<SequenceName, readonly DrawPattern[]>> = {
   ],
 };
 
-/** Takes the sequences in a random order, so that one run has many different ones. */
+/**
+ * Assigns a pattern of faults and operations to each leader term. The named sequences of patterns are shuffled, so that one run
+ * includes many different ones.
+ */
 export function drawPatterns(
   terms: readonly TermFault[],
   names: readonly SequenceName[],

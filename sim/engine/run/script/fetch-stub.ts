@@ -15,7 +15,8 @@ export function isFetchStubbed(): boolean {
 
 /** A stub may pass a request on to the real `fetch`, as a spy does. This blocks such requests. @returns a function that unblocks them */
 export function blockRealRequests(loop: ScriptLoop): () => void {
-  // Node.js creates the dispatcher of `fetch` when one of its classes is first used.
+  // Force Node.js to create the global dispatcher of `fetch`, which is patched below. It does so when a class such as `Headers`
+  // is first used.
   void new Headers();
   const restores = Object.getOwnPropertySymbols(globalThis)
     .filter(({ description }) => description?.startsWith("undici.globalDispatcher."))

@@ -83,7 +83,7 @@ export const crashPoint = machineFault({
   },
   fields: {
     point: z.string().min(1).max(128),
-    /** The machine crashes the n-th time that it reaches the point, where n is this number. */
+    /** The machine crashes when it reaches the code location named by `point` for the `hits`-th time. */
     hits: z.number().int().min(1).max(HITS_MAX),
     ...keepsDiskField,
   },

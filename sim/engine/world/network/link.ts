@@ -21,11 +21,17 @@ export interface Endpoint {
 export interface Link {
   readonly from: Endpoint;
   readonly to: Endpoint;
-  /** The link's number. Each cause (an operation or background work) counts its messages on this link under that number. */
+  /**
+   * The link's index. Each operation or background task uses it as the key under which it counts the messages that it has sent on
+   * this link.
+   */
   readonly place: number;
   readonly settings: LinkSettings;
   readonly delaySite: Site;
-  /** The sites of rare choices. They are created lazily, because most links of a large cluster never need them. */
+  /**
+   * The identifiers of this link's rarely used random choices, such as jitter. They are created lazily, because most links of a
+   * large cluster never need them.
+   */
   otherSites: OtherSites | null;
 
   /** The version of `LinkConditions` from which the following fields were computed. */
@@ -152,7 +158,7 @@ export function jitterUsOf(link: Link, chooser: Chooser, cause: Cause, ordinal: 
   return (Math.max(0, quantile - (1 - link.jitter)) / link.jitter) * link.jitterUs;
 }
 
-/** The name of a link in the identities of its choices: `net/n1>n2/delay`. */
+/** The name of a link, such as `net/n1>n2`. It is the prefix of the names of the link's random choices, such as `net/n1>n2/delay`. */
 export function linkLabel(from: Endpoint, to: Endpoint): string {
   return `net/${from.id}>${to.id}`;
 }

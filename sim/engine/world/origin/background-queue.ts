@@ -1,6 +1,6 @@
 /**
- * The origin's queue under the full traffic of a sampled run. It follows the rules of `origin.ts`, but a query is only a few numbers
- * and needs no kernel event, so millions of them are cheap.
+ * Models the origin database's queue under all of its traffic, for runs that simulate only a sample of the requests in detail. It
+ * follows the rules of `origin.ts`, but a query is only a few numbers and needs no kernel event, so millions of them are cheap.
  */
 import { countWhile } from "../../kernel/collections.ts";
 import type { Draw } from "../../kernel/draw.ts";
@@ -19,7 +19,10 @@ export class BackgroundQueue {
   /** How many queries have entered the queue. `leftCount` is how many have left it, because they were started or dropped. */
   enteredCount = 0;
   leftCount = 0;
-  /** The latest queue position at which a worker was free. A sampled query that waits at this position or earlier can start. */
+  /**
+   * The latest queue position at which a worker was free. A fully simulated query that waits at this position or an earlier one
+   * can start.
+   */
   reachedCount = 0;
   private readonly settings: OriginSettings;
   private readonly serviceMs: (quantile: number) => number;

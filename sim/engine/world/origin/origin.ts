@@ -11,9 +11,15 @@ export type OriginFailure = "origin-overloaded" | "origin-down";
 export interface Query {
   /** An id that is unique in the run. Together with the seed, it determines the service time. */
   readonly id: string;
-  /** In a sampled run, the number of real queries that this one represents. Default: the sampling factor. */
+  /**
+   * If the run simulates only a sample of the traffic, the number of real queries that this one represents. Default: the sampling
+   * factor.
+   */
   readonly weight?: number | undefined;
-  /** In a sampled run: after how long the caller will give up, if ever. */
+  /**
+   * How long the caller waits before it abandons the query, if it ever does. Used only when the run simulates a sample of the
+   * traffic.
+   */
   readonly patienceUs?: number;
   readonly onStart?: () => void;
   /** Called in an event of its own, unless the query was abandoned and the origin dropped it. */
@@ -53,7 +59,10 @@ interface Job {
   end: Scheduled | null;
 }
 
-/** A waiting query of a sampled run may start late by this share of its wait, which saves most events during an overload. */
+/**
+ * When only a sample of the traffic is simulated, a queued query may start late by this fraction of the time that it has waited.
+ * Polling less often saves most kernel events during an overload.
+ */
 const LATENESS_SHARE = 0.02;
 const POLL_US_MAX = 100_000;
 
@@ -73,12 +82,13 @@ class SimulatedOrigin implements Origin {
   private readonly settings: OriginSettings;
   private readonly draw: Draw;
   private readonly samplingFactor: number;
-  /** The unsampled traffic that the queries of a sampled run compete with. */
+  /** The background traffic that competes with the simulated queries, if the run simulates only a sample of the requests. */
   private readonly traffic: FullTraffic | undefined;
   private readonly serviceMs: LatencySampler;
   private readonly running = new Set<Job>();
   private readonly queued = new Set<Job>();
-  // A set's iterator also sees later additions. Keeping it avoids a scan over deleted entries for each query.
+  // A long-lived iterator that yields the oldest queued job. A Set's iterator also sees later additions, and reusing it avoids
+  // scanning the deleted entries for each query.
   private readonly oldest = this.queued.values();
   private readonly impairments = new Map<object, Impairment>();
   private poll: Scheduled | null = null;
@@ -154,7 +164,8 @@ class SimulatedOrigin implements Origin {
     job.sinceUs = kernel.nowUs;
     if (this.slowdown === Infinity) return;
     const endUs = kernel.nowUs + Math.round(job.leftUs * this.slowdown);
-    // Use the lowest tie, so that a worker that finishes now is free for a query that arrives now.
+    // Use the lowest tie-breaker, so that this event runs first at its time. A worker that finishes is then free for a query that
+    // arrives at the same moment.
     job.end = kernel.schedule(endUs, Number.MIN_SAFE_INTEGER, WORLD_LANE, job.cause, () => {
       running.delete(job);
       this.end(job, null);
@@ -169,7 +180,10 @@ class SimulatedOrigin implements Origin {
     job.leftUs -= (kernel.nowUs - job.sinceUs) / this.slowdown;
   }
 
-  /** Whether the oldest waiting query gets a worker now. If it waits behind the full traffic, this schedules the next check. */
+  /**
+   * Whether a worker is free for the oldest queued query. If that query still waits behind background traffic, this schedules the
+   * next check.
+   */
   private hasWorker(): boolean {
     const { traffic, running, kernel, queued } = this;
     if (traffic === undefined) return running.size < this.settings.concurrency;

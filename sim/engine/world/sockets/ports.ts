@@ -13,7 +13,10 @@ export interface Listener {
 
 /** The ephemeral port range, as defined by IANA. */
 const FREE_PORTS = { first: 49_152, count: 16_384 };
-/** An offset that numbers a cause's port choices separately from its other random choices, so that neither shifts the other. */
+/**
+ * An offset for the counter of port choices. It keeps an operation's port choices apart from its other random choices, so that
+ * adding one kind does not change the other.
+ */
 const PORTS = 0x1c000000;
 
 export class Ports {

@@ -23,7 +23,7 @@ export function readColumns(text: string): TableColumn[] {
   const tables = (given === undefined ? DELIMITERS : [given]).map((delimiter) => rowsOf(plain, delimiter));
   const rows = tables.find(isTable) ?? tables.at(-1) ?? [];
   const width = usualWidth(rows);
-  // Titles and notes above the table have fewer fields.
+  // Drop titles and notes above the table, which have fewer fields than its rows.
   const table = rows.filter(({ fields }) => fields.length >= width);
   const heads = headCount(table);
   return Array.from({ length: width }, (_, index) => ({
