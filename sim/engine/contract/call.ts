@@ -83,6 +83,25 @@ export interface CallAnswer extends CallMessage {
   /** The response status, without values: `201`, `UPDATE`, `23505`, `nil`. */
   readonly status: string;
   readonly isError: boolean;
+  /**
+   * Set if a database reports that it has changed nothing. `no-match`: it found no row or key to return or to write.
+   * `same-values`: the documents that it found already had the new values, which only MongoDB reports.
+   */
+  readonly noChange?: "no-match" | "same-values";
+}
+
+/** What a database call asks for, as far as its request shows. A call may hold several statements. */
+export interface DatabaseAction {
+  /** True if it has a statement that only controls transactions, such as `BEGIN`, `SAVEPOINT`, `EXEC` or `commitTransaction`. */
+  readonly isControl?: boolean;
+  /** How it ends the transaction in which it is sent. `prepare` is the first phase of PostgreSQL's two-phase commit. */
+  readonly ends?: "commit" | "rollback" | "prepare";
+  /** True if it leaves a new transaction open on its connection. `COMMIT AND CHAIN` both ends one and begins one. */
+  readonly begins?: boolean;
+  /** True if it rolls back to a savepoint. */
+  readonly undoesPart?: boolean;
+  /** How it writes. `append` adds to a list or stream of Redis, and `mixed` is `MERGE` or several kinds of writes. */
+  readonly write?: "insert" | "insert-or-ignore" | "upsert" | "update" | "delete" | "append" | "mixed";
 }
 
 /** The data that a call reads and writes, as far as its request shows. */
@@ -110,6 +129,8 @@ export interface Call {
   /** The response that the receiver sent, even if the caller never read it. */
   readonly answer: CallAnswer | null;
   readonly access: CallAccess;
+  /** Set only for calls to PostgreSQL, MySQL, Redis and MongoDB. */
+  readonly action?: DatabaseAction;
   readonly fate: CallFate;
   /** The error code that goes with `reset` and `refused`, if there is one. */
   readonly problem: string | null;

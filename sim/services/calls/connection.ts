@@ -256,7 +256,8 @@ export class Connection implements Conversation {
   private begin(side: Side, request: Request): LiveCall {
     const { origin, evidence, activity } = this.attribute(request.stream);
     const sentAt = this.log.now();
-    if (request.edge === "begin") this.transaction ??= String(sentAt.order);
+    const { begins = false, ends } = request.action ?? {};
+    if (begins && ends === undefined) this.transaction ??= String(sentAt.order);
     const call: LiveCall = {
       origin,
       evidence,
@@ -273,7 +274,7 @@ export class Connection implements Conversation {
       answeredAt: null,
       end: null,
     };
-    if (request.edge === "end") this.transaction = null;
+    if (ends !== undefined) this.transaction = begins ? String(sentAt.order) : null;
     this.log.calls.push(call);
     return call;
   }

@@ -1,5 +1,11 @@
 /** What a decoder of one protocol gets and gives. It knows nothing of time, machines or source lines. */
-import type { CallAccess, CallAnswer, CallMessage, CallProtocol } from "../../engine/contract/call.ts";
+import type {
+  CallAccess,
+  CallAnswer,
+  CallMessage,
+  CallProtocol,
+  DatabaseAction,
+} from "../../engine/contract/call.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
 import type { Input, Reading } from "../../engine/wire/input.ts";
 import type { BackendError } from "../../engine/world/moments.ts";
@@ -13,9 +19,8 @@ export interface Request extends CallMessage {
   readonly isHousekeeping?: boolean;
   /** The server recognizes a repeat of it. */
   readonly isDeduplicated?: boolean;
-  /** For a transaction that is bound to its connection. */
-  readonly edge?: "begin" | "end" | undefined;
-  /** Names a transaction that is not. */
+  readonly action?: DatabaseAction | undefined;
+  /** Names a transaction that is not bound to a connection. */
   readonly transaction?: string | undefined;
   /** Of HTTP/2. */
   readonly stream?: number;

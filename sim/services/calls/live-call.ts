@@ -60,19 +60,16 @@ export function waitingLines({ origin: { parent, stack } }: LiveCall): readonly 
   return servedAt.slice(0, begun?.function === null ? at + 1 || 1 : Math.max(1, at));
 }
 
-/** Whether it begins or ends a transaction, or a part of one. */
-export const isEdge = ({ request: { edge, kind } }: LiveCall): boolean =>
-  edge !== undefined || /^(?:savepoint|release|rollback|(?:set |commit|abort)transaction)\b/i.test(kind);
+/** Whether it begins or ends a transaction, or a part of one, and writes nothing itself. */
+export const isEdge = ({ request: { action } }: LiveCall): boolean =>
+  action?.isControl === true && action.write === undefined;
 
 /** Whether a database can answer it with an error, and be left as after a real one. Redis would run the rest of a `MULTI`. */
 export const canFail = (call: LiveCall): boolean =>
   !call.isEncrypted &&
   call.request.isHousekeeping !== true &&
-  !isEdge(call) &&
+  call.request.action?.isControl !== true &&
   (call.request.protocol !== "redis" || call.transaction === null);
-
-/** The answer of a database to a write that has found nothing to do. */
-export const NO_CHANGE = /^(?:nil|no rows|(?:INSERT|UPDATE) 0|OK, 0 affected)$|"n(?:Modified)?":0\b/;
 
 const SUMMARY_LENGTH_MAX = 240;
 const BODY_LENGTH_MAX = 4096;
@@ -89,6 +86,8 @@ export function finishCalls(live: readonly LiveCall[], secrets?: Secrets): Call[
       call;
     const { request, answer } = secrets?.hideIn({ request: call.request, answer: call.answer }) ?? call;
     const { kind, isHousekeeping = false, access = { reads: [], writes: [] } } = request;
+    // These hold only fixed words, which must stay as they are even if a secret equals one.
+    const [action, noChange] = [call.request.action, call.answer?.noChange];
     const operation = operationOf(origin);
     if (transaction !== null && !ids.has(transaction)) ids.set(transaction, id);
     return {
@@ -101,8 +100,14 @@ export function finishCalls(live: readonly LiveCall[], secrets?: Secrets): Call[
       kind,
       isHousekeeping,
       request: shown(request),
-      answer: answer && { status: answer.status, isError: answer.isError, ...shown(answer) },
+      answer: answer && {
+        status: answer.status,
+        isError: answer.isError,
+        ...shown(answer),
+        ...(noChange !== undefined && { noChange }),
+      },
       access,
+      ...(action !== undefined && { action }),
       fate: fateOf(call),
       problem: end?.problem ?? null,
       calledUs: origin.timeUs ?? sentAt.timeUs,

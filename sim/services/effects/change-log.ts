@@ -1,6 +1,7 @@
 /** Where the programs of a run without faults store or send something. It only listens, so the run is the same with and without it. */
 import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
-import { type LiveCall, NO_CHANGE } from "../calls/live-call.ts";
+import { transactionOutcome } from "../calls/actions.ts";
+import type { LiveCall } from "../calls/live-call.ts";
 import type { ProgramInstance } from "../nodejs/program-instance.ts";
 import { relative } from "../nodejs/host/paths.ts";
 import type { SeenChange, WatchChanges } from "./has-effect.ts";
@@ -21,11 +22,12 @@ export function createChangeLog(
     if (request.protocol === "tcp") return true;
     const isUndone = (other: LiveCall): boolean =>
       other.transaction === transaction &&
-      (/^(?:rollback$|abort|discard)/i.test(other.request.kind) || other.answer?.status === "ROLLBACK");
+      (["rolled-back", "failed"].includes(transactionOutcome(other.request, other.answer)) ||
+        (other.request.action?.undoesPart === true && other.sentAt.order > call.sentAt.order));
     return (
       (request.access?.writes.length ?? 0) > 0 &&
       answer?.isError === false &&
-      (request.protocol.startsWith("http") || !isEmptyWrite(answer.summary)) &&
+      answer.noChange === undefined &&
       (transaction === null || !all.some(isUndone))
     );
   }
@@ -51,9 +53,6 @@ function changesOf({ to, request: { protocol, kind, access } }: LiveCall): SeenC
   if (!isDatabase(protocol)) return [{ place, target: place, isInDatabase: false }];
   return (access?.writes ?? []).map((target) => ({ place, target, isInDatabase: true }));
 }
-
-const isEmptyWrite = (summary: string): boolean =>
-  summary === "DELETE 0" || (NO_CHANGE.test(summary) && !summary.includes('"upserted"'));
 
 /** Without the names that a program makes up. */
 const placeOf = (path: string): string => path.replaceAll(/[^/.]*\d[^/.]*/g, "*");

@@ -1,4 +1,5 @@
 /** The queries that programs send to servers for SQL or MongoDB in a run without faults. */
+import { onlyAdds } from "../calls/actions.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 
 export interface SeenQuery {
@@ -26,12 +27,19 @@ export const createQueryLog =
 const NO_PARENT = /is not present in table "(.*)"|add or update a child row.* REFERENCES `(.*?)`/;
 
 function queryOf({ request, answer }: LiveCall): SeenQuery[] {
-  const { protocol, kind, summary, body = "", access, isHousekeeping } = request;
+  const { protocol, summary, body = "", access, action, isHousekeeping } = request;
   if (!isDatabase(protocol) || isHousekeeping === true || access === undefined) return [];
   const tables = [...access.writes, ...access.reads];
   const [, inPostgres, missingIn = inPostgres] =
     (answer?.isError === true && NO_PARENT.exec(answer.body ?? answer.summary)) || [];
   return tables.length === 0
     ? []
-    : [{ text: `${summary} ${body}`, tables, isInsert: /^insert\b/i.test(kind), missingIn }];
+    : [
+        {
+          text: `${summary} ${body}`,
+          tables,
+          isInsert: onlyAdds(request) || action?.write === "upsert",
+          missingIn,
+        },
+      ];
 }

@@ -2,12 +2,18 @@
 import type { Call } from "../../engine/contract/call.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { shortened } from "../../engine/text/shortened.ts";
+import { transactionOutcome } from "../calls/actions.ts";
 import { writesTo } from "../trials/faults/points.ts";
 import type { PageRow } from "../../campaign/report/page/calls/payload.ts";
 import { counted } from "../../campaign/report/text/units.ts";
 import type { ChangedRow } from "../trials/results.ts";
 
-const VERBS: Readonly<Record<string, string>> = { insert: "inserted", update: "updated", delete: "deleted" };
+const VERBS: Readonly<Record<string, string>> = {
+  insert: "inserted",
+  "insert-or-ignore": "inserted",
+  update: "updated",
+  delete: "deleted",
+};
 const ROW_COUNT = /^(?:INSERT|UPDATE|DELETE|MERGE|OK,) (\d+)|^(\d+) rows: |"n":(\d+)/;
 const VALUE_LENGTH_MAX = 80;
 
@@ -15,13 +21,12 @@ const VALUE_LENGTH_MAX = 80;
 export function describeChanges(calls: readonly Call[]): (call: Call) => string | null {
   const transactions = groupBy(calls, ({ transaction }) => transaction);
   return (call) => {
-    const { access, kind, transaction } = call;
+    const { access, action, transaction } = call;
     const count = rowCountOf(call);
     if (count === null) return null;
     const tables = access.writes.join(", ");
     if (count === 0) return `${tables}: no row changed`;
-    const isUpsert = /\bdo update\b|\bon duplicate key\b/i.test(kind);
-    const verb = isUpsert ? "written" : (VERBS[/^\w*/.exec(kind)?.[0].toLowerCase() ?? ""] ?? "written");
+    const verb = VERBS[action?.write ?? ""] ?? "written";
     const rest =
       transaction === null ? null : (transactions.get(transaction) ?? []).filter(({ id }) => id >= call.id);
     return `${tables}: ${counted(count, "row")} ${verb}${rest === null ? "" : endText(rest)}`;
@@ -29,12 +34,12 @@ export function describeChanges(calls: readonly Call[]): (call: Call) => string 
 }
 
 /** Null if the answer does not tell. */
-function rowCountOf({ protocol, kind, access, answer }: Call): number | null {
+function rowCountOf({ protocol, kind, access, action, answer }: Call): number | null {
   const isSql = protocol === "postgres" || protocol === "mysql";
   if (answer === null || answer.isError || access.writes.length === 0 || !(isSql || protocol === "mongodb"))
     return null;
   // These count the rows of their last SELECT, and an updated row twice.
-  if (/^with\b|^replace\b|\bon duplicate key\b/i.test(kind)) return null;
+  if (/^with\b/i.test(kind) || (protocol === "mysql" && action?.write === "upsert")) return null;
   const digits = ROW_COUNT.exec(isSql ? answer.summary.replace(/\{.*/s, "") : answer.summary)
     ?.slice(1)
     .find(Boolean);
@@ -43,13 +48,13 @@ function rowCountOf({ protocol, kind, access, answer }: Call): number | null {
 
 /** @param rest the calls of a transaction, from a write on */
 function endText(rest: readonly Call[]): string {
-  const { kind, answer, receivedAt } = rest.at(-1) as Call;
-  if (/^(?:rollback|abort)/i.test(kind) || answer?.status === "ROLLBACK") return ", then rolled back";
-  if (!/\b(?:commit|end)(?: work| transaction)?;?$|^commitTransaction/i.test(kind))
-    return ", never committed";
-  if (answer === null || answer.isError)
-    return receivedAt === null ? ", never committed" : ", but the commit was not confirmed";
-  return rest.some((call) => /^rollback to/i.test(call.kind))
+  const last = rest.at(-1) as Call;
+  const outcome = transactionOutcome(last, last.answer);
+  if (outcome === "rolled-back") return ", then rolled back";
+  if (outcome === "open") return ", never committed";
+  if (outcome !== "committed")
+    return last.receivedAt === null ? ", never committed" : ", but the commit was not confirmed";
+  return rest.some(({ action }) => action?.undoesPart === true)
     ? ", unless a rollback to a savepoint undid it"
     : "";
 }

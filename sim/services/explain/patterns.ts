@@ -7,6 +7,7 @@ import { hasFailed, isRemote } from "../../campaign/report/calls/call-outcome.ts
 import type { Call } from "../../engine/contract/call.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { pushTo } from "../../engine/kernel/collections.ts";
+import { matchedNothing, transactionOutcome } from "../calls/actions.ts";
 import type { Pattern } from "../../campaign/explain/story-of-calls.ts";
 
 /** Background work that sends the same more often is polling. */
@@ -64,13 +65,8 @@ class CallIndex {
   commitOf(call: Call): Call | undefined {
     const last = this.byTransaction.get(call.transaction)?.at(-1);
     if (last === undefined) return call;
-    return /\b(?:commit|end$|exec$)/i.test(last.kind) &&
-      last.answer?.status !== "ROLLBACK" &&
-      last.answer?.isError !== true &&
-      last.answer?.status !== "nil" &&
-      last.receivedAt !== null
-      ? last
-      : undefined;
+    const outcome = transactionOutcome(last, last.answer);
+    return outcome === "committed" || (outcome === "unknown" && last.receivedAt !== null) ? last : undefined;
   }
 
   /** When a write became visible, as in `CallMoment.order`. */
@@ -106,7 +102,7 @@ function mayHaveEffect(call: Call): boolean {
   const { receivedAt, answer } = call;
   if (answer === null) return receivedAt !== null;
   if (answer.isError) return isRemote(call) && !answer.status.startsWith("4");
-  return !/^(?:nil|no rows|(?:INSERT|UPDATE|DELETE) 0|OK, 0 affected)$|^\{"n":0\b/.test(answer.summary);
+  return !matchedNothing(answer);
 }
 
 function repeats(index: CallIndex, namesIn: (call: Call) => readonly string[]): Pattern[] {

@@ -106,7 +106,9 @@ export function idleTransactionsIn({ calls }: Observation): LiveCall[] {
   const lastCalls = new Map(
     calls.flatMap((call) => (call.transaction === null ? [] : [[call.transaction, call] as const])),
   );
-  return [...lastCalls.values()].filter(({ request, end }) => request.edge !== "end" && end !== null);
+  return [...lastCalls.values()].filter(
+    ({ request, end }) => request.action?.ends === undefined && end !== null,
+  );
 }
 
 /** Such as a session that a restart has ended. */

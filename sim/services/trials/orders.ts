@@ -157,7 +157,9 @@ function heldWaits({ calls, waits: all }: Profile, holdMs: number): HoldPoint[] 
 
 function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, includesLast: boolean): LiveCall[] {
   const calls = held.calls.filter((call) => holdKindOf(call) !== null);
-  const all = calls.slice(0, includesLast ? undefined : -1).filter(({ request }) => request.edge !== "begin");
+  const all = calls
+    .slice(0, includesLast ? undefined : -1)
+    .filter(({ request }) => request.action?.begins !== true || request.action.ends !== undefined);
   if (sharesMemory && all.length <= POINTS_MAX) return all;
   const conflicting = calls.filter((call) => conflictsWith(call, other));
   const last = conflicting.at(-1);
@@ -177,7 +179,7 @@ function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, include
 function ordersAlone(profile: Profile): Overlap[] {
   const { calls, answer } = profile;
   const isWrite = ({ request }: LiveCall): boolean =>
-    request.edge === "end" || (request.access?.writes.length ?? 0) > 0;
+    request.action?.ends !== undefined || (request.access?.writes.length ?? 0) > 0;
   const handovers = calls.filter(
     (call, at) =>
       isWrite(call) &&

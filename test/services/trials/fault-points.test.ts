@@ -30,8 +30,6 @@ function faultsOf(...steps: string[]): string[] {
       return [];
     }
     if (verb === "begin") transaction = "1";
-    if (verb === "begin" || verb === "commit")
-      made.request = { ...made.request, edge: verb === "begin" ? "begin" : "end" };
     if (other !== undefined)
       return [{ ...made, ...(other === "worker" ? { activity: other } : { to: other }) }];
     const own = { ...made, transaction };
@@ -64,6 +62,11 @@ test("in a transaction only the commit lasts, and the last write may deadlock", 
     `db commit after w b #0: ${DURABLE} sigterm`,
   ]);
   expect(faultsOf("begin", "r a", "commit")).toEqual(["db r a #0: error lost-request"]);
+});
+
+test("a whole transaction in one call gets the faults of a durable write", () => {
+  const sql = "begin; update a set n = 1; commit";
+  expect(pointsIn(() => [made(sql, { writes: ["a"] })], [ROW])).toEqual([`db ${sql}: ${DURABLE} sigterm`]);
 });
 
 test("of a loop, one read and two writes are tried", () => {
@@ -105,8 +108,7 @@ const file = (path: string, machine = "api", table = "d/"): Effect => ({
 const write = (rest?: Partial<LiveCall>, body = "") => made("w", { writes: ["a"], body }, rest);
 const tcp = (body: string, rest?: Partial<LiveCall>) =>
   sending(made("bytes", { protocol: "tcp" }, { to: "out", ...rest }), { body });
-const commit = (rest?: Partial<LiveCall>) =>
-  sending(made("commit", {}, { transaction: "1", ...rest }), { edge: "end" });
+const commit = (rest?: Partial<LiveCall>) => made("commit", {}, { transaction: "1", ...rest });
 const hook = (kind: string) => made(kind, { from: "out", protocol: "http", writes: ["/h"] }, { to: "api" });
 const [ROW, SENT] = [added("a", { id: 1 }), { ...added("mails", {}), machine: "out" }];
 const [JOB, ALL] = [{ activity: "job" }, `error ${DURABLE} sigterm`];

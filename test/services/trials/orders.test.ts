@@ -15,6 +15,7 @@ import { listPairs } from "../../../sim/services/trials/races/pairs.ts";
 import type { Survey } from "../../../sim/services/trials/survey.ts";
 import { enablersFor, storesMoreThan, type Surveyed } from "../../../sim/services/trials/surveyed.ts";
 import { type RequestChoice, USUAL_CHOICE } from "../../../sim/services/workloads/request-source.ts";
+import { actionOf } from "./race-data.ts";
 
 const requestOf = (f: string, id = f, input: PlanOperation["input"] = null): PlanOperation => ({
   id,
@@ -33,8 +34,12 @@ function callsOf(steps: readonly string[]): LiveCall[] {
     const [verb = "", table = "", other] = step.split(" ");
     if (verb === "begin") transaction = "1";
     const access = { reads: verb === "r" ? [table] : [], writes: verb === "w" ? [table] : [] };
-    const edge = verb === "begin" ? "begin" : verb === "commit" ? "end" : undefined;
-    const request = { kind: `${verb} ${table}`.trim(), access, edge, isHousekeeping: verb === "ping" };
+    const request = {
+      kind: `${verb} ${table}`.trim(),
+      access,
+      action: actionOf(verb),
+      isHousekeeping: verb === "ping",
+    };
     const call = {
       activity: "A#1",
       from: "api",

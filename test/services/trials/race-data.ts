@@ -2,6 +2,8 @@
 import type { CallProtocol } from "../../../sim/engine/contract/call.ts";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
+import { Secrets } from "../../../sim/engine/text/secrets.ts";
+import { Rows, sqlRequest } from "../../../sim/services/calls/protocols/sql.ts";
 import type { Effect } from "../../../sim/services/effects/effect.ts";
 import type { TrialResponse, Observation } from "../../../sim/services/trials/observation.ts";
 
@@ -29,6 +31,8 @@ export function answer(status: number, body: Data = {}, user = 1): TrialResponse
 let callCount = 0;
 
 /** Calls happen in the order in which they are made here. */
+export const actionOf = (sql: string) => sqlRequest("postgres", sql, [], new Secrets()).action;
+
 export function call(
   activity: string,
   kind: string,
@@ -61,8 +65,8 @@ export function call(
     evidence: "certain",
     transaction: null,
     origin: { operation: activity, parent: null, stack, order: at.order, isInLibrary: false },
-    request: { protocol, kind, summary: kind, access: { reads, writes } },
-    answer: { status, isError: status !== "OK", summary: body, body },
+    request: { protocol, kind, summary: kind, access: { reads, writes }, action: actionOf(kind) },
+    answer: { ...new Rows().answer(status, body), isError: status !== "OK", summary: body, body },
     sentAt: at,
     receivedAt: at,
     answeredAt: at,

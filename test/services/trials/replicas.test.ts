@@ -48,10 +48,7 @@ const INSERT = "insert into plans";
 const endingWith = (kind: string, status = "OK"): LiveCall[] =>
   ["a", "b"].flatMap((from) => {
     const end = call("start", kind, { from, status });
-    return [
-      made(from, INSERT, { transaction: from }),
-      { ...end, transaction: from, request: { ...end.request, edge: "end" as const } },
-    ];
+    return [made(from, INSERT, { transaction: from }), { ...end, transaction: from }];
   });
 
 test("only programs with several machines have replicas", () => {

@@ -16,6 +16,7 @@ import type { Role, Site } from "../../../sim/services/trials/site.ts";
 import type { RequestChoice, RequestSource } from "../../../sim/services/workloads/request-source.ts";
 import { defined } from "../../support/defined.ts";
 import type { Driver } from "../../../sim/services/trials/trial-driver.ts";
+import { actionOf } from "./race-data.ts";
 
 type Row = Effect["row"];
 
@@ -150,7 +151,7 @@ export function scriptedSite(routes: Routes): ScriptedSite {
 
   function sql(verb: string, reads: string[], writes: string[]): object {
     const kind = `${verb} ${[...reads, ...writes].join()}`;
-    return { protocol: "postgres", kind, summary: kind, access: { reads, writes } };
+    return { protocol: "postgres", kind, summary: kind, access: { reads, writes }, action: actionOf(kind) };
   }
 
   function http(kind: string, body: Row, key?: string): object {

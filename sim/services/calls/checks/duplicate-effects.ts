@@ -4,7 +4,8 @@
  */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { time } from "../../../engine/text/time-text.ts";
-import { type LiveCall, NO_CHANGE } from "../live-call.ts";
+import { onlyAdds, transactionOutcome } from "../actions.ts";
+import type { LiveCall } from "../live-call.ts";
 import { KEPT_BYTES } from "../values.ts";
 import { type CheckedRun, type CheckFinding, isConfirmed, isHttp } from "./checked-run.ts";
 
@@ -14,11 +15,12 @@ const TIMEOUT_US_MIN = 50_000;
 const SAME_MAX = 500;
 
 /** Whether a database does more when it gets this twice. */
-function accumulates({ request: { protocol, kind, body = "", isDeduplicated } }: LiveCall): boolean {
-  if (protocol === "redis") return /^(?:[HZ]?INCR|DECR|[LR]PUSH|APPEND|XADD)/.test(kind);
+function accumulates({ request }: LiveCall): boolean {
+  const { protocol, kind, body = "", isDeduplicated } = request;
+  if (protocol === "redis") return onlyAdds(request) || /^(?:[HZ]?INCR|DECR|APPEND)/.test(kind);
   if (protocol === "mongodb") return isDeduplicated !== true && /"\$(?:inc|push)":/.test(body);
   if (protocol !== "postgres" && protocol !== "mysql") return false;
-  if (/^insert\b/i.test(kind) && !/\b(?:do|key) update\b/i.test(kind)) return true;
+  if (onlyAdds(request)) return true;
   return /^(?:insert|update)\b.*?\b(\w+)["`]? ?= ?(?:\S+\.)?["`]?\1["`]? ?(?:[+-]|\|\|)/i.test(kind);
 }
 
@@ -41,13 +43,9 @@ export function* duplicateEffects(run: CheckedRun): Iterable<CheckFinding> {
     // A server cannot answer a client that has given up.
     if (isHttp(call) && call.answer === null) return call.receivedAt !== null;
     const commit = commitOf(call);
-    if (call.transaction !== null && !/^(?:commit|end|exec)/i.test(commit.request.kind)) return false;
-    return [call, commit].every(
-      ({ answer }) =>
-        answer?.isError === false &&
-        answer.status !== "ROLLBACK" &&
-        (isHttp(call) || !NO_CHANGE.test(answer.summary)),
-    );
+    if (call.transaction !== null && transactionOutcome(commit.request, commit.answer) !== "committed")
+      return false;
+    return call.answer?.isError === false && call.answer.noChange === undefined;
   }
 
   const servingCalls = ({ activity, to, receivedAt, answeredAt }: LiveCall): LiveCall[] =>

@@ -24,8 +24,11 @@ function* openTransactions(run: CheckedRun, connections: readonly Calls[]): Iter
   const { record, serviceOf } = run;
   const open = connections.flatMap((calls) => {
     const { transaction, request, answer } = lastOf(calls);
-    const begin = calls.find((call) => call.transaction === transaction && call.request.edge === "begin");
-    if (begin === undefined || request.edge === "end" || !isConfirmed(begin)) return [];
+    // A transaction of MongoDB holds no connection.
+    if (transaction === null || request.protocol === "mongodb" || request.action?.ends !== undefined)
+      return [];
+    const begin = calls.find((call) => call.transaction === transaction);
+    if (begin === undefined || !isConfirmed(begin)) return [];
     // MySQL rolls back the victim of a deadlock.
     return answer?.status === "1213" ? [] : [{ begin, last: lastOf(calls) }];
   });

@@ -1,7 +1,7 @@
 /** MongoDB's wire protocol: `OP_MSG`, the `OP_QUERY` of the handshake, and compression with zlib. */
 import { inflateSync } from "node:zlib";
 import { deserialize, EJSON } from "bson";
-import type { CallAnswer } from "../../../engine/contract/call.ts";
+import type { CallAnswer, DatabaseAction } from "../../../engine/contract/call.ts";
 import { type Decoder, type Exchange, failure, housekeeping, type Request, success } from "../decoder.ts";
 import { Fields, type Input, type Reading } from "../../../engine/wire/input.ts";
 import { ROWS_MAX } from "../values.ts";
@@ -102,12 +102,30 @@ function commandOf(document: Document): Request {
     summary: body === "{}" ? kind : `${kind} ${body}`,
     body,
     access: READS.test(name) ? { reads: collections, writes: [] } : { reads: [], writes: collections },
+    action: actionOf(name, document),
     isDeduplicated: "txnNumber" in document && document["autocommit"] !== false,
     transaction:
       document["autocommit"] === false
         ? EJSON.stringify([document["lsid"], document["txnNumber"]])
         : undefined,
   };
+}
+
+function actionOf(name: string, command: Document): DatabaseAction {
+  if (name === "commitTransaction") return { isControl: true, ends: "commit" };
+  if (name === "abortTransaction") return { isControl: true, ends: "rollback" };
+  if (name === "insert" || name === "delete") return { write: name };
+  if (name !== "update" && name.toLowerCase() !== "findandmodify") return {};
+  if (command["remove"] === true) return { write: "delete" };
+  const updates = Array.isArray(command["updates"]) ? (command["updates"] as Document[]) : [command];
+  return { write: updates.some(({ upsert }) => upsert === true) ? "upsert" : "update" };
+}
+
+/** `n` counts the documents that a write has matched or inserted. `findAndModify` reports it in `lastErrorObject`. */
+function noChangeIn(reply: Document): Pick<CallAnswer, "noChange"> {
+  const { n, nModified, upserted } = (reply["lastErrorObject"] ?? reply) as Document;
+  if (n === 0) return { noChange: "no-match" };
+  return nModified === 0 && upserted === undefined ? { noChange: "same-values" } : {};
 }
 
 function replyOf(document: Document): CallAnswer {
@@ -124,5 +142,5 @@ function replyOf(document: Document): CallAnswer {
     batch === undefined
       ? contentText(Object.entries(document))
       : EJSON.stringify(batch.slice(0, ROWS_MAX)) + (batch.length > ROWS_MAX ? "…" : "");
-  return { ...success("ok", body === "{}" ? "ok" : body), body };
+  return { ...success("ok", body === "{}" ? "ok" : body), body, ...noChangeIn(document) };
 }

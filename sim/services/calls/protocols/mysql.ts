@@ -246,6 +246,7 @@ class Session {
     const end = new Fields(last.subarray(1));
     const [affected] =
       hasRows && (this.flags & CAN.omitEof) === 0 ? end.take(2) : [countOf(end), countOf(end)];
+    rows.followsChange ||= !hasRows && affected !== 0;
     if (end.byte() & MORE_RESULTS) return yield* this.result(yield* this.next(), statement, rowOf, rows);
     return rows.answer(hasRows ? "SELECT" : "OK", `OK, ${affected} affected`);
   }

@@ -127,6 +127,7 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
   function completed(tag: string): void {
     // A block that follows a statement, as that of `prolongPostgres`, says nothing of it.
     if (tag === "DO" && result !== null) return;
+    rows.followsChange = result !== null && result.noChange === undefined;
     result = rows.answer(tag.replaceAll(/ \d+/g, ""), tag.replace("INSERT 0", "INSERT"));
     rows = new Rows();
     if (expected[0]?.type === "execute" && expected[1]?.type !== "sync") answerFirst(result);

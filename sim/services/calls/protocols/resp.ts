@@ -1,6 +1,6 @@
 /** The Redis protocol, RESP2 and RESP3. */
 import { exists, getKeyIndexes, hasFlag } from "@ioredis/commands";
-import type { CallAnswer } from "../../../engine/contract/call.ts";
+import type { CallAnswer, DatabaseAction } from "../../../engine/contract/call.ts";
 import { isRandom, isSecret } from "../../../engine/text/secret-names.ts";
 import type { Secrets } from "../../../engine/text/secrets.ts";
 import { type Decoder, type Exchange, type Request, success, withBody } from "../decoder.ts";
@@ -10,7 +10,17 @@ import { bytesText, isWord } from "../values.ts";
 import { failRedis } from "./real-errors.ts";
 
 const HOUSEKEEPING = /^(?:AUTH|HELLO|CLIENT|SELECT|PING|INFO|QUIT|COMMAND|READONLY|CLUSTER|SCRIPT)$/;
-const EDGES: Readonly<Record<string, Request["edge"]>> = { MULTI: "begin", EXEC: "end", DISCARD: "end" };
+const ACTIONS: Readonly<Record<string, DatabaseAction>> = {
+  MULTI: { isControl: true, begins: true },
+  EXEC: { isControl: true, ends: "commit" },
+  DISCARD: { isControl: true, ends: "rollback" },
+  RESET: { ends: "rollback" },
+  LPUSH: { write: "append" },
+  LPUSHX: { write: "append" },
+  RPUSH: { write: "append" },
+  RPUSHX: { write: "append" },
+  XADD: { write: "append" },
+};
 const SUBSCRIPTION = /^[ps]?(?:un)?subscribe$/;
 const SCRIPT_LENGTH_MAX = 24;
 
@@ -48,7 +58,9 @@ export const decodeResp: Decoder = (conversation) => {
         continue;
       }
       if (!"+-!".includes(type)) noteRead(next?.name ?? "", next?.args ?? [], value, secrets);
-      waiting.shift()?.exchange.answer(replyOf(type, value, secrets));
+      const reply = replyOf(type, value, secrets);
+      const isMiss = value === null && !setsMissingKey(next?.name ?? "", next?.args ?? []);
+      waiting.shift()?.exchange.answer(isMiss ? { ...reply, noChange: "no-match" } : reply);
     }
   }
 
@@ -82,8 +94,14 @@ function commandOf(command: string, args: string[], secrets: Secrets): Request {
         ? { reads: keys, writes: [] }
         : { reads: [], writes: keys },
     isHousekeeping: HOUSEKEEPING.test(name),
-    edge: EDGES[name],
+    action: ACTIONS[name],
   };
+}
+
+/** Whether the command returns the old value of a key that it sets, so that nil does not mean that it has done nothing. */
+function setsMissingKey(command: string, args: readonly string[]): boolean {
+  const options = command === "set" ? args.slice(2).map((option) => option.toUpperCase()) : [];
+  return command === "getset" || (options.includes("GET") && !options.includes("XX"));
 }
 
 /** `item:*` for `item:book`. */

@@ -6,9 +6,9 @@ import { isRandom, isSecret, isSecretName } from "../../../engine/text/secret-na
 import type { Secrets } from "../../../engine/text/secrets.ts";
 import { type Request, success } from "../decoder.ts";
 import { ROWS_MAX } from "../values.ts";
+import { type Dialect, sqlAction } from "./sql-action.ts";
 
 export type SqlValue = string | number | null;
-type Dialect = "postgres" | "mysql";
 
 interface Token {
   readonly text: string;
@@ -20,7 +20,7 @@ interface Token {
 }
 
 /** All that follows from the text of a statement alone. */
-interface Statement extends Pick<Request, "kind" | "edge"> {
+interface Statement extends Pick<Request, "kind" | "action"> {
   readonly tokens: readonly Token[];
   readonly access: CallAccess;
   readonly isHousekeeping: boolean;
@@ -44,7 +44,7 @@ export function sqlRequest(
   if (statements.size >= KEPT.statementsMax) statements.clear();
   const read = (): Statement => statementOf(sql, protocol);
   const statement = sql.length > KEPT.lengthMax ? read() : memoized(statements, `${protocol} ${sql}`, read);
-  const { kind, access, edge, isHousekeeping } = statement;
+  const { kind, access, action, isHousekeeping } = statement;
   const tokens = statement.tokens.map((token) => {
     const value = token.place === 0 ? undefined : values[token.place - 1];
     return value === undefined ? token : { text: literal(value), name: "", space: token.space, place: 0 };
@@ -53,7 +53,7 @@ export function sqlRequest(
   const body = joined(tokens, (token) =>
     hidden.has(token) ? `'${secrets.add(unquoted(token))}'` : token.text,
   );
-  return { protocol, kind, summary: body, body, access, edge, isHousekeeping };
+  return { protocol, kind, summary: body, body, access, action, isHousekeeping };
 }
 
 const joined = (tokens: readonly Token[], show: (token: Token) => string): string =>
@@ -70,21 +70,23 @@ function statementOf(sql: string, dialect: Dialect): Statement {
     .replace(/(savepoint) \S+/i, "$1 ?");
   const access = accessOf(tokens);
   const isHousekeeping = access.writes.length === 0 && SESSION.test(kind);
-  return { tokens, kind, access, edge: edgeOf(kind), isHousekeeping };
+  // Saved plans name calls by their kinds, so a kind keeps MySQL's `#` comments.
+  const code = dialect === "mysql" && sql.includes("#") ? tokensOf(sql, dialect, true) : tokens;
+  const words = code.map(({ text, name }) => (name === "" ? "?" : text.toLowerCase()));
+  return { tokens, kind, access, action: sqlAction(words, dialect), isHousekeeping };
 }
 
-function edgeOf(kind: string): Request["edge"] {
-  if (/(?:^|; ?)(?:commit|end|abort|rollback)(?: work| transaction)?;?$/i.test(kind)) return "end";
-  return /(?:^|; ?)(?:begin|start transaction)\b/i.test(kind) ? "begin" : undefined;
-}
-
-function tokensOf(sql: string, dialect: Dialect): Token[] {
+function tokensOf(sql: string, dialect: Dialect, skipsHashComments = false): Token[] {
   const lexer = new Lexer(sql);
   lexer.hasEscapes = dialect === "mysql";
   const tokens: Token[] = [];
   let [end, marks] = [0, 0];
   for (let token = lexer.next(); token !== null; token = lexer.next()) {
     if (token.kind === "comment") continue;
+    if (skipsHashComments && sql[token.start] === "#") {
+      lexer.position = lexer.lineEnd(token.start);
+      continue;
+    }
     WHOLE.lastIndex = token.start;
     if (WHOLE.test(sql)) lexer.position = WHOLE.lastIndex;
     const space = token.start > end ? " " : "";
@@ -154,9 +156,13 @@ function accessOf(tokens: readonly Token[]): CallAccess {
   return { reads: [...reads], writes: [...writes] };
 }
 
+const NO_ROWS_TAG = /^(?:(?:INSERT|UPDATE|DELETE|MERGE) 0|OK, 0 affected)$/;
+
 /** Collects the first rows of a result. */
 export class Rows {
   count = 0;
+  /** True if an earlier statement of the same call may have changed something. */
+  followsChange = false;
   private readonly kept: object[] = [];
 
   add(columns: readonly string[], values: readonly unknown[]): void {
@@ -166,7 +172,11 @@ export class Rows {
 
   /** @param tag what to say if there are no rows */
   answer(status: string, tag: string): CallAnswer {
-    if (this.count === 0) return success(status, status === "SELECT" ? "no rows" : tag);
+    if (this.count === 0) {
+      const answer = success(status, status === "SELECT" ? "no rows" : tag);
+      const isEmpty = status === "SELECT" || NO_ROWS_TAG.test(tag);
+      return isEmpty && !this.followsChange ? { ...answer, noChange: "no-match" } : answer;
+    }
     const body =
       this.kept.map((row) => JSON.stringify(row)).join("\n") + (this.count > ROWS_MAX ? "\n…" : "");
     return { ...success(status, this.count === 1 ? body : `${this.count} rows: ${body}`), body };

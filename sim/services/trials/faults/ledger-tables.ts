@@ -1,14 +1,11 @@
 /** Tells the tables that could be a ledger from statistics and logs, by how a request writes to them. */
-import type { LiveCall } from "../../calls/live-call.ts";
+import { onlyAdds } from "../../calls/actions.ts";
 import { type Observation, sentCallOf } from "../observation.ts";
 import { touches } from "../orders.ts";
 
-/** An upsert also creates a row the first time, but that row is a running total. */
-const isAppend = ({ request: { kind } }: LiveCall): boolean =>
-  /^(?:insert|[lr]push|xadd)\b/i.test(kind) && !/\b(?:do|key) update\b/i.test(kind);
-
 /**
- * The tables that a request only appends to, before it responds, on a server where it also updates a row.
+ * The tables that a request only appends to, before it responds, on a server where it also updates a row. An upsert also creates
+ * a row the first time, but that row is a running total.
  *
  * @param seen the request without a fault
  */
@@ -22,7 +19,9 @@ export function appendedTablesIn({ calls, answers, effects }: Observation): stri
     const first = own.find((call) => writes.includes(call) || touches(call, "reads", table));
     return (
       first !== undefined &&
-      [first, ...writes].every((call) => isAppend(call) && (call.end?.at.order ?? Infinity) < respondedAt) &&
+      [first, ...writes].every(
+        (call) => onlyAdds(call.request) && (call.end?.at.order ?? Infinity) < respondedAt,
+      ) &&
       effects.some((other) => other.count < 0 && other.machine === machine && other.table !== table)
     );
   });

@@ -1,6 +1,7 @@
 /** The calls of a request at which faults are tried, and which faults suit each. */
 import type { CallPoint, TrialFault } from "../../../campaign/trials/trials.ts";
 import type { FaultEffect } from "../../../engine/world/faults/aimed.ts";
+import { isCommit, matchedNothing } from "../../calls/actions.ts";
 import { isBlocking } from "../../calls/checks/checked-run.ts";
 import { canFail, isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { renamed } from "../aliases.ts";
@@ -57,9 +58,10 @@ const NAME_LENGTH_MAX = 200;
 const REPEATS_MAX = 2;
 /** Writes to one folder or one SQLite database have one name. */
 const DISK_REPEATS_MAX = 8;
-export const NO_CHANGE = /^(?:nil|no rows|(?:INSERT|UPDATE|DELETE) 0|OK, 0 affected)$|"n":0\b|"value":null/;
 
-const isCommit = ({ request }: LiveCall): boolean => /(?:^|; ?)(?:commit|end|exec)/i.test(request.kind);
+/** Whether it asks to commit a transaction that an earlier call has begun. */
+export const commitsTransaction = ({ request, transaction }: LiveCall): boolean =>
+  transaction !== null && isCommit(request);
 /** SMTP has no decoder. This command stands for the mail, and the 250 after the 354 for its acceptance. */
 export const isMail = ({ request }: { readonly request: { readonly body?: string | undefined } }): boolean =>
   request.body?.startsWith("MAIL FROM:") === true;
@@ -91,7 +93,7 @@ export function isWrite(call: LiveCall): boolean {
 export const changes = (call: LiveCall, tables: readonly string[], site: Site): boolean =>
   isWrite(call) &&
   call.answer?.isError !== true &&
-  !NO_CHANGE.test(call.answer?.summary ?? "") &&
+  !matchedNothing(call.answer) &&
   tables.some(
     (table) =>
       site.roleOf(call.to) === "provider" ||
@@ -110,12 +112,13 @@ export function nameOf(
   const other = site.services.get(site.roleOf(from) === "program" ? to : from) ?? to;
   if (request.protocol === "tcp") return isMail(call) ? `${other} mail` : null;
   if (request.isHousekeeping === true || isBlocking(call)) return null;
-  if (!isEdge(call)) return `${other} ${request.kind}`.slice(0, NAME_LENGTH_MAX);
   // A worker that polls commits all the time.
-  const write = earlier.findLast((each) => each.transaction === transaction && isWrite(each));
-  return isCommit(call) && transaction !== null && write !== undefined
-    ? `${other} commit after ${write.request.kind}`.slice(0, NAME_LENGTH_MAX)
-    : null;
+  const write =
+    request.action?.isControl === true && commitsTransaction(call)
+      ? earlier.findLast((each) => each.transaction === transaction && isWrite(each))
+      : undefined;
+  if (write !== undefined) return `${other} commit after ${write.request.kind}`.slice(0, NAME_LENGTH_MAX);
+  return isEdge(call) ? null : `${other} ${request.kind}`.slice(0, NAME_LENGTH_MAX);
 }
 
 /** @param seen a trial of the request alone, with all calls of its time */
@@ -141,7 +144,7 @@ export function pointsOf(
         write.activity === operation && write.transaction !== null && write.transaction !== call.transaction;
       if (!isOwn || write.sentAt.order > call.sentAt.order) return false;
       if (![...reads, ...writes].some((table) => writesTo(write.request, table))) return false;
-      const commit = calls.find((end) => end.transaction === write.transaction && isCommit(end));
+      const commit = calls.find((end) => end.transaction === write.transaction && isCommit(end.request));
       const isHandover = (each: LiveCall): boolean =>
         each.activity === operation &&
         each.to !== write.to &&
@@ -162,9 +165,7 @@ export function pointsOf(
   const isLate = (call: LiveCall): boolean =>
     call === early || call.activity !== operation || call.sentAt.order > answeredAt.order;
   const polls = new Set(
-    calls
-      .filter((call) => isLate(call) && NO_CHANGE.test(call.answer?.summary ?? ""))
-      .map(({ request }) => request.kind),
+    calls.filter((call) => isLate(call) && matchedNothing(call.answer)).map(({ request }) => request.kind),
   );
 
   /** The table of a file is its folder. */
@@ -217,7 +218,7 @@ export function pointsOf(
     const isDurable = isOnDisk(call)
       ? changesStored(call)
       : site.roleOf(call.from) === "program" &&
-        (isEdge(call) ||
+        (commitsTransaction(call) ||
           ((isWrite(call) || observedWrites.includes(call.request.kind)) && call.transaction === null));
     return nth < (isOnDisk(call) ? DISK_REPEATS_MAX : isWrite(call) ? REPEATS_MAX : 1) ||
       isCommitPoint({ name })

@@ -1,7 +1,8 @@
 /** Judges the start of a service with several replicas. They begin at the same instant: at first on the empty database, then on the filled one. */
 import type { ProgramEnding } from "../../../engine/contract/invariant.ts";
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialPair } from "../../../campaign/trials/trials.ts";
-import { finishCalls, isEdge, type LiveCall } from "../../calls/live-call.ts";
+import { isPlainInsert, matchedNothing, transactionOutcome } from "../../calls/actions.ts";
+import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { settingText, type TrialFinding, trialFinding, type TriedPair } from "../results.ts";
 import type { TrialContext } from "../trial-context.ts";
 import type { Site } from "../site.ts";
@@ -97,9 +98,7 @@ function deathIn(site: Site, fromUs: number, toUs: number, when: string): Failur
 async function seedsIn({ runner }: TrialContext): Promise<Failure | null> {
   const { site } = runner;
   const isInsert = ({ request, answer }: LiveCall): boolean =>
-    /^insert\b(?!.*\b(?:conflict|duplicate|ignore)\b)/i.test(request.kind) &&
-    answer?.isError === false &&
-    !/^(?:INSERT 0|OK, 0 affected)$/.test(answer.summary);
+    isPlainInsert(request) && answer?.isError === false && !matchedNothing(answer);
   for (const replicas of replicasIn(site)) {
     const calls = site.calls.all.filter(
       ({ from, sentAt }) => replicas.includes(from) && sentAt.timeUs <= runner.upUs,
@@ -109,9 +108,7 @@ async function seedsIn({ runner }: TrialContext): Promise<Failure | null> {
       calls.some(
         (end) =>
           end.transaction === transaction &&
-          isEdge(end) &&
-          end.answer?.status !== "ROLLBACK" &&
-          /^commit/i.test(end.request.kind),
+          ["committed", "unknown"].includes(transactionOutcome(end.request, end.answer)),
       );
     const inserts = calls.filter((call) => isInsert(call) && isKept(call));
     const shared = inserts.filter((call) =>

@@ -1,10 +1,11 @@
 /** The calls of a partial failure that a finding shows, and the line that it blames. */
 import type { Call, SourceLine } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
+import { matchedNothing } from "../../calls/actions.ts";
 import { answersOf } from "../observation.ts";
 import { QUEUE_KEY } from "../settings.ts";
 import { STEPS_MAX } from "../steps.ts";
-import { isMail, NO_CHANGE, writesTo } from "./points.ts";
+import { isMail, writesTo } from "./points.ts";
 import type { Suspect, Verdict } from "./verdict.ts";
 
 /** The calls around the fault, and those that have changed something. */
@@ -17,7 +18,7 @@ export function chosenCalls(
   const operations = new Set(answersOf(seen).map(({ operation }) => operation));
   const tables = [...diff.rows, ...diff.missing].map(({ table }) => table);
   const isEffect = (call: Call): boolean =>
-    (tables.some((table) => writesTo(call, table)) && !NO_CHANGE.test(call.answer?.summary ?? "")) ||
+    (tables.some((table) => writesTo(call, table)) && !matchedNothing(call.answer)) ||
     (call.protocol === "tcp" && isMail(call));
   const answeredUs = (call: Call): number =>
     calls.find(({ from, activity }) => from === CLIENTS && activity === call.activity)?.endedAt?.timeUs ??
@@ -25,7 +26,8 @@ export function chosenCalls(
   const isOwn = (call: Call): boolean =>
     operations.has(call.activity) && call.protocol !== "tcp" && call.sentAt.timeUs <= answeredUs(call);
   const isEnd = (call: Call): boolean =>
-    /^(?:commit|rollback)/i.test(call.kind) &&
+    call.transaction !== null &&
+    (call.action?.ends !== undefined || call.action?.undoesPart === true) &&
     calls.some((each) => each.transaction === call.transaction && isEffect(each));
   const isQueues = ({ access, source }: Call): boolean =>
     source === null && access.writes.some((key) => QUEUE_KEY.test(key));

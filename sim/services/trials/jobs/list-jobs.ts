@@ -1,10 +1,10 @@
 /** Finds states in which a scheduled job has something to do, and lists its trials: kills, and overlaps with requests. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { CallPoint, TrialJob, TrialPair } from "../../../campaign/trials/trials.ts";
-import { isEdge, type LiveCall } from "../../calls/live-call.ts";
+import type { LiveCall } from "../../calls/live-call.ts";
 import { noteOf } from "../../workloads/generated-workload.ts";
 import { followWork } from "../faults/follow-work.ts";
-import { changes } from "../faults/points.ts";
+import { changes, commitsTransaction } from "../faults/points.ts";
 import { idsOf, type ListedPair, listedPair } from "../listed-pair.ts";
 import { conflictsWith, namesIn } from "../orders.ts";
 import { lastingIn } from "../settings.ts";
@@ -66,7 +66,7 @@ function findRun(
         activity.startsWith("setup") && activity !== steps[0]?.call.activity;
       const writes = steps.filter((step) => changes(step.call, tables, site) && !isOfSetup(step.call));
       const durable = steps.filter((step) =>
-        isEdge(step.call)
+        commitsTransaction(step.call)
           ? writes.some((write) => write.call.transaction === step.call.transaction)
           : writes.includes(step) && step.call.transaction === null,
       );

@@ -2,6 +2,7 @@
  * Varies one stored field of a request. Two equal requests for one seat overwrite it with the same name, so the state looks right.
  * Two that differ in every field ask for different seats.
  */
+import { isPlainInsert } from "../../calls/actions.ts";
 import { fieldsOf, jsonOf } from "../../workloads/openapi/json.ts";
 import { mapData } from "../../workloads/recorded/http-request.ts";
 import { madeUp } from "../../workloads/recorded/made-up.ts";
@@ -57,12 +58,7 @@ export function withOtherFields(of: Surveyed, seed: string): Surveyed[] {
 function mayOverwrite(of: Surveyed): boolean {
   if (of.isRemembered || of.storesLocally || of.calls.length === 0) return true;
   const writes = of.calls.filter((call) => namesIn(call, "writes").length > 0);
-  const isPlainInsert = (statement: string): boolean =>
-    /^insert\b(?!.*\bon (?:conflict|duplicate)\b)/is.test(statement);
-  return (
-    exposureOf(of, of) > 0 &&
-    !writes.every(({ request }) => isPlainInsert(`${request.summary} ${request.body ?? ""}`))
-  );
+  return exposureOf(of, of) > 0 && !writes.every(({ request }) => isPlainInsert(request));
 }
 
 /**
