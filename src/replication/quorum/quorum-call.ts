@@ -351,9 +351,11 @@ export class QuorumCall implements PendingCall {
 
   private askSelf(): void {
     const place = this.targets.indexOf(this.host.self);
-    if (place >= 0 && this.replies[place] === null) {
-      this.replies[place] = this.host.answerLocally(this.request);
-    }
+    const { replies } = this;
+    if (place < 0 || replies[place] !== null) return;
+    // A node with a write-ahead log returns null and responds through `onReply`, which may happen before this call returns.
+    const reply = this.host.answerLocally(this.request);
+    if (reply !== null) replies[place] = reply;
   }
 
   /** Ends the call if the responses so far decide it. */
