@@ -227,8 +227,8 @@ function nextIncarnation(
       `no value, or more than ${last} (the last incarnation in the write-ahead log)`,
     );
   }
-  // For a rejoining node, `resolveOptions` derives the incarnation number from the time. That exceeds any number counted up from
-  // 1.
+  // For a rejoining node, `resolveOptions` derives the incarnation number from the time. That exceeds any number that was
+  // counted up from 1.
   if (status === "none" && start === "rejoin") return { incarnation, start };
   if (status === "none") return { incarnation: incarnation ?? 1, start: "new" };
   const isWhole = status === "whole" && nodeState?.isWhole === true;

@@ -85,7 +85,7 @@ export interface Curves {
   readonly called: readonly number[];
   readonly answered: readonly number[];
   /**
-   * A histogram of the cache hits on keys that had been written, with the same time bins as `called`. `foundStale` counts the
+   * A histogram of the hits on keys that had been written, with the same time bins as `called`. `foundStale` counts the
    * stale ones.
    */
   readonly found: readonly number[];
