@@ -1,6 +1,7 @@
 /** What a request leaves besides stored state: something in memory, cached values, and work that follows its answer. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import { pushTo } from "../../engine/kernel/collections.ts";
 import { isReplayed } from "../workloads/request-source.ts";
 import {
   type TrialResponse,
@@ -33,7 +34,9 @@ const KEPT_SETUP_MS = SETUP_AGE_MS + 120_000;
 export class AfterEffects {
   /** Those that it has learned of. */
   readonly operations: Surveyed[] = [];
-  private readonly runner: TrialRunner;
+  /** By provider route, the writes after whose response the service has called it. */
+  readonly lateCallers = new Map<string, Surveyed[]>();
+  readonly runner: TrialRunner;
   private readonly isIgnored: (table: string) => boolean;
   private readonly variation = new Variation(() => true);
   /** What each read shows after the setup. */
@@ -149,6 +152,11 @@ export class AfterEffects {
       settleMs = LATE_WORK_MS.find((ms) => ms > settleMs) as number;
       last = settleMs === LONGEST_MS ? whole : await this.observe([request], [], settleMs);
     }
+    const atProviders = ({ effects }: Observation): string[] =>
+      effects.flatMap(({ machine, table }) => (this.runner.site.roleOf(machine) === "provider" ? table : []));
+    for (const table of new Set([again, whole].flatMap(atProviders)))
+      if (!this.isIgnored(table) && !atProviders(seen).includes(table))
+        pushTo(this.lateCallers, table, operation);
     // Late work belongs to the request too.
     if (settleMs > 0)
       Object.assign(operation, {

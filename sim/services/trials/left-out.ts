@@ -5,6 +5,7 @@ import type { Effect } from "../effects/effect.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
+import { findBatchedCalls } from "./batched-calls.ts";
 import { bookkeepingIn, mayKeepBooks, type Sample } from "./bookkeeping.ts";
 import { type Log, LOG_REASONS, logsOf, type Usage } from "./logs.ts";
 import { alone } from "./send-in-order.ts";
@@ -39,7 +40,11 @@ export async function findLeftOut(
     const again = await survey.variant(of, {}, [...of.before, of.request]);
     usages[at] = { ...(usages[at] as Usage), isRepeatable: again !== null };
   }
-  const logs = logsOf(usages, patternOf);
+  // A route that some request calls before its response is more than a batch.
+  const batched = (await findBatchedCalls(survey)).filter(({ table }) =>
+    usages.every(({ outside }) => !outside.includes(table)),
+  );
+  const logs = [...logsOf(usages, patternOf), ...batched];
 
   const { isState: isCompared } = stateFilter([...background, ...logs.map(({ table }) => table)]);
   const samples: Sample[] = [];

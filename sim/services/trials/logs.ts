@@ -26,6 +26,7 @@ export const LOG_REASONS = {
   counter: "requests only increment this counter, and none is seen to read it",
   unread: "requests log their actions there, and none is seen to read it",
   unawaited: "requests call it as a side effect, and do not wait for its answer",
+  batched: "the service sends one call for several requests, also when they do not overlap",
   grant: "it gives an OAuth token",
 } as const;
 

@@ -29,6 +29,9 @@ export interface Outcome {
   readonly reads: readonly Fields[];
 }
 
+/** Whether a value is drawn at random. `key` is that of an existing row, the id of a read, or empty for a new row. */
+export type IsRandom = (table: string, key: string, field: string, value: unknown) => boolean;
+
 /** Of a simulated machine. That of the clients changes when they meet a rate limit. */
 const ADDRESS = /\b10(?:\.\d{1,3}){3}\b/g;
 const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
@@ -170,7 +173,7 @@ export class Variation {
     return this.outcomeOf({ ...lasting(observation), reads: [] }).state;
   }
 
-  outcomeOf(observation: Observation): Outcome {
+  outcomeOf(observation: Observation, isRandom?: IsRandom): Outcome {
     const effects = this.stateIn(observation);
     const removed = effects.filter(({ count }) => count < 0);
     const known = new Set(
@@ -180,7 +183,7 @@ export class Variation {
     );
     /** New ids are named after the content of their rows. */
     const names = new Map<string, string>();
-    const fieldsIn = (value: unknown, root: string, own: readonly string[] = []): Fields => {
+    const fieldsIn = (value: unknown, root: string, key: string, own: readonly string[] = []): Fields => {
       const fields = new Map<string, string[]>();
       const named = names.size === 0 ? value : renamed(value, names);
       for (const [path, leaf] of leavesOf(named, root, this.isRandomKey)) {
@@ -190,12 +193,14 @@ export class Variation {
           leaf === null || (known.has(leaf) && isDistinctive(leaf)) || old.has(`${path}\n${text}`);
         const isNamed = typeof leaf === "string" && leaf.startsWith("new ");
         const varies = !isOld && !isNamed && this.varies(path, leaf);
-        const shown = isTime(leaf)
-          ? "a time"
-          : varies || own.includes(path)
-            ? "new"
-            : text.replace(ADDRESS, "an address");
         const name = path.slice(root.length).replace(/^\./, "");
+        const shown = isRandom?.(root, key, name, leaf)
+          ? "new"
+          : isTime(leaf)
+            ? "a time"
+            : varies || own.includes(path)
+              ? "new"
+              : text.replace(ADDRESS, "an address");
         fields.set(name, [...(fields.get(name) ?? []), shown]);
       }
       return new Map([...fields].map(([name, values]) => [name, values.sort().join(", ")]));
@@ -216,6 +221,7 @@ export class Variation {
       fieldsIn(
         effect.row,
         effect.table,
+        "",
         idsOf(effect).map((name) => `${effect.table}.${name}`),
       );
 
@@ -235,22 +241,22 @@ export class Variation {
     );
     const { pairs, rest } = updatesIn(effects, inserts);
     for (const [effect, update] of pairs) {
-      const before = fieldsIn(effect.row, effect.table);
-      const after = update === undefined ? null : fieldsIn(update.row, effect.table);
+      const before = fieldsIn(effect.row, effect.table, keyOf(effect));
+      const after = update === undefined ? null : fieldsIn(update.row, effect.table, keyOf(effect));
       if (after === null || textOf(before) !== textOf(after))
         rows.push({ table: effect.table, key: keyOf(effect) || textOf(before), before, after });
     }
     for (const { table, row } of rest)
-      rows.push({ table, key: "", before: null, after: fieldsIn(row, table) });
+      rows.push({ table, key: "", before: null, after: fieldsIn(row, table, "") });
     const earlier = new Map<Observation, Outcome>();
     const reads = observation.reads.map(({ request, status, body, takenFrom }) => {
       if (takenFrom === undefined) {
-        const fields = [...fieldsIn(body, request.f)];
+        const fields = [...fieldsIn(body, request.f, request.id)];
         const shown = fields.filter(([name]) => !this.shownBookkeeping.has(lastNameOf(name)));
         return new Map([["(status)", String(status)], ...shown]);
       }
       // Its new ids are those of that trial.
-      const { reads: known } = memoized(earlier, takenFrom, () => this.outcomeOf(takenFrom));
+      const { reads: known } = memoized(earlier, takenFrom, () => this.outcomeOf(takenFrom, isRandom));
       return known[takenFrom.reads.findIndex((each) => each.request === request)] as Fields;
     });
     return { observation, rows, state: stateOf(rows), reads };

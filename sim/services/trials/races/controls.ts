@@ -12,6 +12,8 @@ export interface LimitCounts {
 export interface Controls {
   /** The sequential orders that have run, or the request alone if it is tried alone. */
   readonly orders: readonly Outcome[];
+  /** The further runs of those orders. If an order ends in several states, `orders` has a run for each. */
+  readonly reruns?: readonly Outcome[];
   /** One order within one second of the clock. It runs only if a value is repeated. */
   readonly inOneSecond?: Outcome;
   /** No request, and alone each request that was accepted beside a refused one. Null while they have not run. */

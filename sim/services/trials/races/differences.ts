@@ -59,7 +59,7 @@ export function differencesOf(race: Outcome, orders: readonly Outcome[]): Differ
 }
 
 /** How an outcome shows a generated value. A new id has the table and a hash of its row. */
-const GENERATED = /^new$|\bnew \S+ \d+/g;
+export const GENERATED = /^new$|\bnew \S+ \d+/g;
 
 /**
  * Compares each new row that the race and all orders have under the same key, such as a wallet that the first deposit creates. A row with

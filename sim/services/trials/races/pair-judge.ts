@@ -7,11 +7,19 @@ import { type Difference, differencesOf, placeOf, placesIn } from "./differences
 import { ExpiringKeys } from "./expiring-keys.ts";
 import { countToLimit } from "./limits.ts";
 import { isSound, type PairRuns } from "./pair-runs.ts";
+import { RandomFields } from "./random-fields.ts";
 import { isWarning, judge, needsReads, type Suspect } from "./verdict.ts";
 
 /** The name of the order that runs within one second of the clock, and the longest pause between its requests. */
 const IN_ONE_SECOND = "in one second";
 const SHORT_PAUSE_MS = 400;
+
+/**
+ * How often the sequential orders run again before a difference is believed, in all. A real race repeats, so it costs few
+ * trials. The maximum applies if the race does not repeat, or if an order can end in several states.
+ */
+const RERUNS = { ifRepeated: 6, max: 32 };
+const RACE_RERUNS = 2;
 
 /** A sequential order is refused, or does not repeat its statuses. */
 export const UNRELIABLE = "unreliable";
@@ -23,6 +31,14 @@ export function damagedBy({ verdict }: Suspect): string | null {
   return "difference" in verdict && !("read" in verdict) ? placeOf(verdict.difference) : null;
 }
 
+/** Names a suspect that random values could cause. Null for others, such as a crash. */
+function chanceNameOf(suspect: Suspect | null): string | null {
+  if (suspect === null) return null;
+  const { verdict } = suspect;
+  if (verdict.kind === "duplicate-value") return `${verdict.kind} ${damagedBy(suspect)}`;
+  return "difference" in verdict ? `${verdict.kind} ${placeOf(verdict.difference)}` : null;
+}
+
 export class PairJudge {
   readonly failures: Suspect[] = [];
   private readonly context: TrialContext;
@@ -32,10 +48,16 @@ export class PairJudge {
   private readonly blamed = new Set<string>();
   /** The patterns of keys for which requests were repeated up to a limit. */
   private readonly counted = new Set<string>();
+  private readonly random: RandomFields;
+  /** The further runs of the sequential orders, each with the name and the first run of its order. */
+  private reruns: { readonly name: string; readonly first: Observation; readonly again: Observation }[] = [];
+  /** The suspects that those runs have not explained. See `chanceNameOf`. */
+  private readonly unexplained = new Set<string>();
 
   constructor(context: TrialContext, runs: PairRuns) {
     this.context = context;
     this.runs = runs;
+    this.random = new RandomFields(context.variation);
     this.keys = new ExpiringKeys(context.variation, (request, deleted) => runs.probe(request, deleted));
   }
 
@@ -56,6 +78,44 @@ export class PairJudge {
     if (lost === undefined || this.counted.has(lost.table)) return suspect;
     this.counted.add(lost.table);
     return (await this.judgeLimit(race, lost, false)) ?? suspect;
+  }
+
+  /** Runs the sequential orders again, to rule out the service's own randomness. @returns what is still wrong with the race */
+  private async withoutChance(race: Observation, first: Suspect | null): Promise<Suspect | null> {
+    const names = orderNamesFor(race);
+    const unrepeated = new Set<string>();
+    let suspect = first;
+    for (let name = chanceNameOf(suspect); name !== null && !this.unexplained.has(name);) {
+      const { length } = this.reruns.filter((each) => names.includes(each.name));
+      if (length >= RERUNS.ifRepeated && !unrepeated.has(name) && !(await this.repeats(race, name)))
+        unrepeated.add(name);
+      const hasOtherStates = (suspect as Suspect).controls.orders.length > names.length;
+      const isEnough = length >= (unrepeated.has(name) || hasOtherStates ? RERUNS.max : RERUNS.ifRepeated);
+      if (isEnough || !(await this.rerun(names[length % names.length] as string))) this.unexplained.add(name);
+      suspect = await this.judgeFully(race, this.runs.sequences);
+      name = chanceNameOf(suspect);
+    }
+    return suspect;
+  }
+
+  private async repeats({ order }: Observation, name: string): Promise<boolean> {
+    for (let count = 0; count < RACE_RERUNS; count++) {
+      const again = await this.runs.observe(order);
+      if (!again.isAsOrdered || chanceNameOf(this.judge(again)) !== name) return false;
+    }
+    return true;
+  }
+
+  /** @returns false if the order does not repeat its statuses */
+  private async rerun(name: string): Promise<boolean> {
+    const requests = name.split(",").map(Number);
+    const first = await this.runs.sequence(...requests);
+    const { length } = this.reruns.filter((each) => this.runs.isSymmetric || each.name === name);
+    const again = await this.runs.rerun(requests, length);
+    if (again === null) return false;
+    this.random.learn(this.keys.applyTo(first), this.keys.applyTo(again));
+    this.reruns.push({ name, first, again });
+    return true;
   }
 
   /** Null unless the overlap lets more requests through than the sequential orders. @param difference the counter that it has damaged */
@@ -90,8 +150,9 @@ export class PairJudge {
     const suspect = await this.judgeFully(race, runs.sequences);
     const mayHideMore = (suspect === null || isWarning(suspect.verdict)) && this.hasOtherKeys(race);
     const wantsReads = mayHideMore || (suspect !== null && needsReads(suspect.verdict));
-    if (runs.sendsAllReads || !wantsReads) return suspect;
+    if (runs.sendsAllReads || !wantsReads) return this.withoutChance(race, suspect);
     runs.sendAllReads();
+    this.reruns = [];
     const again = await runs.observe(order);
     return again.isAsOrdered ? this.compare(again) : suspect;
   }
@@ -172,11 +233,10 @@ export class PairJudge {
     sequences: ReadonlyMap<string, Observation>,
     limit?: LimitCounts,
   ): Suspect | null {
-    const { variation } = this.context;
     const idle = sequences.get("");
-    const untouched = idle === undefined ? null : variation.outcomeOf(view(idle));
+    const untouched = idle === undefined ? null : this.random.outcomeOf(view(idle));
     const outcomeOf = (seen: Observation): Outcome => {
-      const outcome = variation.outcomeOf(view(seen));
+      const outcome = this.random.outcomeOf(view(seen));
       return untouched !== null && this.isInMemory(view) ? withReadsAsState(outcome, untouched) : outcome;
     };
     const named = (name: string): Outcome | undefined => {
@@ -185,8 +245,15 @@ export class PairJudge {
     };
     const inOneSecond = named(IN_ONE_SECOND);
     const texts = this.textsByUser();
+    const reruns = this.reruns
+      .filter(({ name }) => orderNamesFor(observation).includes(name))
+      .map(({ first, again }) => ({ first: outcomeOf(first), again: outcomeOf(again) }));
+    // An order can end in several states if the service stores a row only now and then.
+    const varying = reruns.flatMap(({ first, again }) => (again.state === first.state ? [] : [first, again]));
+    const byState = new Map(varying.map((each) => [each.state, each]));
     const controls: Controls = {
-      orders: ordersFor(observation, sequences).map(outcomeOf),
+      orders: [...ordersFor(observation, sequences).map(outcomeOf), ...byState.values()],
+      reruns: reruns.map(({ again }) => again),
       ...(inOneSecond && { inOneSecond }),
       parts: untouched && { alone: [named("0"), named("1")], untouched },
       privateTexts: this.runs.pair.isPrivate === true ? texts : null,
@@ -210,7 +277,9 @@ export class PairJudge {
   }
 }
 
+const orderNamesFor = ({ order }: Observation): string[] => (order.kind === "delay" ? ["0"] : ["0,1", "1,0"]);
+
 /** Those of its sequential orders that have run. */
-function ordersFor({ order }: Observation, sequences: ReadonlyMap<string, Observation>): Observation[] {
-  return (order.kind === "delay" ? ["0"] : ["0,1", "1,0"]).flatMap((name) => sequences.get(name) ?? []);
+function ordersFor(race: Observation, sequences: ReadonlyMap<string, Observation>): Observation[] {
+  return orderNamesFor(race).flatMap((name) => sequences.get(name) ?? []);
 }

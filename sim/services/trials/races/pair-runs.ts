@@ -18,6 +18,8 @@ interface Control {
   readonly seen: Observation;
   /** Whether a second run had the same statuses. Unknown until one is needed. */
   repeats?: boolean;
+  /** The further runs that had the same statuses. */
+  readonly reruns: Observation[];
 }
 
 /** The sequential orders of a run, by all that they depend on. */
@@ -107,13 +109,23 @@ export class PairRuns {
   async repeats(...requests: number[]): Promise<boolean> {
     const control = await this.control(requests);
     if (control.repeats === undefined) {
-      // Tokens hold the time in seconds.
-      const again = await this.observe(inSequence(...requests), { inSecondAfter: "now" });
-      const [first, second] = [reordered(control.seen, requests), reordered(again, requests)];
-      control.repeats = statusesOf(first) === statusesOf(second);
-      if (control.repeats) this.context.variation.learn(first, second);
+      const again = await this.rerun(requests, 0);
+      control.repeats = again !== null;
+      if (again !== null) this.context.variation.learn(reordered(control.seen, requests), again);
     }
     return control.repeats;
+  }
+
+  /** A further run of a sequential order, counted from 0. Null if a status differs from the first run. */
+  async rerun(requests: readonly number[], index: number): Promise<Observation | null> {
+    const { seen, reruns } = await this.control(requests);
+    if (index >= reruns.length) {
+      // Tokens hold the time in seconds.
+      const again = await this.observe(inSequence(...requests), { inSecondAfter: "now" });
+      if (statusesOf(reordered(seen, requests)) !== statusesOf(reordered(again, requests))) return null;
+      reruns.push(again);
+    }
+    return reordered(reruns[Math.min(index, reruns.length - 1)] as Observation, requests);
   }
 
   /** Whether both sequential orders are one: the same request goes to the same machine twice. */
@@ -138,7 +150,8 @@ export class PairRuns {
 
   private async control(requests: readonly number[]): Promise<Control> {
     const key = this.keyOf(requests);
-    if (!this.shared.has(key)) this.shared.set(key, { seen: await this.observe(inSequence(...requests)) });
+    if (!this.shared.has(key))
+      this.shared.set(key, { seen: await this.observe(inSequence(...requests)), reruns: [] });
     return this.shared.get(key) as Control;
   }
 

@@ -125,8 +125,12 @@ function doubleGrant(race: Outcome, controls: Controls) {
 
 /** What is lost or done twice repeats values too, and has its own rule. What only the passing of time keeps distinct is no race. */
 function duplicateValue(race: Outcome, controls: Controls) {
-  const { inOneSecond } = controls;
-  const orders = [...controls.orders, ...(inOneSecond && !refusesOne(inOneSecond) ? [inOneSecond] : [])];
+  const { inOneSecond, reruns = [] } = controls;
+  const orders = [
+    ...controls.orders,
+    ...reruns,
+    ...(inOneSecond && !refusesOne(inOneSecond) ? [inOneSecond] : []),
+  ];
   const found = repeatedInAnswers(race, orders);
   if (found !== null || onlyReads(race.observation) || unblamed(race, controls).length > 0) return found;
   return repeatedInColumn(race, orders);

@@ -1,0 +1,69 @@
+/**
+ * The fields that a service fills at random from a few values, such as one of three colours. Two runs often draw the same value, so
+ * `Variation` takes it for a constant. A field counts as random only in the pair, and in the row or read, where a sequential order has varied.
+ */
+import type { Observation } from "../observation.ts";
+import type { IsRandom, Outcome, Variation } from "../outcome.ts";
+import {
+  type Difference,
+  differencesOf,
+  differencesOfNewRows,
+  fieldDifferences,
+  GENERATED,
+} from "./differences.ts";
+
+const nameOf = (table: string, key: string, field: string | null): string => `${table}\n${key}\n${field}`;
+
+/** The name of a new id has a hash of its row, which changes with any random field of that row. */
+const valuesOf = (text: string): string[] => text.replaceAll(GENERATED, "new").split(", ").sort();
+
+export class RandomFields {
+  private readonly variation: Variation;
+  /** By field: whether null is one of its random values. Otherwise a null still shows that a write is missing. */
+  private readonly mayBeNull = new Map<string, boolean>();
+
+  constructor(variation: Variation) {
+    this.variation = variation;
+  }
+
+  outcomeOf(seen: Observation): Outcome {
+    return this.variation.outcomeOf(seen, this.isRandom);
+  }
+
+  /** @param again another run of the same sequential order */
+  learn(first: Observation, again: Observation): void {
+    this.add(rowDifferences(this.outcomeOf(first), this.outcomeOf(again)));
+    const [a, b] = [this.outcomeOf(first), this.outcomeOf(again)];
+    // Reads of different rows differ for that reason.
+    if (a.state !== b.state) return;
+    for (const [at, { request }] of first.reads.entries()) {
+      const differences = fieldDifferences(a.reads[at] ?? new Map(), b.reads.slice(at, at + 1));
+      this.add(differences.map((each) => ({ table: request.f, key: request.id, ...each })));
+    }
+  }
+
+  private readonly isRandom: IsRandom = (table, key, field, value) => {
+    const mayBeNull = this.mayBeNull.get(nameOf(table, key, field));
+    return mayBeNull !== undefined && (value !== null || mayBeNull);
+  };
+
+  private add(differences: readonly Difference[]): void {
+    for (const { table, key, field, got, expected } of differences) {
+      const [a, b] = [valuesOf(got), valuesOf(expected[0] ?? got)];
+      if (a.length !== b.length || a.join() === b.join()) continue;
+      const nullsIn = (values: readonly string[]): number => values.filter((each) => each === "null").length;
+      const name = nameOf(table, key, field);
+      this.mayBeNull.set(name, this.mayBeNull.get(name) === true || nullsIn(a) !== nullsIn(b));
+    }
+  }
+}
+
+/** New rows are compared by table, and only if both runs have as many. */
+function rowDifferences(a: Outcome, b: Outcome): Difference[] {
+  const all = differencesOf(a, [b]);
+  const withOtherCounts = new Set(all.flatMap(({ table, field }) => (field === null ? table : [])));
+  return [
+    ...all.filter(({ key, field }) => key !== "" && field !== null),
+    ...differencesOfNewRows(a, [b]).filter(({ table }) => !withOtherCounts.has(table)),
+  ];
+}

@@ -1,0 +1,152 @@
+/** Correct services whose outcomes differ for other reasons than a race, and the real bugs that must still be found beside those. */
+import { describe, expect, test } from "vitest";
+import type { Data } from "../../../sim/engine/contract/history.ts";
+import { createDraw } from "../../../sim/engine/kernel/draw.ts";
+import { catalogOf, type Handling, listing, type Routes, search, SETUP } from "./scripted-site.ts";
+
+const setup: Routes[string] = ({ write }) => write({ pages: { id: 1, votes: 0, colour: "red" } });
+
+async function causesOf(routes: Routes): Promise<unknown[]> {
+  const { findings } = await search("races", routes);
+  return [...new Set(findings.map(({ cause }) => cause))];
+}
+
+/** Adds a vote to the page, and sets these fields with it. */
+async function vote({ read, swap }: Handling, isRacy: boolean, fields: Record<string, Data> = {}) {
+  for (;;) {
+    const votes = Number((await read("pages"))[0]?.["votes"]);
+    if (await swap("pages", isRacy ? {} : { votes }, { votes: votes + 1, ...fields })) return;
+  }
+}
+
+describe("random values", () => {
+  const SEEDS = [1, 2, 3, 4, 5, 6];
+  function chooser(seed: number) {
+    let count = 0;
+    return <T>(...values: T[]): T => values[createDraw(seed).int(`${count++}`, 0, values.length - 1)] as T;
+  }
+  type Choose = ReturnType<typeof chooser>;
+  const colour = (choose: Choose): string => choose("red", "green", "blue");
+
+  const kinds: Record<string, (choose: Choose, isRacy: boolean) => Routes[string]> = {
+    "a colour in the updated row": (choose, isRacy) => (handling) =>
+      vote(handling, isRacy, { colour: colour(choose) }),
+    "a field that is sometimes null": (choose, isRacy) => (handling) =>
+      vote(handling, isRacy, { colour: choose("red", null) }),
+    "a colour in a new row and in the response": (choose, isRacy) => async (handling) => {
+      const row = { colour: colour(choose) };
+      await vote(handling, isRacy);
+      await handling.insert("badges", row);
+      return row;
+    },
+    "a row that only some requests store": (choose, isRacy) => async (handling) => {
+      await vote(handling, isRacy);
+      if (choose(true, false)) await handling.insert("badges", { weight: 5 });
+    },
+  };
+  function causesWith(kind: string, seed: number, isRacy: boolean) {
+    const handler = kinds[kind]?.(chooser(seed), isRacy) as Routes[string];
+    return causesOf({ [SETUP]: setup, "POST /a": handler, "GET /a": listing("pages", "badges") });
+  }
+
+  test.each(Object.keys(kinds))("%s is no race", async (kind) => {
+    for (const seed of SEEDS) expect(await causesWith(kind, seed, false), `seed ${seed}`).toEqual([]);
+  });
+
+  test.each(Object.keys(kinds))("a lost update is found beside %s", async (kind) => {
+    for (const seed of SEEDS.slice(0, 3))
+      expect(await causesWith(kind, seed, true), `seed ${seed}`).toEqual(["lost-update: pages.votes"]);
+  });
+
+  test("a column that is random in one row is still compared in another row", async () => {
+    const choose = chooser(1);
+    const causes = await causesOf({
+      async [SETUP](handling) {
+        await setup(handling);
+        await handling.write({ pages: { id: 2, votes: 0 } });
+      },
+      async "POST /a"({ read, swap }) {
+        const page = (await read("pages")).find(({ id }) => id === 1);
+        await swap("pages", { id: 1 }, { votes: Number(page?.["votes"]) + 1 });
+        await swap("pages", { id: 2 }, { votes: choose(10, 20, 30) });
+      },
+    });
+    expect(causes).toEqual(["lost-update: pages.votes"]);
+  });
+});
+
+describe("calls after the response", () => {
+  /** Collects items for five seconds, and then sends those that `keep` leaves in one call. */
+  function collect({ memory, after, post }: Handling, item: Data, keep = (items: Data[]) => items): void {
+    const items = (memory.get("batch") ?? []) as Data[];
+    memory.set("batch", [...items, item]);
+    if (items.length > 0) return;
+    after(5000, () => {
+      const batch = keep(memory.get("batch") as Data[]);
+      memory.delete("batch");
+      return post("/out", { batch });
+    });
+  }
+  const voting = (then: (handling: Handling) => unknown, isRacy = false): Routes => ({
+    [SETUP]: setup,
+    async "POST /a"(handling) {
+      await vote(handling, isRacy);
+      await then(handling);
+    },
+  });
+  const trace = (handling: Handling): void => collect(handling, { span: "vote" });
+  const exportName = (handling: Handling): void => collect(handling, handling.body);
+
+  test("a batch of traces is no lost write, and the output says that it is not compared", async () => {
+    const { findings, catalog } = await search("races", voting(trace));
+    expect(findings).toEqual([]);
+    expect(catalog.notes.join()).toMatch(/not compared, since .* one call for several .*: POST \/out/);
+  });
+
+  test("a lost update is found beside a batch of traces", async () => {
+    expect(await causesOf(voting(trace, true))).toEqual(["lost-update: pages.votes"]);
+  });
+
+  test("a batch with the data of all requests is no race, but faults may still lose it", async () => {
+    expect(await causesOf(voting(exportName))).toEqual([]);
+    expect((await catalogOf("partial-failures", voting(exportName))).ignoredTables).toEqual([]);
+    expect((await catalogOf("partial-failures", voting(trace))).ignoredTables).toEqual(["POST /out"]);
+  });
+
+  test("a timer that sends only the last request's data loses a write", async () => {
+    const lossy = voting((handling) => collect(handling, handling.body, (items) => items.slice(-1)));
+    expect(await causesOf(lossy)).toEqual(["lost-update: POST /out"]);
+  });
+
+  test("a late call that only the first request should make is still compared", async () => {
+    const routes: Routes = {
+      [SETUP]: setup,
+      async "POST /a"({ read, swap, after, post }) {
+        const isFirst = (await read("pages"))[0]?.["votes"] === 0;
+        await swap("pages", {}, { votes: 1 });
+        if (isFirst) after(5000, () => post("/out", { text: "welcome" }));
+      },
+    };
+    expect(await causesOf(routes)).toEqual(["repeated-effect: POST /out"]);
+  });
+
+  test("a route is still compared if another operation calls it for each request", async () => {
+    const routes: Routes = {
+      ...voting(trace),
+      "POST /b": ({ after, post }) => Promise.resolve(after(5000, () => post("/out", { text: "hi" }))),
+    };
+    expect((await catalogOf("races", routes)).ignoredTables).toEqual([]);
+  });
+
+  test("a lost update of background work in the database is found", async () => {
+    const routes: Routes = {
+      [SETUP]: setup,
+      async "POST /a"(handling) {
+        await handling.insert("ballots", { weight: 5 });
+        trace(handling);
+        handling.after(0, () => vote(handling, true));
+      },
+    };
+    expect(await causesOf(routes)).toEqual(["lost-update: pages.votes"]);
+  });
+});
