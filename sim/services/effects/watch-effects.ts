@@ -109,6 +109,20 @@ export class EffectWatcher {
     return rows;
   }
 
+  /** In place of watching, and within an event. @returns tells whether it has worked, once time has moved on */
+  scheduleSeparateIds(): () => boolean {
+    const claim = createRanges();
+    const stores = this.stores.filter(
+      ({ name, store }) => "separateIds" in store && this.system.world.isInUse(name),
+    );
+    for (const each of stores)
+      this.schedule(each, () => {
+        each.store.separateIds?.(claim);
+        each.server?.close?.();
+      });
+    return () => stores.every(({ error }) => error === null);
+  }
+
   /** For invariants. Call it before the machines start: a server is prepared before its first client can take a lock. */
   record(): void {
     for (const each of this.stores) {

@@ -8,6 +8,7 @@ import type { LiveCall } from "../calls/live-call.ts";
 import { type PendingTimers, withPendingTimers } from "../calls/pending-timers.ts";
 import { createChangeLog } from "../effects/change-log.ts";
 import { createQueryLog } from "../effects/query-log.ts";
+import type { WatchedSystem } from "../effects/watch-effects.ts";
 import { globalObjectOf } from "../nodejs/global-object.ts";
 import type { Program } from "../nodejs/program/program.ts";
 import { type ProgramInstance, runningInstance } from "../nodejs/program-instance.ts";
@@ -50,18 +51,30 @@ export async function runWithoutFaults(
     },
   });
   let timers: PendingTimers | undefined;
+  let begun: WatchedSystem;
+  // Virtual time would not wait for an import within the run.
+  const { EffectWatcher } = await import("../effects/watch-effects.ts");
   const system = systemOf(
     { machines, operations: { baseline: { run() {} } } },
     {
       ...withPrograms(deployment, counted),
       recordsEffects: false,
       decodesCalls: true,
+      onBegin(watched) {
+        begun = watched;
+        deployment.onBegin?.(watched);
+      },
       generated: (instance, _plan, _memory, calls, mails, sockets) => async (_call, declared) => {
-        const client = {
+        const client: Client = {
           ...clientOf(instance, declared, mails, sockets),
           startCount: () => startCount,
           watchChanges: createChangeLog(running, calls),
           watchQueries: createQueryLog(calls),
+          async separateIds() {
+            const hasWorked = new EffectWatcher(begun).scheduleSeparateIds();
+            await client.sleep(1);
+            return hasWorked();
+          },
         };
         await work(client, calls);
         if (timers && deployment.waitsForJobs?.() === true)

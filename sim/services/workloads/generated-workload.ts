@@ -35,6 +35,8 @@ export interface Client {
   /** Only in a run without faults. */
   readonly watchChanges?: WatchChanges | undefined;
   readonly watchQueries?: WatchQueries;
+  /** Only in a run without faults: see `SystemEffects`. @returns false if a database has refused it */
+  readonly separateIds?: () => Promise<boolean>;
 }
 
 export interface WorkloadCall extends OperationRequest {

@@ -1,5 +1,6 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { run } from "../../../sim/engine/run/run.ts";
+import { prove } from "../../../sim/services/init/prove.ts";
 import { createServiceFiles, drawn } from "../../support/service-files.ts";
 
 const { fileOf } = createServiceFiles();
@@ -66,4 +67,53 @@ requests:
   const { history } = (await run(plan, options)).record;
   const cancelled = history.flatMap(({ output }) => Object(output).body?.cancelled ?? []);
   expect(new Set(cancelled).size).toBeGreaterThan(1);
+});
+
+describe("with ids that differ between tables", () => {
+  fileOf(
+    "shop.cjs",
+    `const { Pool } = require("pg");
+    const [app, db] = [require("express")(), new Pool({ connectionString: process.env.DATABASE_URL })];
+    const add = async (table) => (await db.query("insert into " + table + " default values returning id")).rows[0].id;
+    const mark = async (id, column) => (await db.query("update orders set " + column + " = true where id = $1", [id])).rowCount;
+    app.post("/orders", async (q, r) => r.json({ orderId: await add("orders"), receipt: { id: await add("receipts") } }));
+    app.post("/orders/:id/pay", async (q, r) => r.sendStatus((await mark(q.params.id, "paid")) ? 204 : 404));
+    app.post("/orders/:id/ship", async (q, r) => (await mark(q.params.id, "shipped"), r.sendStatus(204)));
+    app.post("/receipts/:id/print", async (q, r) =>
+      r.sendStatus((await db.query("update receipts set printed = true where id = $1", [q.params.id])).rowCount ? 204 : 404));
+    app.post("/parcels", async (q, r) => (await add("parcels"), r.sendStatus(204)));
+    app.post("/parcels/:id/scan", async (q, r) =>
+      r.sendStatus((await db.query("update parcels set scanned = true where id = $1", [q.params.id])).rowCount ? 204 : 404));
+    db.query(\`create table if not exists orders (id serial primary key, paid bool, shipped bool);
+      create table if not exists receipts (id serial primary key, printed bool);
+      create table if not exists parcels (id serial primary key, scanned bool)\`).then(() => app.listen(80));`,
+  );
+  fileOf(
+    "shop.yaml",
+    `requests:
+  - { name: order, request: POST /orders }
+  - { name: pay, request: "POST /orders/{{order.body.receipt.id}}/pay" }
+  - { name: ship, request: "POST /orders/{{order.body.receipt.id}}/ship" }
+  - { name: print, request: "POST /receipts/{{order.body.receipt.id}}/print" }
+  - { name: parcel, request: POST /parcels }
+  - { name: scan, request: "POST /parcels/{{order.body.orderId}}/scan" }`,
+  );
+  const file = fileOf(
+    "shop.sim.mjs",
+    `import { defineSystem, postgres, program, recorded } from "cache-sim/node";
+    export const system = defineSystem({
+      machines: { api: program("./shop.cjs", { env: { DATABASE_URL: "postgres://postgres@db/postgres" } }), db: postgres() },
+      operations: recorded("./shop.yaml"),
+    });`,
+  );
+
+  test("wrong links are corrected, a right one stays, and one without a source is reported", async () => {
+    const { learnedLinks, lines } = await prove(file);
+    // The service rejects a wrong id for the payment. For the shipment it only changes nothing.
+    expect(
+      learnedLinks?.().map(({ step, source, path }) => [step, source, ...path].join(" ")),
+      lines.join("\n"),
+    ).toEqual(["pay order body orderId", "ship order body orderId"]);
+    expect(lines.join("\n")).toMatch(/ids of different tables are equal, .*: POST \/parcels\/\{id\}\/scan$/m);
+  });
 });

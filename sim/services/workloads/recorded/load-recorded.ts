@@ -31,7 +31,7 @@ import {
   routeOutcomes,
 } from "./outcomes.ts";
 import { readScript, readSource, type Source } from "./read-script.ts";
-import { type Baseline, measureBaseline, replayOnce } from "./replay/baseline.ts";
+import { type Baseline, callerOf, measureBaseline, replayOnce } from "./replay/baseline.ts";
 import { finalCheck } from "./replay/check-target.ts";
 import {
   type Behaviours,
@@ -40,6 +40,7 @@ import {
   withNeededValues,
 } from "./replay/faithful-values.ts";
 import type { Origins } from "./replay/find-links.ts";
+import { type ConfirmedLinks, confirmLinks } from "./replay/confirm-links.ts";
 import { learnedLinksOf } from "./replay/learned-links.ts";
 import { type Log, Player } from "./replay/player.ts";
 import { isDeletion, linksTo } from "./replay/sources.ts";
@@ -152,13 +153,32 @@ export async function loadRecorded(
     );
     return { found, service };
   }
-  async function replay(steps: readonly RecordedStep[], variant: string): Promise<Baseline> {
-    const { found, service } = await replayFor("recorded", steps, variant, async (...args) => {
-      const { service: learned, ...rest } = await measureBaseline(...args);
+  async function replay(
+    steps: readonly RecordedStep[],
+    variant: string,
+    confirmed?: ConfirmedLinks,
+  ): Promise<Baseline> {
+    const purpose = confirmed === undefined ? "recorded" : "corrected";
+    const { found, service } = await replayFor(purpose, steps, variant, async (...args) => {
+      const { service: learned, ...rest } = await measureBaseline(...args, confirmed);
       return { ...rest, templates: learned.templates };
     });
     const { templates, ...rest } = found;
     return { ...rest, service: { ...service, templates } };
+  }
+  /** All that a baseline has learned rests on its links, so it is measured again if one was wrong. */
+  async function withConfirmedLinks(
+    baseline: Baseline,
+    steps: readonly RecordedStep[],
+    variant: string,
+  ): Promise<Baseline> {
+    const { doubtfulLinks } = baseline;
+    if (doubtfulLinks === null || read === script) return baseline;
+    const { found } = await replayFor("links", steps, variant, (client, _, service) =>
+      confirmLinks(client, service, doubtfulLinks, callerOf(client, service)),
+    );
+    const corrected = found.corrections.size === 0 ? baseline : await replay(steps, variant, found);
+    return { ...corrected, unconfirmed: found.unconfirmed };
   }
   const observe = async (steps: readonly RecordedStep[]): Promise<Behaviours> =>
     (
@@ -185,11 +205,10 @@ export async function loadRecorded(
   );
   const operations = operationsOf(steps);
   const baselines = new Map<string, Baseline>();
-  for (const variant of variants)
-    baselines.set(
-      variant,
-      steps === simplified && variant === variants[0] ? tried : await replay(steps, variant),
-    );
+  for (const variant of variants) {
+    const baseline = steps === simplified && variant === variants[0] ? tried : await replay(steps, variant);
+    baselines.set(variant, await withConfirmedLinks(baseline, steps, variant));
+  }
 
   const first = baselines.get(variants[0]) as Baseline;
   // Nobody has recorded a second sign-up, and a first administrator has none.

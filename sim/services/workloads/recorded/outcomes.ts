@@ -106,6 +106,10 @@ export function notesOn(operations: Operations, baseline: Baseline): string[] {
         isWithoutEffect ? label : [],
       ),
     ),
+    ...noteOf(
+      "these requests work only while the ids of different tables are equal, so correct their links",
+      baseline.unconfirmed ?? [],
+    ),
     ...noteOf("these requests got no response at least once, without any fault", [
       ...new Set(baseline.unanswered),
     ]),

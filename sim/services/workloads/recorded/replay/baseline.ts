@@ -7,6 +7,7 @@ import { onlyAsks } from "../http-request.ts";
 import { nounsOf } from "../script/offers.ts";
 import { isMeantToFail, type RecordedStep, VISITOR } from "../script/script.ts";
 import { formOf } from "../script/to-script.ts";
+import { type ConfirmedLinks, type DoubtfulLinks, doubtfulLinksOf } from "./confirm-links.ts";
 import { type Behaviours, behavioursOf } from "./faithful-values.ts";
 import { LinkFinder, type Origins } from "./find-links.ts";
 import { learnLinks } from "./learn-links.ts";
@@ -35,6 +36,10 @@ export interface Baseline {
   readonly effective: ReadonlySet<string>;
   /** The labels of the requests that got no answer, without those that followed during a restart. */
   readonly unanswered: readonly string[];
+  /** For `confirmLinks`. */
+  readonly doubtfulLinks: DoubtfulLinks | null;
+  /** The labels of the requests that fail once the ids of different tables differ. */
+  readonly unconfirmed?: readonly string[];
   /** Why the sign-in does not work a second time. */
   readonly secondSignIn: string | undefined;
 }
@@ -42,6 +47,12 @@ export interface Baseline {
 const TIMEOUT_MS = 10_000;
 const NEEDS_MAX = 4;
 const READS_MAX = 3;
+
+export const callerOf = (client: Client, { machines }: Pick<Service, "machines">): Caller => ({
+  id: "baseline",
+  machine: machines[0],
+  signal: () => client.timeout(TIMEOUT_MS),
+});
 
 /** Signs in and replays the steps once, in their order. */
 export async function replayOnce(
@@ -54,11 +65,7 @@ export async function replayOnce(
   const service = { ...given, templates };
   const user = new User(service, client);
   const player = new WatchingPlayer(user);
-  const caller: Caller = {
-    id: "baseline",
-    machine: service.machines[0],
-    signal: () => client.timeout(TIMEOUT_MS),
-  };
+  const caller = callerOf(client, service);
   await user.callLogin(caller);
   const numbers = createNumberLinker(player, templates, caller);
   const learning = { player, numbers, finder: new LinkFinder(origins), templates, caller };
@@ -74,6 +81,7 @@ export async function measureBaseline(
   steps: readonly RecordedStep[],
   given: Omit<Service, "templates">,
   origins: Origins,
+  confirmed?: ConfirmedLinks,
 ): Promise<Baseline> {
   const { service, learning, refused, behaviours } = await replayOnce(client, steps, given, origins);
   const { player, numbers, templates, caller } = learning;
@@ -90,6 +98,11 @@ export async function measureBaseline(
   if (signOut !== undefined)
     templates.set(signOut.step.name, { ...signOut, step: { ...signOut.step, isSignOut: true } });
   await numbers.correctAll();
+  for (const [name, template] of templates) {
+    const slots = confirmed?.corrections.get(name);
+    if (slots !== undefined) templates.set(name, { ...template, slots });
+  }
+  const doubtfulLinks = doubtfulLinksOf(player);
 
   const witnesses: Played[] = [];
   const usedUp: string[] = [];
@@ -166,6 +179,7 @@ export async function measureBaseline(
     service,
     effective,
     behaviours,
+    doubtfulLinks,
     unanswered: player.log.played.flatMap(({ reply, template }, at, all) =>
       reply.status === 0 && all[at - 1]?.reply.status !== 0 ? template.label : [],
     ),

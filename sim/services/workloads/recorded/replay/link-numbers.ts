@@ -10,7 +10,7 @@ import { sourcesOf } from "./sources.ts";
 import { type Content, type Slot, type Template } from "./template.ts";
 import type { Caller } from "./user.ts";
 
-const SMALL_NUMBER = /^[1-9]\d{0,8}$/;
+export const SMALL_NUMBER = /^[1-9]\d{0,8}$/;
 const CANDIDATES_MAX = 6;
 const REQUESTS_MAX = 400;
 /** Made-up values follow from the time of a log, and must differ from those of the replay. */
@@ -70,10 +70,10 @@ export function createNumberLinker(
   };
 }
 
-const valueOf = ({ content, key }: Slot, sent: Played | undefined): unknown =>
+export const valueOf = ({ content, key }: Slot, sent: Played | undefined): unknown =>
   "value" in content ? content.value : sent?.input[key];
 
-const typeOf = (slot: Slot, sent: Played | undefined): Link["as"] =>
+export const typeOf = (slot: Slot, sent: Played | undefined): Link["as"] =>
   slot.content.as ?? (typeof valueOf(slot, sent) === "number" ? "number" : "text");
 
 const isConstant = ({ content }: Slot): boolean =>

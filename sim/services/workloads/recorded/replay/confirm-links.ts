@@ -1,0 +1,168 @@
+/**
+ * Confirms the links between small numbers. In a new database every table counts from 1, so a link to the wrong response works as long
+ * as the two ids stay equal. A replay in which each table has its own range of ids shows which response a request needs.
+ */
+import type { Client } from "../../generated-workload.ts";
+import { waitUntilListening } from "../../listening.ts";
+import { isIdOffer, offersOf } from "../script/offers.ts";
+import { linkText } from "../script/script.ts";
+import { locate } from "./inputs.ts";
+import { SMALL_NUMBER, typeOf, valueOf } from "./link-numbers.ts";
+import type { Known, Played } from "./player.ts";
+import { WatchingPlayer } from "./see-effects.ts";
+import { isReady } from "./sources.ts";
+import type { Content, Slot, Template } from "./template.ts";
+import { type Caller, type Sent, type Service, User } from "./user.ts";
+
+const ATTEMPTS_MAX = 24;
+
+/** A request with a small number that equals an id in another response than the one it is linked to. */
+interface Doubt {
+  /** By slot, the other contents that had the same value in the replay. */
+  readonly alternatives: ReadonlyMap<string, readonly Content[]>;
+  /** See `marksOf`. */
+  readonly marks: readonly string[];
+}
+
+export interface DoubtfulLinks {
+  /** As the first replay has left them. */
+  readonly templates: ReadonlyMap<string, Template>;
+  /** By step name. */
+  readonly doubts: ReadonlyMap<string, Doubt>;
+}
+
+export interface ConfirmedLinks {
+  /** The slots of the steps that need other links, by step name. */
+  readonly corrections: ReadonlyMap<string, readonly Slot[]>;
+  /** The labels of the requests for which no link works. */
+  readonly unconfirmed: readonly string[];
+}
+
+/** Signs that a request has found its rows. A service may accept any id, and then change nothing or return an empty list. */
+function marksOf(played: Played, player: WatchingPlayer): string[] {
+  const { template, parts } = played;
+  if (template.isRead) return offersOf(template.step, { body: parts.body }).some(isIdOffer) ? ["an id"] : [];
+  // The names of keys and files may hold ids. SQLite is seen as a file.
+  return (player.changes.get(played) ?? []).map(({ target, isInDatabase }) =>
+    isInDatabase ? target : "another store",
+  );
+}
+
+/** @param player that of the first replay. @returns null if no link is in doubt, or if the service stores nothing outside its memory */
+export function doubtfulLinksOf(player: WatchingPlayer): DoubtfulLinks | null {
+  const { user, log, changes } = player;
+  const { templates } = user.service;
+  const earlier: Sent[] = [...user.state.signedIn.values()];
+  const doubts = new Map<string, Doubt>();
+  let hasDoubtfulLink = false;
+  for (const [name, template] of templates) {
+    const sent = log.played.findLast(
+      (each) => each.template.step.name === name && each.refusal === undefined,
+    );
+    if (sent === undefined || template.step.isSignIn || template.isRefused === true) continue;
+    const alternatives = new Map<string, Content[]>();
+    for (const slot of template.slots) {
+      const links = equalLinks(slot, sent, earlier);
+      if (links.length === 0) continue;
+      const isLink = slot.content.kind === "link";
+      hasDoubtfulLink ||= isLink;
+      // Seat 1 is no id at all.
+      const value = Number(valueOf(slot, sent));
+      const constant: Content = { kind: "literal", value, as: typeOf(slot, sent), isGuess: true };
+      alternatives.set(slot.key, isLink ? [...links, constant] : links);
+    }
+    if (alternatives.size > 0) doubts.set(name, { alternatives, marks: marksOf(sent, player) });
+    earlier.push(sent);
+  }
+  const stores = [...changes.values()].some(({ length }) => length > 0);
+  return hasDoubtfulLink && stores ? { templates: new Map(templates), doubts } : null;
+}
+
+/** The links to the other ids that equal the value of a slot. Writes come first, since they have created those ids. */
+function equalLinks(slot: Slot, sent: Played, earlier: readonly Sent[]): Content[] {
+  const { content } = slot;
+  const value = String(valueOf(slot, sent));
+  if (!SMALL_NUMBER.test(value) || (content.kind !== "link" && !("value" in content))) return [];
+  return earlier
+    .toSorted((a, b) => Number(a.template.isRead) - Number(b.template.isRead))
+    .flatMap(({ template, reply }) => offersOf(template.step, reply.parts))
+    .filter((offer) => String(offer.value) === value && isIdOffer(offer))
+    .filter(({ path: [part] }) => part !== "sent" && part !== "request")
+    .map(({ step, path }) => ({ kind: "link" as const, step: step.name, path, as: typeOf(slot, sent) }))
+    .filter((link) => content.kind !== "link" || linkText(link) !== linkText(content));
+}
+
+/** Replays the steps on a system that has just started. */
+export async function confirmLinks(
+  client: Client,
+  given: Omit<Service, "templates">,
+  { templates: learned, doubts }: DoubtfulLinks,
+  caller: Caller,
+): Promise<ConfirmedLinks> {
+  const corrections = new Map<string, readonly Slot[]>();
+  const unconfirmed = new Set<string>();
+  const templates = new Map(learned);
+  const user = new User({ ...given, templates }, client);
+  const player = new WatchingPlayer(user);
+  if ((await client.separateIds?.()) !== true || (await user.signIn(caller)) !== undefined)
+    return { corrections, unconfirmed: [] };
+  const known: Known = new Map();
+
+  async function works(sending: Promise<Played>, marks: readonly string[] = []): Promise<boolean> {
+    const sent = await sending;
+    if (sent.reply.status === 0) await waitUntilListening(client, caller.machine, given.port);
+    await client.sleep(1);
+    if (sent.refusal !== undefined) return false;
+    known.set(sent.template.step.name, sent);
+    const seen = marksOf(sent, player);
+    return marks.every((mark) => seen.includes(mark));
+  }
+
+  function currentValueOf(content: Content): unknown {
+    if (content.kind !== "link") return "value" in content ? content.value : undefined;
+    const source = known.get(content.step);
+    return source === undefined ? user.linked(content) : locate(source.parts, content)?.value;
+  }
+
+  for (const [name, template] of learned) {
+    const { step, isRefused, label } = template;
+    if (step.isSignIn || step.isSignOut === true || isRefused === true) continue;
+    if (!isReady(template, known, user.service)) continue;
+    const doubt = doubts.get(name);
+    if ((await works(player.play(template, known, caller), doubt?.marks)) || doubt === undefined) continue;
+    const status = player.log.played.at(-1)?.reply.status;
+    for (const slots of combinationsOf(template.slots, doubt, currentValueOf)) {
+      if (!(await works(player.play({ ...template, slots }, known, caller), doubt.marks))) continue;
+      corrections.set(name, slots);
+      templates.set(name, { ...template, slots });
+      break;
+    }
+    // The first replay may have needed new resources too, or a pause.
+    if (corrections.has(name) || status === 429) continue;
+    if (!(await works(player.playAnew(template, caller), doubt.marks))) unconfirmed.add(label);
+  }
+  return { corrections, unconfirmed: [...unconfirmed] };
+}
+
+/** The slots with other values: first with one change, then with two, and so on. */
+function combinationsOf(
+  slots: readonly Slot[],
+  { alternatives }: Doubt,
+  currentValueOf: (content: Content) => unknown,
+): (readonly Slot[])[] {
+  const changesBySlot = slots.map((slot) => {
+    const values = new Set([undefined, currentValueOf(slot.content)].map(String));
+    return (alternatives.get(slot.key) ?? []).flatMap((content) => {
+      const value = String(currentValueOf(content));
+      return !values.has(value) && values.add(value) ? { ...slot, content } : [];
+    });
+  });
+  const all = [{ slots, from: 0 }];
+  for (const each of all) {
+    if (all.length > ATTEMPTS_MAX) break;
+    for (let at = each.from; at < slots.length; at++)
+      for (const slot of changesBySlot[at] ?? [])
+        all.push({ slots: each.slots.with(at, slot), from: at + 1 });
+  }
+  return all.slice(1, ATTEMPTS_MAX + 1).map((each) => each.slots);
+}
