@@ -20,7 +20,7 @@ import { missedExpectations, type JudgedScope } from "./expectations/missed-expe
 import { findSubject, type Registry, promisesFor } from "../../engine/registry/registry.ts";
 import type { CampaignReport, CampaignRow } from "./ledger.ts";
 import type { JobTally, ProblemKind } from "./tally.ts";
-import { isUnchanged } from "../trials/trial-tally.ts";
+import { isUnchanged, unracedIn } from "../trials/trial-tally.ts";
 import type { FailureExtent } from "./failure-extent.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 
@@ -273,7 +273,7 @@ export function verdictOf(findings: readonly Finding[]): RunVerdict {
 export function rowVerdict(
   { tally, isComplete }: CampaignRow,
   findings: readonly Finding[],
-): RunVerdict | "untested" | "unconfirmed" | "unchanged" | "partial" {
+): RunVerdict | "untested" | "unconfirmed" | "unchanged" | "partial" | "unraced" {
   const verdict = verdictOf(findings);
   if (verdict === "failed") return verdict;
   if (untestedReasons(tally).length > 0) return "untested";
@@ -284,5 +284,6 @@ export function rowVerdict(
   )
     return "unconfirmed";
   if (!isComplete) return "partial";
+  if (unracedIn(tally.races).length > 0) return "unraced";
   return isUnchanged(tally) ? "unchanged" : verdict;
 }

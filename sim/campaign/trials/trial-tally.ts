@@ -8,6 +8,17 @@ export interface SkippedRequest {
   readonly why: string;
 }
 
+/** A route with a table in which it reads a row and then writes it. The race search owes it rivals that touch the same row. */
+export interface ObligationCount {
+  readonly request: string;
+  readonly table: string;
+  /** The number of its pairs that have a verdict, and the number of all of them. */
+  readonly pairs: number;
+  readonly pairsInAll: number;
+  /** Why it could not be raced against one of its rivals, if so. */
+  readonly why?: string | undefined;
+}
+
 export interface TrialCounts {
   /** The number of request pairs with at least one judged interleaving, and the number of such interleavings. */
   readonly pairs: number;
@@ -29,6 +40,8 @@ export interface TrialCounts {
    * were repeated.
    */
   readonly untestedLimits?: readonly string[] | undefined;
+  /** Only for the races of a recorded session. Older reports have none. */
+  readonly obligations?: readonly ObligationCount[] | undefined;
   readonly unreached?: readonly string[] | undefined;
   /**
    * `writes` has the labels of all known write requests. `searched` has those for which a trial reached a verdict. Older reports
@@ -60,6 +73,10 @@ interface Counted {
 export const trialCountsOf = ({ races, faults, scaleOut }: Counted): TrialCounts | undefined =>
   races ?? faults ?? scaleOut;
 
+/** The obligations that the race search could not meet. Those that it has only not reached yet are not among them. */
+export const unracedIn = (counts: Pick<TrialCounts, "obligations"> | undefined): ObligationCount[] =>
+  (counts?.obligations ?? []).filter(({ why }) => why !== undefined);
+
 /** The number of a tally's seeds that actually ran, excluding those that `--changed` skipped. */
 export const runCountOf = (tally: Counted): number =>
   tally.seedCount - (trialCountsOf(tally)?.unchanged ?? 0);
@@ -80,8 +97,16 @@ export function mergeCounts<T extends RaceCounts | FaultCounts>(a?: T, b?: T): T
     ...(b.searched !== undefined && { searched: sortedNames([...(a.searched ?? []), ...b.searched]) }),
     ...(b.watchedMs !== undefined && { watchedMs: Math.min(a.watchedMs ?? Infinity, b.watchedMs) }),
     ...(b.unchanged !== undefined && { unchanged: (a.unchanged ?? 0) + b.unchanged }),
+    ...(b.obligations && { obligations: mergeObligations([...(a.obligations ?? []), ...b.obligations]) }),
     table: mergeRows([...(a.table ?? []), ...(b.table ?? [])]),
   };
+}
+
+function mergeObligations(all: readonly ObligationCount[]): ObligationCount[] {
+  return [...groupBy(all, ({ request, table }) => `${request}\n${table}`).values()].map((same) => ({
+    ...(same.find(({ why }) => why !== undefined) ?? same[0]),
+    pairs: sumOf(same, ({ pairs }) => pairs),
+  }));
 }
 
 /** Sums the rows with the same request and fault, and sorts them. */

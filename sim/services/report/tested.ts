@@ -7,7 +7,7 @@ import { BUG_KINDS } from "../machine-file/tested/bug-kinds.ts";
 import type { ListedTested } from "../../campaign/search/document/document.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import { count, span } from "../../campaign/report/text/units.ts";
-import { type TrialCounts, trialCountsOf } from "../../campaign/trials/trial-tally.ts";
+import { type TrialCounts, trialCountsOf, unracedIn } from "../../campaign/trials/trial-tally.ts";
 
 const NAMES_MAX = 8;
 /** A kind of bug only where some runs leave that start out. */
@@ -164,6 +164,17 @@ const TRIAL_PARTS: readonly Part<Searched>[] = [
     races === undefined
       ? null
       : `Races: tried ${count(races.pairs)} of ${count(races.pairsInAll)} pairs of requests, in ${count(races.orders)} of ${count(races.ordersInAll)} orders`,
+  ({ races: { obligations } = {} }) => {
+    if (obligations === undefined) return null;
+    const raced = obligations.filter(
+      ({ why, pairs, pairsInAll }) => why === undefined && pairs === pairsInAll,
+    );
+    return `Obligations: raced ${count(raced.length)} of ${count(obligations.length)} (each is a route that reads a table and then writes it)`;
+  },
+  ({ races }) => {
+    const unraced = unracedIn(races).map(({ request, table, why }) => `${request} on ${table}: ${why}`);
+    return unraced.length === 0 ? null : `Not raced: ${unraced.join("; ")}`;
+  },
   ({ faults }) =>
     faults === undefined
       ? null

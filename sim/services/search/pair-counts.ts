@@ -11,11 +11,28 @@ const COUNTS_FIELD = {
   "scale-out": "scaleOut",
 } as const;
 
+const NOT_JUDGED = "one of its pairs never overlapped, or gives different responses when repeated";
+
+interface OwnCounts extends Partial<TrialCounts> {
+  readonly table?: readonly object[];
+  /** The pair that was tried to its end without a verdict, if any. */
+  readonly untestedSeed?: number | undefined;
+}
+
 /** @param judgedSeed the pair that has a verdict, if any */
 export function pairCounts(
-  { scenario, pairs, requests, skipped = [], unreached = [], uncaptured, untestedLimits }: TrialCatalog,
+  {
+    scenario,
+    pairs,
+    requests,
+    skipped = [],
+    unreached = [],
+    uncaptured,
+    untestedLimits,
+    obligations,
+  }: TrialCatalog,
   judgedSeed: number | null,
-  { watchedMs, table = [], ...own }: Partial<TrialCounts> & { readonly table?: readonly object[] },
+  { watchedMs, table = [], untestedSeed, ...own }: OwnCounts,
 ): Partial<JobTally> {
   const routes = judgedSeed === null ? [] : (pairs[judgedSeed - 1]?.routes ?? []);
   const writes = requests?.writes;
@@ -35,6 +52,13 @@ export function pairCounts(
     ...(unreached.length > 0 && { unreached }),
     ...(uncaptured && { uncaptured }),
     ...(untestedLimits && { untestedLimits }),
+    ...(obligations && {
+      obligations: obligations.map(({ request, table: name, seeds, why }) => {
+        const reason = why ?? (seeds.includes(untestedSeed ?? 0) ? NOT_JUDGED : undefined);
+        const judged = { pairs: Number(seeds.includes(judgedSeed ?? 0)), pairsInAll: seeds.length };
+        return { request, table: name, ...judged, ...(reason !== undefined && { why: reason }) };
+      }),
+    }),
     table,
   };
   return { [COUNTS_FIELD[scenario]]: counts };

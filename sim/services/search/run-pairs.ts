@@ -171,6 +171,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
       orders,
       ordersExpected: catalog.pairs[seed - 1]?.orderCount ?? 0,
       watchedMs: last.watchedMs,
+      untestedSeed: confirmed !== undefined && orders === 0 ? seed : undefined,
       table: mergeRows<(typeof rows)[number]>(confirmed === undefined ? [] : rows),
     };
     return {

@@ -3,7 +3,7 @@ import { isCauseText } from "../../campaign/trials/trial-cause.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { PARTIAL_FAILURES, RACES, SCALE_OUT, type TrialScenario } from "../../campaign/trials/trials.ts";
-import type { TrialCatalog } from "./trial-catalog.ts";
+import type { CatalogObligation, TrialCatalog } from "./trial-catalog.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import { LOG_IN, type RequestSource } from "../workloads/request-source.ts";
 import { listPlaces } from "./faults/places.ts";
@@ -24,6 +24,7 @@ import {
 import { TrialRunner, NotReadyError } from "./trial-runner.ts";
 import type { TrialResponse } from "./observation.ts";
 import { likelyFirst } from "./races/likelihood.ts";
+import type { Obligation } from "./races/obligations.ts";
 import { listPairs } from "./races/pairs.ts";
 import { listSimultaneous } from "./races/simultaneous.ts";
 import { chooseRepeats, REPEATED_MAX } from "./repeated-requests.ts";
@@ -139,14 +140,13 @@ export async function findPairs(
     critical,
   });
   const jobs = await listJobs(runner, survey, schedule, isIgnored);
-  const pairs = listsRaces
+  const { pairs, obligations } = listsRaces
     ? await listPairs(
         survey,
-        stateFilter(leftOut[RACES].ignoredTables).isIgnored,
-        userCount,
+        { isIgnored: stateFilter(leftOut[RACES].ignoredTables).isIgnored, userCount, labelOf },
         leftOut[RACES].bookkeeping,
       )
-    : [];
+    : { pairs: [], obligations: [] };
   const uncaptured = await runner.effects.uncaptured();
 
   /** Logins, what the requests refer to, and what has filled the tables that they use. */
@@ -206,6 +206,8 @@ export async function findPairs(
       ...ignored,
       ...(uncaptured.length > 0 && { uncaptured }),
       ...(untestedLimits.length > 0 && { untestedLimits }),
+      ...(scenario === RACES &&
+        obligations.length > 0 && { obligations: forCatalog(obligations, listed, labelOf, ignore) }),
       ...(refusals.size > 0 && { refusals: Object.fromEntries(refusals) }),
       storedReads: survey.afterEffects.storedReads,
       ...(runner.keepsSetup && { keepsSetup: true }),
@@ -340,6 +342,23 @@ export async function findPairs(
       ...listDependents(survey.operations, runner.setup),
     ]),
   ];
+}
+
+/** Joins the recorded requests of one route, and omits the tables that the machine file ignores. */
+function forCatalog(
+  obligations: readonly Obligation[],
+  listed: readonly ListedPair[],
+  labelOf: (f: string) => string,
+  ignore: readonly string[],
+): CatalogObligation[] {
+  const { isIgnored } = stateFilter(ignore);
+  const compared = obligations.filter(({ table }) => !isIgnored(table));
+  return [...groupBy(compared, ({ f, table }) => `${labelOf(f)}\n${table}`).values()].map((same) => ({
+    request: labelOf(same[0].f),
+    table: same[0].table,
+    seeds: [...new Set(same.flatMap(({ pairs }) => pairs))].map((pair) => listed.indexOf(pair) + 1),
+    why: same.find(({ why }) => why !== undefined)?.why,
+  }));
 }
 
 /** Adds the repeated requests of a recording. Reads come before the writes whose effects they show, and repeated writes come last. */

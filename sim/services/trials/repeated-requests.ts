@@ -16,6 +16,7 @@ import { NEAR } from "./find-limits.ts";
 import { type Observation, sentCallsIn, type TrialResponse } from "./observation.ts";
 import { patternOf } from "./orders.ts";
 import { type Candidate, referencesOf, type Surveyed } from "./surveyed.ts";
+import { wordsIn } from "./touched-rows.ts";
 import { storedMovementsIn } from "./trends.ts";
 import type { TrialRunner } from "./trial-runner.ts";
 
@@ -137,8 +138,6 @@ export class RepeatedWrites {
     return behavior;
   }
 }
-
-const wordsIn = (value: unknown): string[] => JSON.stringify(value).match(/[\p{L}\d-]+/gu) ?? [];
 
 /**
  * Adds reads of other rows to the reads that follow a trial, first those that name a row which the writes change.

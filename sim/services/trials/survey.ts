@@ -22,6 +22,8 @@ import {
 import { isRepeat, RepeatedWrites, withOtherRows } from "./repeated-requests.ts";
 import { findLimits, limitProximityOf, type Limits } from "./find-limits.ts";
 import { replayOn, replaySession } from "./replay-session.ts";
+import { lastingIn } from "./settings.ts";
+import { touchedRows } from "./touched-rows.ts";
 import type { TrialRunner } from "./trial-runner.ts";
 import { type TrialResponse, sentCallsIn } from "./observation.ts";
 import { conflict, profileOf } from "./orders.ts";
@@ -211,8 +213,17 @@ export class Survey {
 
   /** Another request of an operation, or the same in another state. Null if it is rejected. Its `before` may be longer than the given one. */
   async variant(of: Surveyed, change: Partial<RequestChoice>, before = of.before): Promise<Candidate | null> {
-    const found = await this.attempt(of.source, of.request.f, { ...of.choice, ...change }, before);
+    const found = await this.tryVariant(of, change, before);
     return found !== null && "choice" in found ? found : null;
+  }
+
+  /** As `variant`, but returns the rejection. Null if the operation has no such request. */
+  tryVariant(
+    of: Surveyed,
+    change: Partial<RequestChoice>,
+    before = of.before,
+  ): Promise<Candidate | TrialResponse | null> {
+    return this.attempt(of.source, of.request.f, { ...of.choice, ...change }, before);
   }
 
   /** Two operations of a recorded session at the checkpoint of one of them: if possible the earlier, where neither has happened. */
@@ -304,9 +315,10 @@ export class Survey {
     if (session === undefined) return this.send(source, f, choice, before);
     const extended = async (repeatsWrites: boolean): Promise<Candidate | TrialResponse | null> => {
       const replay = replayOn(this.runner, this.plannedAnew);
-      const state = await session.extend(replay, f, { ...choice, before }, { repeatsWrites });
+      const state = await session.extend(replay, f, { ...choice, before, repeatsWrites });
       return this.send(source, f, { ...choice, before: state }, state);
     };
+    if (choice.repeatsWrites !== undefined) return extended(choice.repeatsWrites);
     const found = await extended(false);
     if (found === null || "choice" in found || choice.user === 1) return found;
     const isForbidden = choice.owner !== choice.user && [401, 403, 404].includes(found.status);
@@ -327,8 +339,10 @@ export class Survey {
       await this.afterEffects.enter(before);
       const seen = await this.afterEffects.observe([request]);
       const profile = profileOf(seen, 0, this.isIgnored);
-      const candidate = { ...profile, request, choice, before, seen };
       const { isAccepted, status } = profile.answer;
+      const effects = isAccepted && source.session ? lastingIn(seen.effects, this.isIgnored) : [];
+      const rows = effects.length > 0 ? touchedRows(effects, this.runner.replayedSteps) : undefined;
+      const candidate = { ...profile, request, choice, before, seen, rows };
       this.candidates.set(identity, isAccepted ? candidate : profile.answer);
       const isRefusal = !isAccepted && status >= 400 && status < 500 && status !== 429;
       if (isRefusal && !this.storingRefusals.has(f) && this.stores(candidate))

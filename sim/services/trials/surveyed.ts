@@ -10,6 +10,7 @@ import {
 import type { Observation } from "./observation.ts";
 import type { Profile } from "./orders.ts";
 import { lastingIn } from "./settings.ts";
+import type { TouchedRow } from "./touched-rows.ts";
 
 /** A request that the service accepts after the setup and `before`. */
 export interface Candidate extends Profile {
@@ -17,6 +18,8 @@ export interface Candidate extends Profile {
   readonly choice: RequestChoice;
   readonly before: readonly PlanOperation[];
   readonly seen: Observation;
+  /** Only for the requests of a recorded session. */
+  readonly rows?: readonly TouchedRow[] | undefined;
 }
 
 /** An operation, with the first of its requests that was accepted. */

@@ -50,12 +50,24 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly uncaptured?: readonly string[];
   /** The routes that read and move a stored amount, and whose repeats never reached a limit. */
   readonly untestedLimits?: readonly string[];
+  /** Only for the races of a recorded session. */
+  readonly obligations?: readonly CatalogObligation[];
   /** Why the search could not start. It has no pairs then, and its first seed is an error. */
   readonly failure?: string;
   /** Its survey has left out operations for want of time. */
   readonly isCut?: boolean;
   /** With it, a search keeps the pairs that hold, each with the code that it ran. */
   readonly code?: CatalogCode;
+}
+
+/** A route with a table in which it reads a row and then writes it. */
+export interface CatalogObligation {
+  readonly request: string;
+  readonly table: string;
+  /** The pairs in which both requests touch the row. */
+  readonly seeds: readonly number[];
+  /** Why a rival is missing, if one is. */
+  readonly why?: string | undefined;
 }
 
 export interface SurveyedRequests {

@@ -1,4 +1,5 @@
 /** Keeps a system in a known state, sends it requests in a given order, and puts it back afterwards. */
+import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { Trials } from "../../campaign/trials/trials.ts";
 import type { Effect, SystemEffects } from "../effects/effect.ts";
@@ -9,6 +10,7 @@ import { type TrialResponse, hasFailed, hasHung, type Observation, type Wait } f
 import { Requester } from "./requester.ts";
 import { sendInOrder, type Trial } from "./send-in-order.ts";
 import type { RecordedTests, Site } from "./site.ts";
+import type { EarlierStep } from "./touched-rows.ts";
 import { typeErrorsIn } from "./type-errors.ts";
 import { isReplayed, LOAD_STATE, LOG_IN } from "../workloads/request-source.ts";
 import { trialClock } from "./trial-clock.ts";
@@ -185,6 +187,19 @@ export class TrialRunner {
   /** Whether the service has accepted all recorded requests that lead to the current state. */
   get isAtCheckpoint(): boolean {
     return !this.entries.some(isRejectedReplay);
+  }
+
+  /** The recorded requests that have led to the current state, with the values that observations report. */
+  get replayedSteps(): EarlierStep[] {
+    const known = <T extends Data>(data: T): T =>
+      this.aliases.size === 0 ? data : renamed(data, this.aliases);
+    return this.entries
+      .filter(({ request }) => isReplayed(request))
+      .map(({ request, answer, effects }) => ({
+        request,
+        body: known(answer?.body ?? null),
+        effects: effects.map((each) => ({ ...each, row: known(each.row) })),
+      }));
   }
 
   /** Whether moving to this checkpoint restarts the programs, or changes what they remember. */

@@ -32,6 +32,10 @@ export interface RequestChoice {
   readonly recorded?: string;
   /** The requests that have followed the setup. A recorded session takes its ids from their responses. */
   readonly before?: readonly PlanOperation[];
+  /** The ids of the recorded requests whose resources it names, although `owner` and `resource` ask for copies. */
+  readonly shares?: readonly string[] | undefined;
+  /** Whether the copies include recorded writes that no link leads to, such as an approval. Default: if a second user needs them. */
+  readonly repeatsWrites?: boolean;
 }
 
 /** The operation that calls `login`. Its output has what the service answered meanwhile, for later requests to refer to. */
@@ -80,12 +84,7 @@ export interface RecordedSession {
    *
    * @returns `choice.before`, followed by the requests that have created them
    */
-  extend(
-    send: Replay,
-    f: string,
-    choice: RequestChoice,
-    options: { readonly repeatsWrites: boolean },
-  ): Promise<readonly PlanOperation[]>;
+  extend(send: Replay, f: string, choice: RequestChoice): Promise<readonly PlanOperation[]>;
   isWrite(f: string): boolean;
   /** Whether the replay got the operation accepted. */
   hasWorked(f: string): boolean;

@@ -6,6 +6,7 @@ import { findPairs } from "../../../sim/services/trials/catalog.ts";
 import { chooseRepeats } from "../../../sim/services/trials/repeated-requests.ts";
 import { TrialRunner } from "../../../sim/services/trials/trial-runner.ts";
 import type { Client, WorkloadCall } from "../../../sim/services/workloads/generated-workload.ts";
+import { fieldsOf } from "../../../sim/services/workloads/openapi/json.ts";
 import { type Template, templateOf } from "../../../sim/services/workloads/recorded/replay/template.ts";
 import { createTrialClient } from "../../../sim/services/workloads/recorded/replay/trial-client.ts";
 import { createRecordedRequests } from "../../../sim/services/workloads/recorded/replay/trial-requests.ts";
@@ -38,12 +39,16 @@ const serviceOf = (templates: readonly Template[]): Service => ({
   templates: new Map(templates.map((each) => [each.step.name, each])),
 });
 
-/** Handlers get the values of the slots as their body. */
+/** Handlers get the values of the slots and the sender as their body. */
 async function racesOf(routes: Routes, ...templates: Template[]): Promise<TrialCatalog> {
   const site = scriptedSite({ ...routes, [LOG_IN]: listing() });
   const send = site.driver.send.bind(site.driver);
-  site.driver.send = (request, machine) =>
-    send({ ...request, f: routeOf(request.f), input: { body: request.input ?? null } }, machine);
+  site.driver.send = (request, machine) => {
+    const body = { ...fieldsOf(request.input), user: request.user ?? 1 } as Data;
+    const sent = send({ ...request, f: routeOf(request.f), input: { body } }, machine);
+    const answer = { result: "ok", output: { knowsUsers: true }, error: null } as const;
+    return request.f === LOG_IN ? { ended: { answer, atUs: site.nowUs() } } : sent;
+  };
   const sources = [createRecordedRequests(serviceOf(templates), new Map(), false)];
   const catalogs = await findPairs(site, {
     sources,
@@ -101,6 +106,136 @@ test("requests that were recorded for two resources overlap on one", async () =>
   );
   expect(pairsIn(catalog)).toContain("order: pay + cancel");
   expect(pairsIn(catalog)).toContain("order, order: pay + pay");
+});
+
+const SHOP: Routes = {
+  async product({ write, read }) {
+    await write({ products: { stock: 500 } });
+    return (await read("products")).at(-1);
+  },
+  async order({ write, read, body }) {
+    await write({ orders: { product: defined(body["id"]), state: "open" } });
+    return (await read("orders")).at(-1);
+  },
+  pay: advancing("open", "paid"),
+  ship: advancing("paid", "shipped", -1),
+  takeBack: advancing("shipped", "returned", 1),
+};
+
+/** Moves an order to its next state in one statement, and then changes the stock of its product in two. */
+function advancing(from: string, to: string, change = 0): Routes[string] {
+  return async ({ read, write, swap, body }) => {
+    const id = defined(body["id"]);
+    if (!(await swap("orders", { id, state: from }, { state: to }))) return 409;
+    if (change === 0) return 200;
+    const order = defined((await read("orders")).find((row) => row["id"] === id));
+    const product = defined((await read("products")).find((row) => row["id"] === order["product"]));
+    return write({ products: { ...product, stock: Number(product["stock"]) + change } });
+  };
+}
+
+const SHOPPING = [
+  post("product"),
+  post("order", { id: "{{product.body.id}}" }),
+  ...["pay", "ship", "takeBack"].map((name) => post(name, { id: "{{order.body.id}}" })),
+];
+
+function rivalsIn(catalog: TrialCatalog, route: string): string[] {
+  const { seeds } = defined(catalog.obligations?.find(({ request }) => request === route));
+  return seeds.map((seed) => defined(pairsIn(catalog)[seed - 1]));
+}
+
+test("a second order of the same product is paid, and races the shipment and the return of the first", async () => {
+  const catalog = await racesOf(SHOP, ...SHOPPING);
+  expect(catalog.obligations).toMatchObject([
+    { request: "ship", table: "products", why: undefined },
+    { request: "takeBack", table: "products", why: undefined },
+  ]);
+  expect(rivalsIn(catalog, "ship")).toEqual([
+    "product, order, pay: ship + ship",
+    "product, order, pay, order, pay: ship + ship",
+    "product, order, pay, ship, order, pay: takeBack + ship",
+  ]);
+});
+
+test("a row without a rival is named with its route, its table and the reason", async () => {
+  const order: Routes[string] = async (handling) =>
+    (await handling.read("orders")).length > 0 ? 409 : defined(SHOP["order"])(handling);
+  const { obligations = [] } = await racesOf({ ...SHOP, order }, ...SHOPPING.slice(0, 4));
+  expect(obligations.map(({ request, table, why }) => [request, table, why])).toEqual([
+    ["order", "orders", undefined],
+    ["ship", "products", "no request for a second order was accepted and touched the same row"],
+  ]);
+});
+
+const SIGN_UP = post("signup", {}, { isSignIn: true });
+
+/** A parcel is claimed by a user who has a licence. */
+function couriers(getsLicence: (user: unknown) => boolean, isPrivate = false): Routes {
+  return {
+    signup: () => Promise.resolve(409),
+    licence: async ({ write, body }) =>
+      getsLicence(body["user"]) ? write({ licences: { user: defined(body["user"]) } }) : 403,
+    async parcel({ write, read, body }) {
+      await write({ parcels: { state: "open", sender: defined(body["user"]) } });
+      return (await read("parcels")).at(-1);
+    },
+    async claim(handling) {
+      const { read, body } = handling;
+      if (!(await read("licences")).some(({ user }) => user === body["user"])) return 403;
+      const parcel = (await read("parcels")).find(({ id }) => id === body["id"]);
+      return isPrivate && parcel?.["sender"] !== body["user"] ? 403 : closing("parcels")(handling);
+    },
+  };
+}
+
+test.each([
+  ["can get a licence", couriers(() => true), ["licence, parcel, licence: claim + claim"], undefined],
+  ["has a licence but may only claim their own parcels", couriers(() => true, true), [], undefined],
+  [
+    "cannot get a licence",
+    couriers((user) => user === 1),
+    [],
+    "a second user is rejected (403), even after repeating the recorded steps",
+  ],
+])("the rivals of a claim if a second user %s", async (_, routes, rivals, why) => {
+  const steps = [SIGN_UP, post("licence"), post("parcel"), post("claim", { id: "{{parcel.body.id}}" })];
+  const catalog = await racesOf(routes, ...steps);
+  expect(catalog.obligations).toMatchObject([{ request: "claim", table: "parcels", why }]);
+  expect(rivalsIn(catalog, "claim")).toEqual(["licence, parcel: claim + claim", ...rivals]);
+});
+
+test("the sender of a parcel offers it to the second courier too", async () => {
+  const routes: Routes = {
+    ...couriers(() => true),
+    async van({ write, read, body }) {
+      await write({ vans: { driver: defined(body["user"]) } });
+      return (await read("vans")).at(-1);
+    },
+    async offer({ read, write, body }) {
+      const parcel = (await read("parcels")).find(({ id }) => id === body["id"]);
+      const van = defined((await read("vans")).find(({ id }) => id === body["van"]));
+      if (parcel?.["sender"] !== body["user"]) return 403;
+      return write({ offers: { parcel: defined(body["id"]), user: defined(van["driver"]) } });
+    },
+    async claim(handling) {
+      const { id, user } = handling.body;
+      const isOffered = (await handling.read("offers")).some(
+        (row) => row["parcel"] === id && row["user"] === user,
+      );
+      return isOffered ? closing("parcels")(handling) : 403;
+    },
+  };
+  const id = "{{parcel.body.id}}";
+  const steps = [
+    post("van"),
+    post("parcel"),
+    post("offer", { id, van: "{{van.body.id}}" }),
+    post("claim", { id }),
+  ];
+  expect(rivalsIn(await racesOf(routes, SIGN_UP, ...steps), "claim")).toContain(
+    "van, parcel, offer, van, offer: claim + claim",
+  );
 });
 
 test("a link that was equal by chance gives way to the recorded value", async () => {

@@ -242,8 +242,8 @@ describe("pairs", () => {
         return Promise.resolve(name === "" || accepts.includes(name) ? { ...of, request, before } : null);
       },
     };
-    const all = await listPairs(survey as unknown as Survey, isIgnored, userCount);
-    return all.map(({ pair }) => pair);
+    const { pairs } = await listPairs(survey as unknown as Survey, { isIgnored, userCount, labelOf: String });
+    return pairs.map(({ pair }) => pair);
   }
   const namesOf = async (...args: Parameters<typeof pairsOf>): Promise<string[]> =>
     (await pairsOf(...args)).map(({ requests }) => requests.join(" + "));

@@ -2,7 +2,7 @@ import { listed } from "../../../engine/check/wording.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import type { CampaignReport } from "../../search/ledger.ts";
-import { hasResult, runCountOf, trialCountsOf } from "../../trials/trial-tally.ts";
+import { hasResult, runCountOf, trialCountsOf, unracedIn } from "../../trials/trial-tally.ts";
 import { counted, span } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 
@@ -29,7 +29,11 @@ export function hiddenKindsText(rows: CampaignReport["rows"]): string {
     return more.length === 0 ? names : [...names, `${more.length} more`];
   }
   const [data, routes] = [namesOf("uncaptured"), namesOf("untestedLimits")];
+  const unraced = new Set(rows.flatMap(({ tally }) => unracedIn(tally.races).map(({ request }) => request)));
   const limits = [
+    ...(unraced.size === 0
+      ? []
+      : [`${counted(unraced.size, "route")} could not be raced against every rival`]),
     ...(kinds.size === 0 ? [] : [`unable to find ${[...kinds].join(" or ")}`]),
     ...(data.length === 0 ? [] : [`unable to see changes to ${listed(data)}`]),
     ...(routes.length === 0 ? [] : [`no limit was reached or tested for ${listed(routes)}`]),

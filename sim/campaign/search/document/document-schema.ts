@@ -92,6 +92,14 @@ const trialCounts = {
     .array(text)
     .optional()
     .describe("The routes that read and move a stored amount, and whose repeats never reached a limit."),
+  obligations: z
+    .array(
+      z.strictObject({ request: text, table: text, pairs: count, pairsInAll: count, why: text.optional() }),
+    )
+    .optional()
+    .describe(
+      "For races of a recording: each route with a table in which it reads and then writes, how many of its pairs were judged, and why a rival is missing.",
+    ),
   unreached: z
     .array(text)
     .optional()

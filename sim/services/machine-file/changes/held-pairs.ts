@@ -46,7 +46,14 @@ function keyOf(subject: string, catalog: TrialCatalog, pair: TrialPair): EntryKe
 
 /** All that the catalog says of every pair. */
 function settingsOf(catalog: TrialCatalog): string {
-  const ofSome = { operations: null, pairs: null, notes: null, skipped: null, isCut: null };
+  const ofSome = {
+    operations: null,
+    pairs: null,
+    notes: null,
+    skipped: null,
+    obligations: null,
+    isCut: null,
+  };
   return contentOf(catalog, { ...catalog, ...ofSome, code: catalog.code?.system });
 }
 

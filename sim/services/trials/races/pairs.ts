@@ -12,6 +12,7 @@ import { conflict, ordersOf } from "../orders.ts";
 import { isRepeat } from "../repeated-requests.ts";
 import type { Survey } from "../survey.ts";
 import { type Candidate, referencesOf, singleNumberChanges, type Surveyed } from "../surveyed.ts";
+import { meetObligations, type Obligation, type RivalOptions } from "./obligations.ts";
 import { readsOfOwners } from "./owned-data.ts";
 import { findRival } from "./stored-fields.ts";
 
@@ -37,10 +38,10 @@ async function withOtherNumber(survey: Survey, of: Surveyed): Promise<Candidate 
 
 export async function listPairs(
   survey: Survey,
-  isIgnored: (table: string) => boolean,
-  userCount: number,
+  options: Pick<RivalOptions, "isIgnored" | "userCount" | "labelOf">,
   bookkeeping: readonly string[] = [],
-): Promise<ListedPair[]> {
+): Promise<{ pairs: ListedPair[]; obligations: Obligation[] }> {
+  const { isIgnored, userCount } = options;
   const { operations } = survey;
   const all: ListedPair[] = [];
   const names = new Set<string>();
@@ -136,7 +137,8 @@ export async function listPairs(
     for (const limit of await survey.limitsOf(each, (name) => isIgnored(name) || bookkeeping.includes(name)))
       add(...limit);
   }
-  if (survey.ofTests !== undefined) return addOfTests(survey.ofTests).then(() => all);
+  if (survey.ofTests !== undefined)
+    return addOfTests(survey.ofTests).then(() => ({ pairs: all, obligations: [] }));
   for (const [at, a] of racing.entries()) for (const b of racing.slice(at + 1)) await addAcross(a, b);
   for (const each of writes) {
     // With two resources of one kind in a request, this is the opposite direction.
@@ -161,5 +163,5 @@ export async function listPairs(
     add(each, await survey.variant(each, { user: other, owner: other }));
     add(each, await survey.variant(each, { user: other }));
   }
-  return all;
+  return { pairs: all, obligations: await meetObligations(survey, { ...options, pairs: all, add }) };
 }

@@ -3,6 +3,7 @@ import type { PlanOperation } from "../../../../engine/contract/plan.ts";
 import { groupBy, sumOf } from "../../../../engine/kernel/collections.ts";
 import {
   type RecordedSession,
+  referencesIn,
   type Repeat,
   type Replay,
   type ReplayedRequest,
@@ -192,12 +193,7 @@ export class Checkpoints implements RecordedSession {
     return Boolean(this.byName.get(f)?.result);
   }
 
-  async extend(
-    send: Replay,
-    f: string,
-    given: RequestChoice,
-    { repeatsWrites }: { readonly repeatsWrites: boolean },
-  ): Promise<readonly PlanOperation[]> {
+  async extend(send: Replay, f: string, given: RequestChoice): Promise<readonly PlanOperation[]> {
     const { builder } = this;
     const template = this.templateOf(f);
     const choice: RequestChoice = builder.isReversed(template, given) ? { ...given, resource: 0 } : given;
@@ -208,24 +204,24 @@ export class Checkpoints implements RecordedSession {
       template.step.account === VISITOR
     )
       return before;
+    // A link takes the original of a step that has no copy.
     const originals = builder
       .createdIn(choice)
-      .filter(isOriginal)
+      .filter((each) => isOriginal(each) && choice.shares?.includes(each.id) !== true)
       .map((each) => each.template);
     const linked = this.withNeeds(
       [...builder.originalsFor(template, choice).values()].flatMap(lineageOf).map((each) => each.template),
     );
     const repeated = this.withNeeds(
-      repeatsWrites ? originals.filter(({ isRead }) => !isRead).slice(-REPEATED_WRITES_MAX) : [],
+      choice.repeatsWrites === true ? this.writesToRepeat(template, choice, originals, linked) : [],
     );
     for (const each of choice.user === 2 ? originals : [])
       if (each.leadsToSession === true) repeated.add(each);
     for (const source of originals.filter(({ step }) => step.account !== VISITOR)) {
       if (!linked.has(source) && !repeated.has(source)) continue;
       const holder = source.isRead ? builder.holderOf(source, choice) : choice;
-      const { owner, resource } = repeated.has(source)
-        ? ({ owner: choice.user, resource: 0 } as const)
-        : holder;
+      const { owner, resource } =
+        repeated.has(source) && choice.user === 2 ? ({ owner: 2, resource: 0 } as const) : holder;
       const own = {
         ...USUAL_CHOICE,
         user: owner,
@@ -234,15 +230,45 @@ export class Checkpoints implements RecordedSession {
         before,
         values: SETUP_VALUES + 10 * this.templates.indexOf(source) + 2 * owner + resource,
       };
-      const copy = builder.copyOf(source, own, own) === undefined ? await this.copy(send, source, own) : null;
+      if (builder.copyOf(source, own, own) !== undefined) continue;
+      let copy = await this.copy(send, source, own);
+      // Only the owner of a shared group can invite the second user to it.
+      if (copy === null && owner === 2 && this.joinsSharedAndCopy(source, own, choice))
+        copy = await this.copy(send, source, { ...own, user: 1 });
       if (copy !== null) before = before.concat(copy);
     }
     return before;
   }
 
+  /** The first user repeats only the writes to a resource that gets a copy, as the payment of a second order. */
+  private writesToRepeat(
+    template: Template,
+    { user, shares }: RequestChoice,
+    originals: readonly Template[],
+    linked: ReadonlySet<Template>,
+  ): Template[] {
+    const isCopied = (each: Template): boolean => linked.has(each) && originals.includes(each);
+    // At a later checkpoint, the request itself and what followed it would use up the rival's resources.
+    const end =
+      shares !== undefined && originals.includes(template) ? originals.indexOf(template) : undefined;
+    return originals
+      .slice(0, end)
+      .filter((each) => !each.isRead && (user === 2 || [...this.withNeeds([each])].some(isCopied)))
+      .slice(-REPEATED_WRITES_MAX);
+  }
+
+  private joinsSharedAndCopy(
+    template: Template,
+    own: RequestChoice,
+    { shares = [] }: RequestChoice,
+  ): boolean {
+    const named = shares.length === 0 ? [] : referencesIn(this.builder.build(template, own)?.input);
+    return named.some((id) => shares.includes(id)) && named.some((id) => !shares.includes(id));
+  }
+
   private async copy(send: Replay, template: Template, choice: RequestChoice): Promise<PlanOperation | null> {
-    const { before = [], values } = choice;
-    const key = [...before.map(({ id }) => id), values].join();
+    const { before = [], values, user } = choice;
+    const key = [...before.map(({ id }) => id), values, user].join();
     if (!this.copies.has(key)) {
       const request = this.builder.build(template, choice);
       const result = request && (await send(before, request));

@@ -89,7 +89,8 @@ export class RequestBuilder {
   }
 
   /** With two resources of one kind in a request, as in a transfer, the second choice is the opposite direction. */
-  isReversed(template: Template, { resource, values }: RequestChoice): boolean {
+  isReversed(template: Template, { resource, values, shares }: RequestChoice): boolean {
+    if (shares !== undefined) return false;
     const kinds = sourcesOf(template, this.service).flatMap(({ kind, isRead }) => (isRead ? [] : kind));
     return resource === 1 && values < SETUP_VALUES && new Set(kinds).size < kinds.length;
   }
@@ -158,6 +159,7 @@ export class RequestBuilder {
     const isAsRecorded =
       (values === 0 || values === SETUP_VALUES) && !existing.some((each) => each.template === template);
     const hasText = template.slots.some(({ content }) => content.kind === "made-up");
+    const account = logins.find(({ id }) => choice.shares?.includes(id)) ?? logins[choice.owner - 1];
     const input: Record<string, Data> = {
       ...inputOf(isAsRecorded || variesKeys ? { ...template, variesKeys } : template, {
         seed: `${template.isRead ? 0 : existing.length} ${values}`,
@@ -169,7 +171,7 @@ export class RequestBuilder {
           const source = sources.get(link.step);
           if (source !== undefined)
             return referenceTo(source.id, locate(source.parts, link, source.shift)?.path ?? link.path);
-          const login = stepOf(link.step)?.isSignIn === true ? logins[choice.owner - 1]?.id : undefined;
+          const login = stepOf(link.step)?.isSignIn === true ? account?.id : undefined;
           return login && referenceTo(login, ["given", linkText(link)]);
         },
       }),

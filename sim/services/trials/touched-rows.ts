@@ -1,0 +1,83 @@
+/**
+ * Names the rows that a request changes. A recorded step creates other ids each time that it is sent, so a row is named after the
+ * step that created it. Two requests touch the same row if the names are equal, even if they were sent in different states.
+ */
+import type { Data } from "../../engine/contract/history.ts";
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import type { Effect } from "../effects/effect.ts";
+
+/** A request that has led to the current state. */
+export interface EarlierStep {
+  readonly request: PlanOperation;
+  readonly body: Data;
+  readonly effects: readonly Effect[];
+}
+
+export interface TouchedRow {
+  /** A new row has no identity that two requests could share, so it is named after a row that it refers to, or else after its table. */
+  readonly name: string;
+  readonly effect: Effect;
+  readonly isNew: boolean;
+  /** The step that created the named row, and the reads that returned its id. */
+  readonly origins: readonly PlanOperation[];
+}
+
+export const wordsIn = (value: unknown): string[] => JSON.stringify(value).match(/[\p{L}\d-]+/gu) ?? [];
+
+const keyValuesOf = ({ row, keyFields }: Effect): unknown[] => keyFields.map((name) => row[name]);
+const keyOf = (effect: Effect): string => JSON.stringify([effect.table, keyValuesOf(effect)]);
+
+/** The id in the key `product:17` is 17. */
+function idWordsOf(effect: Effect): string[] {
+  const ofTable = wordsIn(effect.table);
+  return wordsIn(keyValuesOf(effect)).filter((word) => !ofTable.includes(word));
+}
+
+const hasAll = (words: ReadonlySet<string>, id: readonly string[]): boolean =>
+  id.length > 0 && id.every((word) => words.has(word));
+
+/** One effect for each row. An update has two. */
+function changesIn(effects: readonly Effect[]): Pick<TouchedRow, "effect" | "isNew">[] {
+  return [...groupBy(effects, keyOf).values()].map((same) => ({
+    effect: same[0],
+    isNew: same.every(({ count }) => count > 0),
+  }));
+}
+
+export function touchedRows(effects: readonly Effect[], steps: readonly EarlierStep[]): TouchedRow[] {
+  const created = steps.flatMap(({ request, effects: own }) =>
+    changesIn(own)
+      .filter(({ isNew }) => isNew)
+      .map(({ effect }, at) => ({
+        request,
+        name: `${request.id} ${at}`,
+        key: keyOf(effect),
+        id: idWordsOf(effect),
+      })),
+  );
+  const reads = steps.flatMap(({ request, body, effects: own }) =>
+    own.every(({ isTemporary }) => isTemporary) ? { request, words: new Set(wordsIn(body)) } : [],
+  );
+  const readsOf = (id: readonly string[]): PlanOperation[] =>
+    reads.flatMap(({ request, words }) => (hasAll(words, id) ? request : []));
+
+  return changesIn(effects).flatMap(({ effect, isNew }): TouchedRow[] => {
+    if (!isNew) {
+      const key = keyOf(effect);
+      const own = created.findLast((each) => each.key === key);
+      const origins = [...(own ? [own.request] : []), ...readsOf(idWordsOf(effect))];
+      return [{ name: own?.name ?? key, effect, isNew, origins }];
+    }
+    const words = new Set(wordsIn(Object.values(effect.row)));
+    const named = created.filter(({ id }) => hasAll(words, id));
+    if (named.length === 0) return [{ name: effect.table, effect, isNew, origins: [] }];
+    // Several rows may have one id, as `post:17` and `post:17:likes` do. The first is the parent.
+    return [...groupBy(named, ({ id }) => id.join()).values()].map(([{ name, request, id }]) => ({
+      name: `${effect.table} of ${name}`,
+      effect,
+      isNew,
+      origins: [request, ...readsOf(id)],
+    }));
+  });
+}

@@ -1,0 +1,55 @@
+/** How a report counts the obligations of the race search, and names those that it could not meet. */
+import { expect, test } from "vitest";
+import { hiddenKindsText } from "../../../sim/campaign/report/campaign/verdict.ts";
+import { rowVerdict } from "../../../sim/campaign/search/findings.ts";
+import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
+import { emptyTally, mergeTallies } from "../../../sim/campaign/search/tally.ts";
+import { testedLines } from "../../../sim/services/report/tested.ts";
+import { pairCounts } from "../../../sim/services/search/pair-counts.ts";
+import type { TrialCatalog } from "../../../sim/services/trials/trial-catalog.ts";
+
+/** @param isJudged for each seed that has run, whether its pair has a verdict */
+function reportOf(isJudged: readonly boolean[], why?: string) {
+  const obligations = [
+    { request: "POST /pay", table: "orders", seeds: [1] },
+    { request: "POST /ship", table: "products", seeds: [1, 2], why },
+  ];
+  const catalog = { scenario: "races", pairs: [], obligations } as unknown as TrialCatalog;
+  const tally = isJudged
+    .map((judged, at) => ({
+      ...emptyTally,
+      seedCount: 1,
+      ...(judged
+        ? pairCounts(catalog, at + 1, { pairs: 1 })
+        : pairCounts(catalog, null, { untestedSeed: at + 1 })),
+    }))
+    .reduce(mergeTallies);
+  const row = { policy: "a.sim.ts", tally, isComplete: true } as CampaignRow;
+  const [, total = "", ...rest] = testedLines([row]);
+  return [rowVerdict(row, []), /raced \d of \d/.exec(total)?.[0], rest.join(), hiddenKindsText([row])];
+}
+
+const CAVEAT = ", but 1 route could not be raced against every rival";
+
+test("an obligation is raced once all of its pairs have a verdict", () => {
+  expect(reportOf([true])).toEqual(["clean", "raced 1 of 2", "", ""]);
+  expect(reportOf([true, true])).toEqual(["clean", "raced 2 of 2", "", ""]);
+});
+
+test("a search with a missing rival is not clean, and names the route, the table and the reason", () => {
+  expect(reportOf([true, true], "a second user is rejected")).toEqual([
+    "unraced",
+    "raced 1 of 2",
+    "Not raced: POST /ship on products: a second user is rejected",
+    CAVEAT,
+  ]);
+});
+
+test("a pair without a verdict leaves its obligation unraced", () => {
+  expect(reportOf([true, false])).toEqual([
+    "unraced",
+    "raced 1 of 2",
+    "Not raced: POST /ship on products: one of its pairs never overlapped, or gives different responses when repeated",
+    CAVEAT,
+  ]);
+});
