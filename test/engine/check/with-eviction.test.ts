@@ -30,10 +30,12 @@ test("where only some owners are full, a write may be unclear under quorum, and 
     const lines = history(`c1 ${operation} 5001..5002? error=indeterminate due=6001`);
     return operationsEnd?.check({ ...record(lines), plan }).length === 0;
   };
-  const thresholds = { recordsMax: 10 };
+  const thresholds = { recordsMax: 1 };
   const full = cachePlan({ policy: "quorum(read=2,write=2)", thresholds });
   expect(mayBeUnclear(full, "set a")).toBe(true);
   expect(mayBeUnclear(full, "delete")).toBe(false);
+  // The history's only key cannot fill a store of ten, whatever the node reports.
+  expect(mayBeUnclear({ ...full, thresholds: { recordsMax: 10 } }, "set a")).toBe(false);
   expect(mayBeUnclear(cachePlan({ policy: "abd", thresholds }), "set a")).toBe(false);
   expect(mayBeUnclear(cachePlan({ policy: "quorum" }), "set a")).toBe(false);
 });
