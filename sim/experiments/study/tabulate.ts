@@ -78,14 +78,8 @@ export function tabulate(
     const base = cells.find(
       ({ condition, candidate }) => condition === cell.condition && candidate.name === study.baseline,
     ) as StudyCell;
-    /**
-     * Returns the measurements of `ours`, but leaves out the value for each seed that `theirs` could not finish, so that both are
-     * compared on the same seeds.
-     */
     const paired = (ours: StudyCell, theirs: StudyCell, index: number): readonly Figure[] =>
-      theirs.runs.every(({ error }) => error === null)
-        ? figures(ours, index)
-        : figures(ours, index).map((figure, run) => (theirs.runs[run]?.error === null ? figure : NOTHING));
+      onSameSeeds(figures(ours, index), theirs);
     const { scenarios, ...parts } = cell.condition;
     const { name, policy, setting } = cell.candidate;
     const scenario = scenarios.get(setting) as Scenario;
@@ -142,6 +136,12 @@ export function tabulate(
     };
   };
   return { rows, costDifference };
+}
+
+/** Leaves out the measurement of each seed that the other cell could not finish, so that both are compared on the same seeds. */
+function onSameSeeds(figures: readonly Figure[], { runs }: StudyCell): readonly Figure[] {
+  if (runs.every(({ error }) => error === null)) return figures;
+  return figures.map((figure, run) => (runs[run]?.error === null ? figure : NOTHING));
 }
 
 function yearlyOf(
