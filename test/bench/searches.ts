@@ -1,10 +1,12 @@
 /**
  * `npm run bench -- searches [FOLDER...]`: the CPU time of `run races` and `run partial-failures` on real services, with that of their
- * servers. Each folder has an `app.sim.ts`; by default they are those of `test/bench/services`.
+ * servers. Each folder has an `app.sim.ts`; by default they are those of `test/bench/services`. Each search is measured as a whole,
+ * and then up to its first finding, which is the same command with `--fail-fast`.
  *
  *   --against CHECKOUT  also measures that build, and prints the ratios
  *   --keep FILE         keeps the other build's figures there, and measures only those that it lacks
  *   --search NAME       only this search; may be repeated
+ *   --until WHAT        only until the `end`, or only until the `first-finding`
  *   --seeds 1..4        only these pairs, which two builds may number differently
  */
 import { execFileSync, spawnSync } from "node:child_process";
@@ -17,6 +19,7 @@ import { COMMAND, requireBuild } from "./against.ts";
 const SERVICES = "test/bench/services";
 const NAMES = ["better-auth", "parse-server", "verdaccio"];
 const SEARCHES = ["races", "partial-failures"];
+const ENDS = ["end", "first-finding"];
 const SYSTEM = "./app.sim.ts";
 const METER = new URL("cpu-at-exit.js", import.meta.url).href;
 
@@ -25,6 +28,7 @@ interface Command {
   readonly folder: string;
   readonly search: string;
   readonly seeds: string | undefined;
+  readonly failsFast?: true;
 }
 
 /** In `partial-failures`, a pair is a place and an order is a fault. */
@@ -52,13 +56,14 @@ interface Measured extends Counts {
 }
 
 /** With empty caches, and without the plans and regressions of earlier commands. */
-function measure({ build, folder, search, seeds }: Command): Measured {
+function measure({ build, folder, search, seeds, failsFast }: Command): Measured {
   const scratch = mkdtempSync(join(tmpdir(), "cache-sim-bench-"));
   const [cpuFile, reportFile] = [join(scratch, "cpu"), join(scratch, "report.json")];
   const words = [
     ["--import", METER, resolve(build, COMMAND), "run", search, "--system", SYSTEM, "--workers", "1"],
     ["--regressions", "none", "--reports", join(scratch, "reports"), "--output", `json=${reportFile}`],
     seeds === undefined ? [] : ["--seeds", seeds],
+    failsFast ? ["--fail-fast"] : [],
   ].flat();
   const own = { CPU_MS_FILE: cpuFile, CACHE_SIM_CACHE: scratch, NODE_COMPILE_CACHE: join(scratch, "code") };
   try {
@@ -133,6 +138,15 @@ function ratioLine(search: string, own: Measured, other: Measured): string {
   return isWhole ? line : `${line}     on a part of the ${pairs}, which may not be the same`;
 }
 
+/** A build that finds nothing has no time to its first finding, however soon it ends. */
+function firstFindingLine(own: Measured, other: Measured): string {
+  const name = `  ${"ratio".padEnd(16)}`;
+  if (own.failedCount > 0 && other.failedCount > 0)
+    return name + (own.cpuS / other.cpuS).toFixed(2).padStart(7);
+  if (other.failedCount > 0) return `${name}   none, since only the other build has a finding`;
+  return `${name}   none, since ${own.failedCount > 0 ? "only this" : "neither"} build has a finding`;
+}
+
 function installedServices(): string[] {
   if (!existsSync(`${SERVICES}/node_modules`))
     execFileSync("npm", ["ci", "--ignore-scripts", "--omit=optional"], { cwd: SERVICES, stdio: "inherit" });
@@ -141,34 +155,43 @@ function installedServices(): string[] {
 
 export function searchFigures(print: (line?: string) => void, args: string[]): void {
   const text = { type: "string" } as const;
-  const options = { against: text, keep: text, seeds: text, search: { ...text, multiple: true } } as const;
+  const several = { ...text, multiple: true } as const;
+  const options = { against: text, keep: text, seeds: text, search: several, until: several } as const;
   const { values, positionals } = parseArgs({ args, options, allowPositionals: true });
-  const { against, keep, seeds, search: searches = SEARCHES } = values;
+  const { against, keep, seeds, search: searches = SEARCHES, until: ends = ENDS } = values;
   if (against !== undefined) requireBuild(against);
   const unknown = searches.find((each) => !SEARCHES.includes(each));
   if (unknown !== undefined)
     throw new RangeError(`--search: expected ${SEARCHES.join(" or ")}, got ${unknown}`);
+  const unknownEnd = ends.find((each) => !ENDS.includes(each));
+  if (unknownEnd !== undefined)
+    throw new RangeError(`--until: expected ${ENDS.join(" or ")}, got ${unknownEnd}`);
   const folders = (positionals.length > 0 ? positionals : installedServices()).map((each) => resolve(each));
   const empty = folders.find((each) => !existsSync(join(each, SYSTEM)));
   if (empty !== undefined) throw new RangeError(`${empty} has no ${basename(SYSTEM)}`);
 
   print("CPU time of whole commands with their servers: one worker, empty caches, once each");
   for (const search of searches) {
-    const total = { ownS: 0, otherS: 0 };
-    for (const folder of folders) {
-      print(`run ${search}: ${basename(folder)}`);
-      const command = { folder, search, seeds };
-      const other = against === undefined ? null : measureOnce({ ...command, build: resolve(against) }, keep);
-      for (const line of other === null ? [] : linesOf("the other build", search, other)) print(line);
-      const own = measure({ ...command, build: "." });
-      for (const line of linesOf("this build", search, own)) print(line);
-      if (other === null) continue;
-      print(ratioLine(search, own, other));
-      if (own.pairs === 0 || other.pairs === 0) continue;
-      total.ownS += own.cpuS;
-      total.otherS += other.cpuS;
+    for (const end of ends) {
+      const failsFast = end === "first-finding";
+      const title = `run ${search}${failsFast ? " --fail-fast" : ""}`;
+      const total = { ownS: 0, otherS: 0 };
+      for (const folder of folders) {
+        print(`${title}: ${basename(folder)}`);
+        const command = { folder, search, seeds, ...(failsFast && { failsFast }) };
+        const other =
+          against === undefined ? null : measureOnce({ ...command, build: resolve(against) }, keep);
+        for (const line of other === null ? [] : linesOf("the other build", search, other)) print(line);
+        const own = measure({ ...command, build: "." });
+        for (const line of linesOf("this build", search, own)) print(line);
+        if (other === null) continue;
+        print(failsFast ? firstFindingLine(own, other) : ratioLine(search, own, other));
+        if ([own, other].some((each) => (failsFast ? each.failedCount : each.pairs) === 0)) continue;
+        total.ownS += own.cpuS;
+        total.otherS += other.cpuS;
+      }
+      if (total.otherS > 0 && folders.length > 1)
+        print(`${title}: ratio of the sums ${(total.ownS / total.otherS).toFixed(2)}`);
     }
-    if (against !== undefined && folders.length > 1)
-      print(`run ${search}: ratio of the sums ${(total.ownS / total.otherS).toFixed(2)}`);
   }
 }
