@@ -40,7 +40,7 @@ export interface TrialCounts {
    * were repeated.
    */
   readonly untestedLimits?: readonly string[] | undefined;
-  /** Only for the races of a recorded session. Older reports have none. */
+  /** Only for races. Older reports have none. */
   readonly obligations?: readonly ObligationCount[] | undefined;
   readonly unreached?: readonly string[] | undefined;
   /**

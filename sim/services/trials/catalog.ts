@@ -25,7 +25,7 @@ import { TrialRunner, NotReadyError } from "./trial-runner.ts";
 import type { TrialResponse } from "./observation.ts";
 import { likelyFirst } from "./races/likelihood.ts";
 import type { Obligation } from "./races/obligations.ts";
-import { listPairs } from "./races/pairs.ts";
+import { PairList } from "./races/pairs.ts";
 import { listSimultaneous } from "./races/simultaneous.ts";
 import { chooseRepeats, REPEATED_MAX } from "./repeated-requests.ts";
 import { listDependents } from "./scale-out/dependents.ts";
@@ -141,11 +141,12 @@ export async function findPairs(
   });
   const jobs = await listJobs(runner, survey, schedule, isIgnored);
   const { pairs, obligations } = listsRaces
-    ? await listPairs(
-        survey,
-        { isIgnored: stateFilter(leftOut[RACES].ignoredTables).isIgnored, userCount, labelOf },
-        leftOut[RACES].bookkeeping,
-      )
+    ? await new PairList(survey, {
+        isIgnored: stateFilter(leftOut[RACES].ignoredTables).isIgnored,
+        userCount,
+        labelOf,
+        bookkeeping: leftOut[RACES].bookkeeping,
+      }).addRest()
     : { pairs: [], obligations: [] };
   const uncaptured = await runner.effects.uncaptured();
 

@@ -15,6 +15,7 @@ import {
   isPlainRead,
   isPlainWrite,
   referencesOf,
+  type Rejection,
   requestIn,
   storesMoreThan,
   type Surveyed,
@@ -22,7 +23,6 @@ import {
 import { isRepeat, RepeatedWrites, withOtherRows } from "./repeated-requests.ts";
 import { findLimits, limitProximityOf, type Limits } from "./find-limits.ts";
 import { replayOn, replaySession } from "./replay-session.ts";
-import { lastingIn } from "./settings.ts";
 import { touchedRows } from "./touched-rows.ts";
 import type { TrialRunner } from "./trial-runner.ts";
 import { type TrialResponse, sentCallsIn } from "./observation.ts";
@@ -42,7 +42,7 @@ export class Survey {
   private readonly isIgnored: (table: string) => boolean;
   private readonly requests = new Map<string, PlanOperation>();
   private readonly counts = new Map<string, number>();
-  private readonly candidates = new Map<string, Candidate | TrialResponse>();
+  private readonly candidates = new Map<string, Candidate | Rejection>();
   /** By operation, the first refusal after which something was stored. */
   private readonly storingRefusals = new Map<string, Candidate>();
   private readonly limitResults: { f: string; isReached: boolean; hasUntested: boolean }[] = [];
@@ -222,7 +222,7 @@ export class Survey {
     of: Surveyed,
     change: Partial<RequestChoice>,
     before = of.before,
-  ): Promise<Candidate | TrialResponse | null> {
+  ): Promise<Candidate | Rejection | null> {
     return this.attempt(of.source, of.request.f, { ...of.choice, ...change }, before);
   }
 
@@ -310,10 +310,10 @@ export class Survey {
     f: string,
     choice: RequestChoice,
     before: readonly PlanOperation[],
-  ): Promise<Candidate | TrialResponse | null> {
+  ): Promise<Candidate | Rejection | null> {
     const { session } = source;
     if (session === undefined) return this.send(source, f, choice, before);
-    const extended = async (repeatsWrites: boolean): Promise<Candidate | TrialResponse | null> => {
+    const extended = async (repeatsWrites: boolean): Promise<Candidate | Rejection | null> => {
       const replay = replayOn(this.runner, this.plannedAnew);
       const state = await session.extend(replay, f, { ...choice, before, repeatsWrites });
       return this.send(source, f, { ...choice, before: state }, state);
@@ -340,15 +340,15 @@ export class Survey {
       const seen = await this.afterEffects.observe([request]);
       const profile = profileOf(seen, 0, this.isIgnored);
       const { isAccepted, status } = profile.answer;
-      const effects = isAccepted && source.session ? lastingIn(seen.effects, this.isIgnored) : [];
-      const rows = effects.length > 0 ? touchedRows(effects, this.runner.replayedSteps) : undefined;
+      const effects = seen.effects.filter(({ table }) => isAccepted && !this.isIgnored(table));
+      const rows = touchedRows(request, effects, effects.length > 0 ? this.runner.earlierSteps : []);
       const candidate = { ...profile, request, choice, before, seen, rows };
-      this.candidates.set(identity, isAccepted ? candidate : profile.answer);
+      this.candidates.set(identity, isAccepted ? candidate : { ...profile.answer, reads: profile.reads });
       const isRefusal = !isAccepted && status >= 400 && status < 500 && status !== 429;
       if (isRefusal && !this.storingRefusals.has(f) && this.stores(candidate))
         this.storingRefusals.set(f, candidate);
     }
-    return this.candidates.get(identity) as Candidate | TrialResponse;
+    return this.candidates.get(identity) as Candidate | Rejection;
   }
 
   private async add(source: RequestSource, first: Candidate): Promise<void> {

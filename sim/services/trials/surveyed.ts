@@ -7,7 +7,7 @@ import {
   type RequestChoice,
   type RequestSource,
 } from "../workloads/request-source.ts";
-import type { Observation } from "./observation.ts";
+import type { Observation, TrialResponse } from "./observation.ts";
 import type { Profile } from "./orders.ts";
 import { lastingIn } from "./settings.ts";
 import type { TouchedRow } from "./touched-rows.ts";
@@ -18,9 +18,12 @@ export interface Candidate extends Profile {
   readonly choice: RequestChoice;
   readonly before: readonly PlanOperation[];
   readonly seen: Observation;
-  /** Only for the requests of a recorded session. */
-  readonly rows?: readonly TouchedRow[] | undefined;
+  /** The rows and keys that it changes, by their names. */
+  readonly rows: ReadonlyMap<string, TouchedRow>;
 }
+
+/** The response to a request that the service rejects, and the tables that it has read to decide that. */
+export type Rejection = TrialResponse & Pick<Profile, "reads">;
 
 /** An operation, with the first of its requests that was accepted. */
 export interface Surveyed extends Candidate {

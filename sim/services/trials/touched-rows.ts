@@ -1,11 +1,13 @@
 /**
- * Names the rows that a request changes. A recorded step creates other ids each time that it is sent, so a row is named after the
+ * Names the rows that a request changes. A step creates other ids each time that it is sent, so a row is named after the
  * step that created it. Two requests touch the same row if the names are equal, even if they were sent in different states.
  */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Effect } from "../effects/effect.ts";
+import { referencesIn } from "../workloads/request-source.ts";
+import { isDistinctive } from "./aliases.ts";
 
 /** A request that has led to the current state. */
 export interface EarlierStep {
@@ -45,7 +47,12 @@ function changesIn(effects: readonly Effect[]): Pick<TouchedRow, "effect" | "isN
   }));
 }
 
-export function touchedRows(effects: readonly Effect[], steps: readonly EarlierStep[]): TouchedRow[] {
+export function touchedRows(
+  { input }: PlanOperation,
+  effects: readonly Effect[],
+  steps: readonly EarlierStep[],
+): Map<string, TouchedRow> {
+  const links = referencesIn(input);
   const created = steps.flatMap(({ request, effects: own }) =>
     changesIn(own)
       .filter(({ isNew }) => isNew)
@@ -62,7 +69,7 @@ export function touchedRows(effects: readonly Effect[], steps: readonly EarlierS
   const readsOf = (id: readonly string[]): PlanOperation[] =>
     reads.flatMap(({ request, words }) => (hasAll(words, id) ? request : []));
 
-  return changesIn(effects).flatMap(({ effect, isNew }): TouchedRow[] => {
+  const rows = changesIn(effects).flatMap(({ effect, isNew }): TouchedRow[] => {
     if (!isNew) {
       const key = keyOf(effect);
       const own = created.findLast((each) => each.key === key);
@@ -70,7 +77,11 @@ export function touchedRows(effects: readonly Effect[], steps: readonly EarlierS
       return [{ name: own?.name ?? key, effect, isNew, origins }];
     }
     const words = new Set(wordsIn(Object.values(effect.row)));
-    const named = created.filter(({ id }) => hasAll(words, id));
+    // In a setup, every table has a row 1. The links of the request then tell which one is meant.
+    const named = created.filter(
+      ({ id, request }) =>
+        hasAll(words, id) && (id.some(isDistinctive) || links.length === 0 || links.includes(request.id)),
+    );
     if (named.length === 0) return [{ name: effect.table, effect, isNew, origins: [] }];
     // Several rows may have one id, as `post:17` and `post:17:likes` do. The first is the parent.
     return [...groupBy(named, ({ id }) => id.join()).values()].map(([{ name, request, id }]) => ({
@@ -80,4 +91,5 @@ export function touchedRows(effects: readonly Effect[], steps: readonly EarlierS
       origins: [request, ...readsOf(id)],
     }));
   });
+  return new Map(rows.map((row) => [row.name, row]));
 }

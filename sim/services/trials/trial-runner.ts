@@ -53,6 +53,7 @@ export class TrialRunner {
   readonly site: Site;
   readonly effects: SystemEffects;
   readonly requester: Requester;
+  private readonly setupSteps: EarlierStep[] = [];
   private entries: Entry[] = [];
   /** One for each request of `before`: see `stateId`. */
   private stateIds: number[] = [];
@@ -94,8 +95,10 @@ export class TrialRunner {
   async keep(request: PlanOperation): Promise<{ answer: TrialResponse; effects: Effect[] }> {
     const { answer, effects } = await this.prepare(request);
     if (this.setup.length === 0) this.setupUs = this.site.nowUs();
-    if (answer.isAccepted) this.setup.push(request);
-    else if (!(await this.effects.undo(effects))) this.requireRestart();
+    if (answer.isAccepted) {
+      this.setup.push(request);
+      this.setupSteps.push({ request, body: answer.body, effects });
+    } else if (!(await this.effects.undo(effects))) this.requireRestart();
     return { answer, effects };
   }
 
@@ -189,17 +192,16 @@ export class TrialRunner {
     return !this.entries.some(isRejectedReplay);
   }
 
-  /** The recorded requests that have led to the current state, with the values that observations report. */
-  get replayedSteps(): EarlierStep[] {
+  /** The requests that have led to the current state, without the logins. They have the values that observations report. */
+  get earlierSteps(): EarlierStep[] {
     const known = <T extends Data>(data: T): T =>
       this.aliases.size === 0 ? data : renamed(data, this.aliases);
-    return this.entries
-      .filter(({ request }) => isReplayed(request))
-      .map(({ request, answer, effects }) => ({
-        request,
-        body: known(answer?.body ?? null),
-        effects: effects.map((each) => ({ ...each, row: known(each.row) })),
-      }));
+    const later = this.entries.map(({ request, answer, effects }) => ({
+      request,
+      body: known(answer?.body ?? null),
+      effects: effects.map((each) => ({ ...each, row: known(each.row) })),
+    }));
+    return [...this.setupSteps, ...later].filter(({ request }) => ![LOG_IN, LOAD_STATE].includes(request.f));
   }
 
   /** Whether moving to this checkpoint restarts the programs, or changes what they remember. */

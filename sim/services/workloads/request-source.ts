@@ -32,7 +32,7 @@ export interface RequestChoice {
   readonly recorded?: string;
   /** The requests that have followed the setup. A recorded session takes its ids from their responses. */
   readonly before?: readonly PlanOperation[];
-  /** The ids of the recorded requests whose resources it names, although `owner` and `resource` ask for copies. */
+  /** The ids of the earlier requests whose resources it names, although `owner` and `resource` ask for others. */
   readonly shares?: readonly string[] | undefined;
   /** Whether the copies include recorded writes that no link leads to, such as an approval. Default: if a second user needs them. */
   readonly repeatsWrites?: boolean;

@@ -12,9 +12,14 @@ import { createTrialClient } from "../../../sim/services/workloads/recorded/repl
 import { createRecordedRequests } from "../../../sim/services/workloads/recorded/replay/trial-requests.ts";
 import type { Service } from "../../../sim/services/workloads/recorded/replay/user.ts";
 import type { RecordedStep } from "../../../sim/services/workloads/recorded/script/script.ts";
-import { LOG_IN, type Repeat } from "../../../sim/services/workloads/request-source.ts";
+import {
+  LOG_IN,
+  referenceTo,
+  type Repeat,
+  type RequestSource,
+} from "../../../sim/services/workloads/request-source.ts";
 import { defined } from "../../support/defined.ts";
-import { listing, type Routes, scriptedSite } from "./scripted-site.ts";
+import { catalogOf, EXPIRING, listing, type Routes, scriptedSite, search } from "./scripted-site.ts";
 
 /** The steps `pay` and `pay2` both go to the route `pay`. */
 const routeOf = (name: string): string => name.replace(/\d$/, "");
@@ -236,6 +241,112 @@ test("the sender of a parcel offers it to the second courier too", async () => {
   expect(rivalsIn(await racesOf(routes, SIGN_UP, ...steps), "claim")).toContain(
     "van, parcel, offer, van, offer: claim + claim",
   );
+});
+
+test("a second user who is kept out is a missing rival if a later request lets users in", async () => {
+  const routes: Routes = {
+    ...couriers(() => true),
+    share: ({ write, body }) => write({ shares: { parcel: defined(body["id"]) } }),
+    async claim(handling) {
+      const parcel = (await handling.read("parcels")).find(({ id }) => id === handling.body["id"]);
+      const isAllowed =
+        parcel?.["sender"] === handling.body["user"] || (await handling.read("shares")).length > 0;
+      return isAllowed ? closing("parcels")(handling) : 403;
+    },
+    comment: ({ write, body }) => write({ comments: { parcel: defined(body["id"]) } }),
+  };
+  const whyWith = async (last: string) => {
+    const steps = ["claim", last].map((name) => post(name, { id: "{{parcel.body.id}}" }));
+    const { obligations } = await racesOf(routes, SIGN_UP, post("parcel"), ...steps);
+    return defined(obligations).map(({ why }) => why);
+  };
+  expect(await whyWith("share")).toEqual([
+    "a second user does not reach the row, but share may give access to it",
+  ]);
+  expect(await whyWith("comment")).toEqual([undefined]);
+});
+
+test.each([
+  ["in one write", false, undefined],
+  ["and then writes it again", true, "ship writes the same row, but no state was found in which both do"],
+])("two stages of a row exclude each other only if the first changes it %s", async (_, writesAgain, why) => {
+  const pay: Routes[string] = async (handling) => {
+    const [order] = await handling.read("orders");
+    const status = await advancing("open", "paid")(handling);
+    if (status === 200 && writesAgain)
+      await handling.write({ orders: { ...order, state: "paid", receipt: 1 } });
+    return status;
+  };
+  const catalog = await racesOf(
+    { ...SHOP, pay, ship: advancing("paid", "shipped") },
+    ...SHOPPING.slice(0, 4),
+  );
+  expect(catalog.obligations).toMatchObject([{ request: "pay", table: "orders", why }]);
+});
+
+test("the third row that a request changes in a table gets its rivals too", async () => {
+  const routes: Routes = {
+    async fill({ write }) {
+      for (const id of [1, 2, 3]) await write({ bins: { id, count: 0 } });
+    },
+    async count({ read, write }) {
+      const bins = await read("bins");
+      if (bins.some(({ isSealed }) => isSealed)) return 409;
+      for (const bin of bins.toSorted((a, b) => Number(a["id"]) - Number(b["id"])))
+        await write({ bins: { ...bin, count: Number(bin["count"]) + 1 } });
+      return 200;
+    },
+    seal: async ({ swap }) => ((await swap("bins", { id: 3, count: 1 }, { isSealed: true })) ? 200 : 409),
+  };
+  // At the checkpoint of the seal, another count is accepted too.
+  const catalog = await racesOf(routes, post("fill"), post("count"), post("seal"));
+  expect(rivalsIn(catalog, "count")).toContain("fill, count: count + seal");
+});
+
+test("a key that expires is an obligation", async () => {
+  const hit: Routes[string] = async ({ read, write }) =>
+    write({ [EXPIRING]: { id: 1, count: Number((await read(EXPIRING))[0]?.["count"] ?? 0) + 1 } });
+  expect(rivalsIn(await racesOf({ hit }, post("hit")), "hit")).toEqual([": hit + hit"]);
+});
+
+test("a sign-up that checks before its insert is an obligation", async () => {
+  const signup: Routes[string] = async (handling) => (
+    await handling.read("users"),
+    creating("users")(handling)
+  );
+  const catalog = await racesOf({ signup, parcel: creating("parcels") }, SIGN_UP, post("parcel"));
+  expect(catalog.obligations).toMatchObject([{ request: "signup", table: "users", why: undefined }]);
+});
+
+/** As the source of `routes()`: the setup creates the resources, and a choice says which of them a request names. */
+function generatedShop(orderCount: number): RequestSource {
+  const orders: string[] = [];
+  const sent = (f: string, id: string | null) => ({ f, key: "k1", input: { body: { id } } });
+  return {
+    operations: ["pay", "ship"],
+    styleCount: 1,
+    async prepare(keep) {
+      const product = referenceTo(defined(await keep(sent("product", null))).id, ["body", "id"]);
+      while (orders.length < orderCount)
+        orders.push(referenceTo(defined(await keep(sent("order", product))).id, ["body", "id"]));
+      return 1;
+    },
+    request: (f, { resource }) => sent(f, defined(orders[resource % orderCount])),
+  };
+}
+
+test("without a recording, the second order of a product is paid too, and its shipment loses an update", async () => {
+  const { catalog, findings } = await search("races", SHOP, { source: generatedShop(2) });
+  expect(catalog.obligations).toMatchObject([{ request: "ship", table: "products", why: undefined }]);
+  expect(rivalsIn(catalog, "ship")).toContain("pay, pay: ship + ship");
+  expect(findings.map(({ cause }) => cause)).toEqual(["lost-update: products.stock"]);
+});
+
+test("without a recording, a missing second order is named", async () => {
+  const { obligations } = await catalogOf("races", SHOP, { source: generatedShop(1) });
+  expect(obligations).toMatchObject([
+    { request: "ship", why: "no request for a second order was accepted and touched the same row" },
+  ]);
 });
 
 test("a link that was equal by chance gives way to the recorded value", async () => {

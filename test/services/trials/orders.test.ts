@@ -11,7 +11,7 @@ import {
   type Wait,
 } from "../../../sim/services/trials/observation.ts";
 import { conflict, ordersOf, type Profile, profileOf } from "../../../sim/services/trials/orders.ts";
-import { listPairs } from "../../../sim/services/trials/races/pairs.ts";
+import { PairList } from "../../../sim/services/trials/races/pairs.ts";
 import type { Survey } from "../../../sim/services/trials/survey.ts";
 import { enablersFor, storesMoreThan, type Surveyed } from "../../../sim/services/trials/surveyed.ts";
 import { type RequestChoice, USUAL_CHOICE } from "../../../sim/services/workloads/request-source.ts";
@@ -216,6 +216,7 @@ describe("pairs", () => {
       choice: USUAL_CHOICE,
       source: {},
       seen: { effects: [] },
+      rows: new Map(),
       before: [],
       isRead: false,
       isRemembered: false,
@@ -242,7 +243,11 @@ describe("pairs", () => {
         return Promise.resolve(name === "" || accepts.includes(name) ? { ...of, request, before } : null);
       },
     };
-    const { pairs } = await listPairs(survey as unknown as Survey, { isIgnored, userCount, labelOf: String });
+    const { pairs } = await new PairList(survey as unknown as Survey, {
+      isIgnored,
+      userCount,
+      labelOf: String,
+    }).addRest();
     return pairs.map(({ pair }) => pair);
   }
   const namesOf = async (...args: Parameters<typeof pairsOf>): Promise<string[]> =>

@@ -98,7 +98,7 @@ const trialCounts = {
     )
     .optional()
     .describe(
-      "For races of a recording: each route with a table in which it reads and then writes, how many of its pairs were judged, and why a rival is missing.",
+      "For races: each route with a table in which it reads and then writes, how many of its pairs were judged, and why a rival is missing.",
     ),
   unreached: z
     .array(text)

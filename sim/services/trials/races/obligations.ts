@@ -4,14 +4,15 @@
  * the row. A pair counts only if the effects of both requests show the row.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import { groupBy } from "../../../engine/kernel/collections.ts";
+import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
-import type { RequestChoice } from "../../workloads/request-source.ts";
+import { LOG_IN, type RequestChoice } from "../../workloads/request-source.ts";
 import type { ListedPair } from "../listed-pair.ts";
 import { statusText } from "../observation.ts";
-import { touches } from "../orders.ts";
+import { conflictsWith, patternOf, touches } from "../orders.ts";
+import { valuesIn } from "../outcome.ts";
 import type { Survey } from "../survey.ts";
-import { type Candidate, isPlainWrite, referencesOf, type Surveyed } from "../surveyed.ts";
+import { type Candidate, referencesOf, type Surveyed } from "../surveyed.ts";
 import type { TouchedRow } from "../touched-rows.ts";
 
 export interface Obligation {
@@ -32,48 +33,54 @@ export interface RivalOptions {
   readonly add: (a: Candidate, b: Candidate) => void;
 }
 
-/** A transfer changes two rows of one table. A bulk update changes many, which all have the same rivals. */
-const ROWS_PER_TABLE_MAX = 2;
+/** The number of requests from other tests that are tried as the rival of a test's request. */
+const OTHER_TESTS_MAX = 3;
+
+const accesses = (call: LiveCall, side: "reads" | "writes", { effect }: TouchedRow): boolean =>
+  touches(call, side, effect.table) ||
+  call.request.access?.[side].some((key) => key === effect.row["key"]) === true;
 
 /** The reads of SQLite and of files are no calls, so each change of an existing row there may rely on one. */
-function isReadFirst({ calls }: Candidate, { effect, isNew }: TouchedRow): boolean {
-  if (calls.every(({ to }) => to !== effect.machine)) return !isNew;
-  const names = (side: "reads" | "writes") => (call: LiveCall) =>
-    touches(call, side, effect.table) || call.request.access?.[side].some((key) => key === effect.row["key"]);
-  const readAt = calls.findIndex(names("reads"));
-  return readAt >= 0 && calls.slice(readAt + 1).some(names("writes"));
+function isReadFirst({ calls }: Candidate, row: TouchedRow): boolean {
+  if (calls.every(({ to }) => to !== row.effect.machine)) return !row.isNew;
+  const readAt = calls.findIndex((call) => accesses(call, "reads", row));
+  return readAt >= 0 && calls.slice(readAt + 1).some((call) => accesses(call, "writes", row));
 }
 
-const touchesRow = ({ rows = [] }: Candidate, row: TouchedRow): boolean =>
-  rows.some(({ name }) => name === row.name);
+/** Whether the rivals of a write cover all that it changes. They cover no blind write, no memory, and no row of unknown origin. */
+export function owesEveryRow(of: Surveyed, isIgnored: RivalOptions["isIgnored"]): boolean {
+  const rows = [...of.rows.values()].filter(({ effect }) => !isIgnored(effect.table));
+  return (
+    !of.isRemembered && rows.length > 0 && rows.every((row) => isReadFirst(of, row) && row.origins.length > 0)
+  );
+}
+
+/** Whether `other` can see the new stage of the row while `of` still has a conflicting call to make. */
+function showsStageEarly(of: Candidate, row: TouchedRow, other: Candidate): boolean {
+  const at = of.calls.findIndex((call) => accesses(call, "writes", row));
+  const transaction = of.calls[at]?.transaction ?? null;
+  const later = of.calls
+    .slice(at + 1)
+    .filter((call) => transaction === null || call.transaction !== transaction);
+  return at < 0 ? of.rows.size > 1 : later.some((call) => conflictsWith(call, other));
+}
 
 const racersOf = ({ candidates }: ListedPair): [Candidate, Candidate] =>
   candidates.slice(0, 2) as [Candidate, Candidate];
 
-/** These requests, and the earlier ones that they link to, directly or not. */
-function withLinked(requests: readonly PlanOperation[], before: readonly PlanOperation[]): PlanOperation[] {
+/** These requests, and the steps that they link to, directly or not. */
+function withLinked(requests: readonly PlanOperation[], steps: readonly PlanOperation[]): PlanOperation[] {
   const all = new Set(requests);
   for (const request of all) {
     const ids = referencesOf(request);
-    for (const each of before) if (ids.includes(each.id)) all.add(each);
+    for (const each of steps) if (ids.includes(each.id)) all.add(each);
   }
   return [...all];
-}
-
-/** The ids of the requests that a rival must not repeat. A row without an origin may belong to an account that the request names. */
-function sharesOf({ request, before }: Candidate, { origins }: TouchedRow): string[] {
-  if (origins.length > 0) return withLinked(origins, before).map(({ id }) => id);
-  return referencesOf(request).filter((id) => !before.some((each) => each.id === id));
 }
 
 type IsRival = (a: Candidate, b: Candidate) => boolean;
 
 const isOtherUser: IsRival = (a, b) => a.request.f === b.request.f && a.choice.user !== b.choice.user;
-const isOtherParent: IsRival = (a, b) =>
-  a.request.f === b.request.f &&
-  referencesOf(b.request).some(
-    (id) => !referencesOf(a.request).includes(id) && b.before.some((each) => each.id === id),
-  );
 
 /** Finds the rivals for one row of one operation. Each search returns why its rival is missing, or nothing. */
 class Rivals {
@@ -82,52 +89,108 @@ class Rivals {
   private readonly options: RivalOptions;
   private readonly of: Surveyed;
   private readonly row: TouchedRow;
+  /** The requests that others can link to, without the logins. */
+  private readonly steps: readonly PlanOperation[];
+  /** Whether the latest `build` has found a rival, but only in a state in which the first request no longer changes the row. */
+  private isUsedUp = false;
 
   constructor(survey: Survey, options: RivalOptions, of: Surveyed, row: TouchedRow) {
     [this.survey, this.options, this.of, this.row] = [survey, options, of, row];
+    this.steps = survey.allRequests.filter(({ f }) => f !== LOG_IN);
   }
 
   /** Two orders of one product. */
   async forOtherParent(): Promise<string | undefined> {
     const { of } = this;
     const parent = this.parentOf(of);
-    if (parent === undefined || this.isListed(isOtherParent)) return undefined;
-    if (await this.buildForOtherParent(of, of, isOtherParent)) return undefined;
+    // A setup has only two resources of a kind, so there the opposite direction of a transfer counts too.
+    const isRival: IsRival = ({ request: a }, { request: b, before }) =>
+      a.f === b.f &&
+      (of.source.session === undefined
+        ? referencesOf(a).join() !== referencesOf(b).join()
+        : before.some(({ id }) => referencesOf(b).includes(id) && !referencesOf(a).includes(id)));
+    if (parent === undefined || this.isListed(isRival)) return undefined;
+    if (await this.buildForOtherParent(of, of, isRival)) return undefined;
     return `no request for a second ${this.options.labelOf(parent.f)} was accepted and touched the same row`;
+  }
+
+  /** The requests of tests have no links, so another user or parent can only come from another request that a test has sent. */
+  async forOtherTest(): Promise<string | undefined> {
+    const { of } = this;
+    const { labelOf } = this.options;
+    const isRival: IsRival = (a, b) =>
+      labelOf(a.request.f) === labelOf(b.request.f) &&
+      (a.choice.recorded ?? a.request.f) !== (b.choice.recorded ?? b.request.f);
+    if (this.isListed(isRival)) return undefined;
+    const others = [...(of.source.repeats ?? [])].filter(([, { first }]) => first === of.request.f);
+    for (const [recorded] of others.slice(0, OTHER_TESTS_MAX))
+      if (await this.build(of, of, { recorded }, isRival)) return undefined;
+    return "no other request of the tests was accepted in its state and touched the same row";
   }
 
   /** Two drivers for one ride. */
   async forOtherUser(): Promise<string | undefined> {
-    const { of, survey } = this;
-    if (this.options.userCount < 2 || this.isListed(isOtherUser)) return undefined;
+    const { of, survey, row } = this;
     const user = of.choice.user === 1 ? 2 : 1;
-    if (await this.build(of, of, { user, owner: user }, isOtherUser)) return undefined;
-    // If the second user can do the same to rows of their own, then it is the service that keeps the two apart.
-    const own = await survey.tryVariant(of, { user, owner: user });
-    if (own === null || "choice" in own) return undefined;
-    if ((await survey.variant(of, { user, owner: user, values: 1 })) !== null) return undefined;
-    return `a second user is rejected (${statusText(own)}), even after repeating the recorded steps`;
+    // A sign-in names its account itself, and a visitor has none.
+    const hasSender =
+      !of.isOnlyForRaces && of.source.request(of.request.f, { ...of.choice, user, before: of.before });
+    if (!hasSender || this.isListed(isOtherUser)) return undefined;
+    if (this.options.userCount < 2)
+      return survey.allRequests.some(({ f }) => f === LOG_IN)
+        ? "no second user could be signed in"
+        : undefined;
+    // The first user may have taken the name that the request gives.
+    const other = { user, owner: user } as const;
+    const own = (await survey.variant(of, other)) ?? (await survey.tryVariant(of, { ...other, values: 1 }));
+    const isAccepted = own !== null && "choice" in own;
+    const change = isAccepted ? own.choice : other;
+    if (await this.build(of, of, change, isOtherUser)) return undefined;
+    const shared = await survey.tryVariant(of, { ...change, shares: this.sharesOf(of) });
+    if (own === null || shared === null) return "no request could be built for a second user";
+    if (!isAccepted)
+      return `a second user is rejected (${statusText(own)}), even after repeating the recorded steps`;
+    if (this.isUsedUp) return "no state was found in which both users change the row";
+    // The second user can do the same to rows of their own, so the service keeps the two apart, unless a request lets that user in.
+    const grant = survey.operations.find((each) => each !== of && mayGiveAccess(each, row, shared.reads));
+    return (
+      grant &&
+      `a second user does not reach the row, but ${this.options.labelOf(grant.request.f)} may give access to it`
+    );
   }
 
   /** Shipping one order while another is returned. Two stages of one order, such as paying and shipping it, exclude each other. */
   async forOtherRoute(other: Surveyed): Promise<string | undefined> {
-    const { of } = this;
+    const { of, row } = this;
     const isBoth: IsRival = (a, b) =>
       [of, other].every(({ request: { f } }) => f === a.request.f || f === b.request.f);
     const [early, late] = of.before.length <= other.before.length ? [of, other] : [other, of];
-    if (this.isListed(isBoth) || this.parentOf(early) === undefined) return undefined;
-    if (await this.buildForOtherParent(late, early, isBoth)) return undefined;
-    // A request that names the row itself may be rejected because the row has reached a later stage.
-    if (this.row.origins.some(({ id }) => referencesOf(early.request).includes(id))) return undefined;
+    if (this.isListed(isBoth)) return undefined;
+    if ((await this.build(early, late, {}, isBoth)) || (await this.build(late, early, {}, isBoth)))
+      return undefined;
+    const hasParent = this.parentOf(early) !== undefined;
+    if (hasParent && (await this.buildForOtherParent(late, early, isBoth))) return undefined;
+    const isStage = !hasParent || row.origins.some(({ id }) => referencesOf(early.request).includes(id));
+    if (isStage && of.source.ofTests === undefined && !showsStageEarly(early, row, late)) return undefined;
     return `${this.options.labelOf(other.request.f)} writes the same row, but no state was found in which both do`;
+  }
+
+  /** The ids of the requests that a rival must not repeat. A row without an origin may belong to an account that the request names. */
+  private sharesOf({ request, rows }: Candidate): string[] {
+    const { origins } = rows.get(this.row.name) ?? this.row;
+    if (origins.length > 0) return withLinked(origins, this.steps).map(({ id }) => id);
+    return referencesOf(request).filter((id) => !this.steps.some((each) => each.id === id));
   }
 
   /** The latest write that the request links to, and that a rival can repeat without getting another row. */
   private parentOf(of: Surveyed): PlanOperation | undefined {
-    const shares = sharesOf(of, this.row);
-    return withLinked([of.request], of.before)
+    const shares = this.sharesOf(of);
+    const isWrite = (f: string): boolean =>
+      of.source.session?.isWrite(f) ??
+      !this.survey.operations.some((each) => each.request.f === f && each.isRead);
+    return withLinked([of.request], this.steps)
       .slice(1)
-      .find(({ id, f }) => !shares.includes(id) && of.source.session?.isWrite(f) === true);
+      .find(({ id, f }) => !shares.includes(id) && isWrite(f));
   }
 
   private isListed(isRival: IsRival): boolean {
@@ -137,7 +200,7 @@ class Rivals {
   }
 
   private meet(a: Candidate, b: Candidate, isRival: IsRival): boolean {
-    return isRival(a, b) && touchesRow(a, this.row) && touchesRow(b, this.row);
+    return a.rows.has(this.row.name) && b.rows.has(this.row.name) && isRival(a, b);
   }
 
   /** A service may allow each user only one parent. */
@@ -148,7 +211,7 @@ class Rivals {
     );
   }
 
-  /** At the checkpoint of `kept`, repeats the steps that led to `repeated`, except for those that gave the row. */
+  /** In the state of `kept`, repeats the steps that led to `repeated`, except for those that gave the row. */
   private async build(
     kept: Surveyed,
     repeated: Surveyed,
@@ -156,14 +219,28 @@ class Rivals {
     isRival: IsRival,
   ): Promise<boolean> {
     const { survey } = this;
-    const shares = sharesOf(kept, this.row);
+    const shares = this.sharesOf(kept);
+    this.isUsedUp = false;
     for (const repeatsWrites of [false, true]) {
-      const rival = await survey.variant(repeated, { ...change, shares, repeatsWrites }, kept.before);
-      if (rival === null || !this.meet(kept, rival, isRival)) continue;
+      const choice = { ...change, shares, repeatsWrites };
+      let { before } = kept;
+      // A recorded session repeats its steps itself.
+      for (const step of repeatsWrites && kept.source.session === undefined ? repeated.before : []) {
+        const operation = survey.operations.find(({ request }) => request === step);
+        const copy = operation && (await survey.variant(operation, choice, before));
+        if (copy && !before.includes(copy.request)) before = before.concat(copy.request);
+      }
+      const rival = await survey.variant(repeated, choice, before);
+      if (rival === null || !isRival(kept, rival)) continue;
+      // Two members who leave one team change different rows, but each may rely on the row of the other.
+      const sharesResource = referencesOf(rival.request).some((id) => shares.includes(id));
+      if (!rival.rows.has(this.row.name) && !(sharesResource && isRival === isOtherUser)) continue;
       // The repeated steps may have used up what the first request needs.
       const first = await survey.variant(kept, {}, rival.before);
-      if (first === null || !this.meet(first, rival, isRival)) continue;
+      this.isUsedUp ||= first?.rows.has(this.row.name) !== true;
+      if (first?.rows.has(this.row.name) !== true) continue;
       this.options.add(first, rival);
+      if (!this.meet(first, rival, isRival)) continue;
       this.isListed(isRival);
       return true;
     }
@@ -171,29 +248,42 @@ class Rivals {
   }
 }
 
-/** Lists the obligations of a recorded session, and adds a pair for each rival that `options.pairs` lacks. */
+/**
+ * Whether a write may let another user in, as an invitation does: it names what the row belongs to, and adds a row or a list item to a
+ * table that the service has read to keep that user out. The reads of SQLite are not known, so there any table counts.
+ */
+function mayGiveAccess(write: Surveyed, { origins }: TouchedRow, reads: ReadonlySet<string>): boolean {
+  if (!origins.some(({ id }) => referencesOf(write.request).includes(id))) return false;
+  return [...groupBy(write.seen.effects, ({ table }) => table)].some(
+    ([table, effects]) =>
+      (reads.size === 0 || [...reads].some((name) => patternOf(table).endsWith(name))) &&
+      sumOf(effects, ({ row, count }) => count * valuesIn(row).length) > 0,
+  );
+}
+
+/** Lists the obligations, and adds a pair for each rival that `options.pairs` lacks. */
 export async function meetObligations(survey: Survey, options: RivalOptions): Promise<Obligation[]> {
   const obligations: Obligation[] = [];
-  const writes = survey.operations.filter(isPlainWrite);
+  const writes = survey.operations.filter(({ isRead }) => !isRead);
   for (const of of writes) {
-    const owed = (of.rows ?? []).filter(
+    const owed = [...of.rows.values()].filter(
       (row) => !options.isIgnored(row.effect.table) && isReadFirst(of, row),
     );
     for (const [table, rows] of groupBy(owed, ({ effect }) => effect.table)) {
-      const pairs: ListedPair[] = [];
+      const pairs = options.pairs.filter((pair) =>
+        racersOf(pair).every(({ request }) => request === of.request),
+      );
       const reasons: (string | undefined)[] = [];
-      for (const row of rows.slice(0, ROWS_PER_TABLE_MAX)) {
+      for (const row of rows) {
         const rivals = new Rivals(survey, options, of, row);
-        reasons.push(await rivals.forOtherParent(), await rivals.forOtherUser());
+        if (of.source.ofTests !== undefined) reasons.push(await rivals.forOtherTest());
+        else reasons.push(await rivals.forOtherParent(), await rivals.forOtherUser());
         for (const other of writes)
-          if (options.labelOf(other.request.f) !== options.labelOf(of.request.f) && touchesRow(other, row))
+          if (other.rows.has(row.name) && options.labelOf(other.request.f) !== options.labelOf(of.request.f))
             reasons.push(await rivals.forOtherRoute(other));
         pairs.push(...rivals.pairs);
       }
-      const twice = options.pairs.filter((pair) =>
-        racersOf(pair).every(({ request }) => request === of.request),
-      );
-      obligations.push({ f: of.request.f, table, pairs: [...twice, ...pairs], why: reasons.find(Boolean) });
+      obligations.push({ f: of.request.f, table, pairs, why: reasons.find(Boolean) });
     }
   }
   return obligations;

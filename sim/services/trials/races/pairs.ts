@@ -1,4 +1,7 @@
-/** Lists the pairs of requests that collide, the most promising first. */
+/**
+ * Lists the pairs of requests that may collide. The rivals for a row come from `obligations.ts`. The variants here are for the races that
+ * need particular values, or in which the two requests change different rows.
+ */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import {
   isReplayed,
@@ -11,16 +14,14 @@ import { idsOf, type ListedPair, listedPair } from "../listed-pair.ts";
 import { conflict, ordersOf } from "../orders.ts";
 import { isRepeat } from "../repeated-requests.ts";
 import type { Survey } from "../survey.ts";
-import { type Candidate, referencesOf, singleNumberChanges, type Surveyed } from "../surveyed.ts";
-import { meetObligations, type Obligation, type RivalOptions } from "./obligations.ts";
+import { type Candidate, hasEffect, referencesOf, singleNumberChanges, type Surveyed } from "../surveyed.ts";
+import { meetObligations, type Obligation, owesEveryRow, type RivalOptions } from "./obligations.ts";
 import { readsOfOwners } from "./owned-data.ts";
 import { findRival } from "./stored-fields.ts";
 
-/** The keys of the existing rows that a request has changed. */
-const updatedRowsOf = ({ seen }: Candidate): string =>
-  seen.effects
-    .filter(({ count }) => count < 0)
-    .map(({ table, row, keyFields }) => JSON.stringify([table, keyFields.map((name) => row[name])]))
+const updatedRowsOf = ({ rows }: Candidate): string =>
+  [...rows.keys()]
+    .filter((name) => rows.get(name)?.isNew === false)
     .sort()
     .join();
 
@@ -36,17 +37,78 @@ async function withOtherNumber(survey: Survey, of: Surveyed): Promise<Candidate 
   return null;
 }
 
-export async function listPairs(
+/** Drawn values may be refused, as when a date lies before another. */
+async function withOtherValues(
   survey: Survey,
-  options: Pick<RivalOptions, "isIgnored" | "userCount" | "labelOf">,
-  bookkeeping: readonly string[] = [],
-): Promise<{ pairs: ListedPair[]; obligations: Obligation[] }> {
-  const { isIgnored, userCount } = options;
-  const { operations } = survey;
-  const all: ListedPair[] = [];
-  const names = new Set<string>();
+  of: Surveyed,
+  change: Partial<RequestChoice>,
+): Promise<Candidate | null> {
+  for (const values of [1, 2, 3]) {
+    const found = await survey.variant(of, { ...change, values, amount: values === 1 ? 2 : 1 });
+    if (found !== null) return found;
+  }
+  // The recorded amount may be the largest that the service accepts.
+  return of.source.numbersOf === undefined ? null : survey.variant(of, { ...change, values: 1, offset: 0 });
+}
 
-  async function addOfTests(tests: NonNullable<RequestSource["ofTests"]>): Promise<void> {
+/** A read of another row that stores nothing only serves to show the outcome of a trial. */
+const isRacing = (of: Surveyed): boolean => !(of.isRead && isRepeat(of) && of.writes.size === 0);
+
+type PairOptions = Omit<RivalOptions, "pairs" | "add"> & { readonly bookkeeping?: readonly string[] };
+
+export class PairList {
+  private readonly pairs: ListedPair[] = [];
+  private readonly names = new Set<string>();
+  private readonly withOwnPairs = new Set<Surveyed>();
+  private readonly survey: Survey;
+  private readonly options: PairOptions;
+
+  constructor(survey: Survey, options: PairOptions) {
+    [this.survey, this.options] = [survey, options];
+  }
+
+  /** Pairs an operation with itself, with other values and at its limits. This needs no other route. @returns the new pairs */
+  async addOwn(of: Surveyed): Promise<ListedPair[]> {
+    if (this.withOwnPairs.has(of) || !isRacing(of) || of.isAtomic) return [];
+    this.withOwnPairs.add(of);
+    const { survey, pairs, add } = this;
+    const { isIgnored, bookkeeping = [] } = this.options;
+    const from = pairs.length;
+    if (hasEffect(of) || of.writes.size > 0 || of.calls.length > 2) add(of, of, { isTriedAlone: true });
+    if (!hasEffect(of)) return pairs.slice(from);
+    const varied = await withOtherValues(survey, of, {});
+    add(of, varied);
+    if (!updatesSameRows(of, varied)) add(of, await withOtherNumber(survey, of));
+    add(of, await findRival(survey, of, varied));
+    const half = await survey.variant(of, { half: 0 });
+    const otherHalf = await survey.variant(of, { half: 1, values: 1 });
+    add(half, otherHalf);
+    if (half !== null && !updatesSameRows(half, otherHalf))
+      add(half, await survey.variant(of, { half: 1, values: 1, offset: 0 }));
+    for (const limit of await survey.limitsOf(of, (name) => isIgnored(name) || bookkeeping.includes(name)))
+      add(...limit);
+    return pairs.slice(from);
+  }
+
+  /** Call this once the survey is complete. @returns all pairs, with those that `addOwn` has returned */
+  async addRest(): Promise<{ pairs: ListedPair[]; obligations: Obligation[] }> {
+    const { survey, options, pairs, add } = this;
+    const racing = survey.operations.filter(isRacing);
+    const waiting = racing.filter(({ isAtomic }) => !isAtomic);
+    for (const each of waiting) await this.addOwn(each);
+    if (survey.ofTests === undefined) {
+      for (const [at, a] of racing.entries())
+        for (const b of racing.slice(at + 1)) await this.addAcross(a, b);
+      for (const each of waiting.filter(hasEffect)) await this.addOtherResources(each);
+      for (const each of options.userCount > 1 ? waiting : []) await this.addOtherUser(each);
+    } else await this.addOfTests(survey.ofTests);
+    const obligations = await meetObligations(survey, { ...options, pairs, add });
+    // The same request twice shows the most, so those pairs come first.
+    return { pairs: [...new Set([...pairs.filter(({ pair }) => pair.isTriedAlone), ...pairs])], obligations };
+  }
+
+  private async addOfTests(tests: NonNullable<RequestSource["ofTests"]>): Promise<void> {
+    const { survey } = this;
     const sentTo = (state: PlanOperation, { f, input }: TrialRequest): Promise<Candidate | null> | null => {
       const of = survey.operations.find(({ request }) => request.f === f);
       return of === undefined ? null : survey.variant(of, { recorded: input as string }, [state]);
@@ -57,111 +119,83 @@ export async function listPairs(
         const b = await sentTo(state, second);
         const a = b && (await sentTo(state, first));
         if (a === null || b === null) continue;
-        add(a, b);
+        this.add(a, b);
         break;
       }
   }
 
-  /** Drawn values may be refused, as when a date lies before another. */
-  async function withOtherValues(of: Surveyed, change: Partial<RequestChoice>): Promise<Candidate | null> {
-    for (const values of [1, 2, 3]) {
-      const found = await survey.variant(of, { ...change, values, amount: values === 1 ? 2 : 1 });
-      if (found !== null) return found;
-    }
-    // The recorded amount may be the largest that the service accepts.
-    return of.source.numbersOf === undefined ? null : survey.variant(of, { ...change, values: 1, offset: 0 });
-  }
-
-  async function addAcross(a: Surveyed, b: Surveyed): Promise<void> {
-    const stores = (each: Surveyed): boolean => [...each.writes].some((table) => !isIgnored(table));
+  /** Two routes may conflict without writing one row: one reads what the other writes, or they share memory. */
+  private async addAcross(a: Surveyed, b: Surveyed): Promise<void> {
+    const { survey } = this;
+    const [first, second] = [this.withoutLogs(a), this.withoutLogs(b)];
     const sharesMemory = (a.isRemembered || b.isRemembered) && !(a.isAtomic && b.isAtomic);
     // A read that stores nothing can only get another answer.
-    if (
-      (a.isRead && b.isRead) ||
-      !(sharesMemory || (stores(a) && stores(b) && conflict(withoutLogs(a), withoutLogs(b))))
-    )
-      return;
+    const sharesTable = first.writes.size > 0 && second.writes.size > 0 && conflict(first, second);
+    if ((a.isRead && b.isRead) || !(sharesMemory || sharesTable)) return;
     const before = a.before.length >= b.before.length ? a.before : b.before;
-    if (before.some(isReplayed)) add(...(await survey.atSharedCheckpoint(a, b)));
-    else add(await survey.variant(a, {}, before), await survey.variant(b, {}, before));
+    if (before.some(isReplayed)) this.add(...(await survey.atSharedCheckpoint(a, b)));
+    else this.add(await survey.variant(a, {}, before), await survey.variant(b, {}, before));
   }
 
-  function withoutLogs<T extends Candidate>(candidate: T): T {
-    return { ...candidate, writes: new Set([...candidate.writes].filter((table) => !isIgnored(table))) };
+  /** Requests for different rows can take the same number, or each pass a check that the other breaks. */
+  private async addOtherResources(of: Surveyed): Promise<void> {
+    if (!of.before.every(isReplayed)) return;
+    // With two resources of one kind in a request, this is the opposite direction.
+    const second = await this.survey.variant(of, { resource: of.choice.resource === 0 ? 1 : 0 });
+    this.add(of, second);
+    const third = await this.survey.variant(of, { resource: 2 });
+    if (third?.request === of.request || third?.request === second?.request) return;
+    this.add(of, third);
+    this.add(second, third);
   }
 
-  function add(
+  /** Two users who act on their own rows can see each other's data, or take the same name. */
+  private async addOtherUser(of: Surveyed): Promise<void> {
+    const { survey, add } = this;
+    const user = of.choice.user === 1 ? 2 : 1;
+    const own = await withOtherValues(survey, of, { user, owner: user });
+    const isShared =
+      own !== null && referencesOf(of.request).some((id) => referencesOf(own.request).includes(id));
+    add(of, own, { isPrivate: !isShared });
+    const owners = of.isRead && !isShared ? await readsOfOwners(survey, of, own) : null;
+    if (owners !== null) add(...owners, { isPrivate: true });
+    if (!hasEffect(of)) return;
+    add(of, await survey.variant(of, { user, owner: user }));
+    if (!owesEveryRow(of, this.options.isIgnored)) add(of, await survey.variant(of, { user }));
+  }
+
+  private withoutLogs(candidate: Candidate): Candidate {
+    return {
+      ...candidate,
+      writes: new Set([...candidate.writes].filter((table) => !this.options.isIgnored(table))),
+    };
+  }
+
+  private readonly add = (
     a: Candidate | null,
     b: Candidate | null,
     flags: { isTriedAlone?: boolean; isPrivate?: boolean } = {},
-  ): void {
+  ): void => {
     if (a === null || b === null) return;
+    const { operations } = this.survey;
     // A variant may add its own resources to the state.
     const { before } = b.before.length > a.before.length ? b : a;
     const name = JSON.stringify([idsOf(before), idsOf([a.request, b.request]).sort()]);
-    if (names.has(name)) return;
-    names.add(name);
+    if (this.names.has(name)) return;
+    this.names.add(name);
     const involved = operations.filter(({ request }) =>
       [a.request, b.request, ...before.filter((each) => !isReplayed(each))].some(({ f }) => f === request.f),
     );
-    const reads = survey.readsFor(a, b);
+    const reads = this.survey.readsFor(a, b);
     const rest = {
       settleMs: Math.max(...involved.map(({ settleMs }) => settleMs)),
       ...(flags.isTriedAlone === true && { isTriedAlone: true }),
       ...(flags.isPrivate === true && { isPrivate: true }),
       ...(involved.some(({ isRemembered }) => isRemembered) && { restarts: true }),
     };
-    const orderCount = ordersOf(withoutLogs(a), withoutLogs(b), rest).length;
+    const orderCount = ordersOf(this.withoutLogs(a), this.withoutLogs(b), rest).length;
     const candidates = [a, b, ...involved, ...operations.filter(({ request }) => reads.includes(request))];
     const sent = { before, requests: [a.request, b.request], reads } as const;
-    if (orderCount > 0) all.push(listedPair(sent, rest, orderCount, candidates));
-  }
-
-  // A read of another row that stores nothing only serves to show the outcome of a trial.
-  const racing = operations.filter((each) => !(each.isRead && isRepeat(each) && each.writes.size === 0));
-  const waiting = racing.filter(({ isAtomic }) => !isAtomic);
-  const writes = waiting.filter((each) => !each.isRead && (each.writes.size > 0 || each.isRemembered));
-  for (const each of waiting)
-    if (writes.includes(each) || each.writes.size > 0 || each.calls.length > 2)
-      add(each, each, { isTriedAlone: true });
-  for (const each of writes) {
-    const varied = await withOtherValues(each, {});
-    add(each, varied);
-    if (!updatesSameRows(each, varied)) add(each, await withOtherNumber(survey, each));
-    add(each, await findRival(survey, each, varied));
-    const half = await survey.variant(each, { half: 0 });
-    const otherHalf = await survey.variant(each, { half: 1, values: 1 });
-    add(half, otherHalf);
-    if (half !== null && !updatesSameRows(half, otherHalf))
-      add(half, await survey.variant(each, { half: 1, values: 1, offset: 0 }));
-    for (const limit of await survey.limitsOf(each, (name) => isIgnored(name) || bookkeeping.includes(name)))
-      add(...limit);
-  }
-  if (survey.ofTests !== undefined)
-    return addOfTests(survey.ofTests).then(() => ({ pairs: all, obligations: [] }));
-  for (const [at, a] of racing.entries()) for (const b of racing.slice(at + 1)) await addAcross(a, b);
-  for (const each of writes) {
-    // With two resources of one kind in a request, this is the opposite direction.
-    const resource = each.choice.resource === 0 ? 1 : 0;
-    if (!each.before.every(isReplayed)) continue;
-    const second = await survey.variant(each, { resource });
-    add(each, second);
-    const third = await survey.variant(each, { resource: 2 });
-    if (third?.request === each.request || third?.request === second?.request) continue;
-    add(each, third);
-    add(second, third);
-  }
-  for (const each of userCount > 1 ? waiting : []) {
-    const other = each.choice.user === 1 ? 2 : 1;
-    const own = await withOtherValues(each, { user: other, owner: other });
-    const isShared = (variant: Candidate | null): boolean =>
-      referencesOf(each.request).some((id) => variant !== null && referencesOf(variant.request).includes(id));
-    add(each, own, { isPrivate: !isShared(own) });
-    const owners = each.isRead && !isShared(own) ? await readsOfOwners(survey, each, own) : null;
-    if (owners !== null) add(...owners, { isPrivate: true });
-    if (!writes.includes(each)) continue;
-    add(each, await survey.variant(each, { user: other, owner: other }));
-    add(each, await survey.variant(each, { user: other }));
-  }
-  return { pairs: all, obligations: await meetObligations(survey, { ...options, pairs: all, add }) };
+    if (orderCount > 0) this.pairs.push(listedPair(sent, rest, orderCount, candidates));
+  };
 }

@@ -35,6 +35,8 @@ import { IDEMPOTENCY_KEY, idempotencyKeyOf } from "./idempotency-key.ts";
 import { isListener, isOnSocket } from "../sockets/methods.ts";
 
 interface Resource {
+  /** The id of the request whose response has it. */
+  readonly origin: string;
   readonly kind: string;
   readonly owner: number;
   /** No request of ours has created it, as with the first member of a team. */
@@ -128,7 +130,14 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     if (located && !fields.has("id")) fields.set("id", located);
     const slots = route?.slots.filter((slot) => slot.kind !== kind) ?? [];
     const parents = new Map(slots.map((slot) => [slot.kind, fieldsOf(path)[slot.name]]));
-    resources.push({ kind, owner: request.user ?? 1, isListed: item !== undefined, fields, parents });
+    resources.push({
+      origin: id,
+      kind,
+      owner: request.user ?? 1,
+      isListed: item !== undefined,
+      fields,
+      parents,
+    });
   }
 
   function request(f: string, choice: RequestChoice): TrialRequest | null {
@@ -159,6 +168,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       const list = kind === "user" && isInPath && !route.isItem ? [...others, ...own] : [...own, ...others];
       const listed = choice.resource === 2 && named.length === 0 ? list.slice(2) : [];
       const found =
+        all.find((each) => choice.shares?.includes(each.origin) === true && !named.includes(each)) ??
         listed.find(({ isListed }) => isListed) ??
         list[(choice.resource + Number(isRepeat)) % Math.min(2, list.length)];
       if (found !== undefined) named.push(found);
