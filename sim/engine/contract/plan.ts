@@ -101,6 +101,8 @@ export const planChangeSchema = z.strictObject({
   remove: z.array(name).max(1000).optional(),
 });
 
+export const eventBudgetSchema = z.number().min(0.001).max(1_000_000);
+
 export const CLIENTS_MAX = 10_000;
 
 /** The protocol name for clients that call the system directly, as an embedding program does. */
@@ -310,6 +312,8 @@ export const planSchema = z.strictObject({
   invariants: z.array(text),
   /** Which of the system's monitors check its internal state during the run: `all` (the default), or only the `basic` ones. */
   monitors: z.enum(["all", "basic"]).optional(),
+  /** A factor for the number of events that the run may fire before it fails as a runaway. Default: 1. */
+  eventBudget: eventBudgetSchema.optional(),
   /** The opt-in simulator behaviours that apply to this plan. Default: none. */
   rules: z.array(ruleSchema).optional(),
   /**

@@ -54,7 +54,7 @@ export interface Kernel {
   /**
    * Runs until the queue is empty or the next event is due after `untilUs`, then sets the time to `untilUs`.
    *
-   * @throws whatever an event threw; RunawayError after `eventsMax` events
+   * @throws whatever an event or `checkBudget` threw; RunawayError after `eventsMax` events
    */
   run(untilUs: number): Promise<void>;
   /**
@@ -78,8 +78,10 @@ export interface KernelOptions {
   readonly chooser: Chooser;
   readonly trace?: TraceSink | undefined;
   readonly tripwire: Tripwire;
-  /** The number of events after which the run fails, in case it would never end. */
-  readonly eventsMax: number;
+  /** Called before the first event, and then before the event whose number it returned. It throws to end the run. */
+  readonly checkBudget?: (() => number) | undefined;
+  /** The most events that the caller is willing to wait for. Default: no limit. */
+  readonly eventsMax?: number | undefined;
   /** Detects when all work that an event started has settled. Default: when no promise job is left. */
   readonly quiescence?: Quiescence | undefined;
   /**
@@ -103,9 +105,8 @@ export class AbortedError extends Error {
  */
 const EVENTS_PER_YIELD = 8192;
 
-/** Limits that detect a livelock. They are far above what any correct system does, and are reached within seconds. */
+/** Detects a loop within one event, which the event budget cannot see. No correct system comes near this limit. */
 const STEPS_PER_EVENT_MAX = 1_000_000;
-const EVENTS_PER_INSTANT_MAX = 2_000_000;
 
 export function createKernel(options: KernelOptions): Kernel {
   return new EventLoop(options);
@@ -124,8 +125,8 @@ class EventLoop extends EventQueue implements Kernel {
   /** The number of `goOn` calls during the running event. */
   private stepCount = 0;
   private isRunning = false;
-  /** The event count when virtual time last advanced. */
-  private instantBegan = 0;
+  /** The number of the next event before which the limits are checked. */
+  private nextCheck = 1;
   private runaway: RunawayError | null = null;
 
   constructor(options: KernelOptions) {
@@ -228,28 +229,22 @@ class EventLoop extends EventQueue implements Kernel {
   }
 
   private fire(event: Scheduled): void {
-    if (++this.eventCount > this.options.eventsMax) throw this.endless();
     this.stepCount = 0;
-    if (event.due !== this.nowUs) this.instantBegan = this.eventCount;
-    else if (this.eventCount - this.instantBegan > EVENTS_PER_INSTANT_MAX) throw this.standstill(event.cause);
     this.enter(event.due, event.cause, event.lane, event.parent);
+    if (++this.eventCount >= this.nextCheck) this.checkLimits();
     this.digestA = fold(this.digestA, event.due);
     this.digestB = fold(this.digestB ^ event.lane, event.cause.hash);
     this.sink?.step?.({ timeUs: event.due, lane: event.lane, activity: event.cause.label });
     event.fire();
   }
 
-  private endless(): RunawayError {
-    return new RunawayError(
-      `the run did not end within ${this.options.eventsMax} events (virtual time ${this.nowUs / 1000} ms): ` +
-        "something schedules work without end; if the plan is really that large, give run() of the library a greater eventsMax",
-    );
-  }
-
-  private standstill({ label }: Cause): RunawayError {
-    return new RunawayError(
-      `virtual time stands still at ${this.nowUs / 1000} ms: ${label} schedules work for the same instant ` +
-        "without end; let it wait for a while in between",
-    );
+  private checkLimits(): void {
+    const { eventsMax = Infinity, checkBudget } = this.options;
+    if (this.eventCount > eventsMax) {
+      throw new RunawayError(
+        `the run did not end within its eventsMax of ${eventsMax} events (virtual time ${this.nowUs / 1000} ms)`,
+      );
+    }
+    this.nextCheck = Math.min(eventsMax + 1, checkBudget?.() ?? Infinity);
   }
 }

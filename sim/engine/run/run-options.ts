@@ -43,7 +43,7 @@ export interface RunOptions extends Extras {
   readonly stopsUs?: Iterable<number> | undefined;
   /** Computes a fingerprint of what machines send and write. The digest of the run does not cover that. */
   readonly fingerprinter?: Fingerprinter | undefined;
-  /** The run ends with an error after this many events. */
+  /** The run ends with a RunawayError after this many events, even if the plan's event budget allows more. */
   readonly eventsMax?: number | undefined;
   /**
    * Called from time to time with the present virtual time. If it returns true, the run rejects with an

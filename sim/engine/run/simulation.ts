@@ -40,7 +40,7 @@ import { createWindowMeter, type WindowMeter } from "./window-meter.ts";
 import { ReportCollector } from "./report-collector.ts";
 import { createDraw } from "../kernel/draw.ts";
 import { createOrigin } from "../world/origin/origin.ts";
-import { planOperationCount } from "../plan/arrivals.ts";
+import { createEventBudget } from "./event-budget.ts";
 
 export interface Observations {
   readonly audit: AuditLedger;
@@ -109,15 +109,13 @@ export interface Simulation extends PlanKernel, Pick<RunOptions, "exposePlan"> {
   readonly observed: Observations;
 }
 
-const EVENTS_MAX = 50_000_000;
-const EVENTS_PER_OPERATION_MAX = 200;
-
 export function buildSimulation(given: Plan, options: RunOptions): Simulation {
   const system: MeteredSystem = options.system;
   const plan = system.revealSecrets?.(given) ?? given;
   rejectUnsupportedSettings(plan, system);
   const host = system.host?.(plan, options.calls, options);
-  const { kernel, tripwire, planChooser } = buildKernel(plan, options, host);
+  const checkBudget = createEventBudget();
+  const { kernel, tripwire, planChooser } = buildKernel(plan, options, host, () => checkBudget(simulation));
   const nodes = new Map<string, SystemNode>();
   const observed = createObservations(host);
 
@@ -324,7 +322,12 @@ function observeNote(simulation: Simulation, machine: string, incarnation: numbe
   if (note.becomes !== undefined) world.moments.note(machine, "reaches", stateName(note.becomes));
 }
 
-function buildKernel(plan: Plan, options: RunOptions, host: Host | undefined): PlanKernel {
+function buildKernel(
+  plan: Plan,
+  options: RunOptions,
+  host: Host | undefined,
+  checkBudget: () => number,
+): PlanKernel {
   const machineAt = machinesByLane(plan.cluster.machines);
   const tripwire = host?.tripwire ?? createTripwire(() => machineAt(kernel.lane));
   const others = otherChoices(plan, () => kernel.nowUs);
@@ -336,7 +339,8 @@ function buildKernel(plan: Plan, options: RunOptions, host: Host | undefined): P
     trace: options.trace,
     tripwire,
     quiescence: host?.quiescence,
-    eventsMax: options.eventsMax ?? Math.max(EVENTS_MAX, EVENTS_PER_OPERATION_MAX * planOperationCount(plan)),
+    checkBudget,
+    eventsMax: options.eventsMax,
     isAborted: options.isAborted,
   });
   return { kernel, tripwire, planChooser: usual };

@@ -23,8 +23,6 @@ const LOSS = /^disk\/.+\/loss$/;
 const ALL = 0.999_999;
 const JOURNEY = /^net\/.+>(.+)\/(delay|reset)$/;
 const DISK_WORK = /^disk\/(.+)\/latency$/;
-/** Stops machines that exchange messages forever, long before the usual event limit would. */
-const EVENTS_MAX = 1_000_000;
 const START_US = START_MS * 1000;
 
 const timeUsOf = (place: number): number => START_US + 1 + place;
@@ -125,7 +123,6 @@ export async function runInOrder(
     system: watch.system,
     chooser,
     stopsUs: stopsUs(),
-    eventsMax: EVENTS_MAX,
   });
   const steps = seen.map((step, place) => ({
     ...step,
