@@ -1,10 +1,11 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
+import type { PlanSource } from "../engine/check/measures/companion-runs.ts";
 import { readPlan } from "../engine/plan/load/load-file.ts";
 import type { Plan } from "../engine/contract/plan.ts";
 import type { Scenario } from "../engine/plan/scenario/scenario.ts";
 import { type Job, overridesOf, type ScenarioOverrides } from "../engine/registry/job.ts";
-import { type Registry, invariantsOf, planOf, systemOf } from "../engine/registry/registry.ts";
+import { type Registry, invariantsOf, planOf, sourceOf, systemOf } from "../engine/registry/registry.ts";
 import { type CliContext, printLines } from "./context.ts";
 import { adaptationRemarks } from "./adaptation-remarks.ts";
 import { faultRemarks } from "./fault-remarks.ts";
@@ -39,6 +40,8 @@ export interface SeedFlags extends ScenarioOverrides {
 export interface Replayable {
   readonly plan: Plan;
   readonly registry: Registry;
+  /** The plan's scenario, if the plan was drawn from it just now. */
+  readonly source?: PlanSource;
 }
 
 export async function drawFromFile(
@@ -68,7 +71,8 @@ export async function drawFromFile(
   }
   const { job, registry } = await loadJob(file, { ...flags, policy }, process);
   printLines(process.stderr, [...faultRemarks(registry, [job]), ...adaptationRemarks(registry, [job])]);
-  return withNamedInvariant({ plan: planOf(registry, job, seed), registry }, flags.invariant);
+  const drawn = withNamedInvariant({ plan: planOf(registry, job, seed), registry }, flags.invariant);
+  return { ...drawn, source: sourceOf(registry, job, seed) };
 }
 
 /** Loads a scenario file as a job for one policy or system. */

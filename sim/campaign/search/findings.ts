@@ -6,23 +6,19 @@ import {
 } from "../../engine/contract/run-evidence.ts";
 import { overridesOf } from "../../engine/registry/job.ts";
 import { TRIAL_SCENARIOS } from "../trials/trials.ts";
-import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
 import { isBroken } from "../../engine/check/untested.ts";
-import { isInvariantObject } from "../../engine/contract/invariant-file.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { isBlocked, mergeTested } from "../../engine/contract/tested.ts";
-import { OVER_BUDGET } from "../../engine/run/over-budget.ts";
-import { LOSSY_NETWORK, steadyLoss } from "../../engine/run/loss-budget.ts";
-import { REAL_TIME } from "../../engine/run/real-time.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
 import type { Divergence } from "../../engine/trace/divergence.ts";
 import { missedExpectations, type JudgedScope } from "./expectations/missed-expectations.ts";
-import { findSubject, type Registry, promisesFor } from "../../engine/registry/registry.ts";
+import type { IsExpected } from "../../engine/registry/expected-violations.ts";
 import type { CampaignReport, CampaignRow } from "./ledger.ts";
 import type { JobTally, ProblemKind } from "./tally.ts";
 import { isUnchanged, unracedIn } from "../trials/trial-tally.ts";
 import type { FailureExtent } from "./failure-extent.ts";
 import type { Diagnosis } from "./diagnosis.ts";
+
+export { expectedViolations, type IsExpected, reasonOf } from "../../engine/registry/expected-violations.ts";
 
 /**
  * - `violation`: an invariant was broken.
@@ -58,59 +54,6 @@ export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "is
 }
 
 export type RunVerdict = "clean" | "expected" | "failed";
-
-/** Returns whether a policy may violate an invariant without failing the campaign. */
-export type IsExpected = (
-  subject: string,
-  invariant: string,
-  replication: number,
-  hasPromiseEnded?: boolean,
-) => boolean;
-
-/** @param isStrict true to treat every violation as a failure */
-export function expectedViolations({ systems, invariants }: Registry, isStrict: boolean): IsExpected {
-  const unconditional = new Set(
-    [...invariants, ...systems.flatMap((system) => system.invariants?.filter(isInvariantObject) ?? [])]
-      .filter(({ isUnconditional }) => isUnconditional)
-      .map(({ name }) => name),
-  );
-  return (subject, invariant, replication, hasPromiseEnded = false) => {
-    if (hasPromiseEnded) return !isStrict;
-    const promises = promisesFor(systems, subject, replication);
-    return !isStrict && !promises.includes(invariant) && !unconditional.has(invariant);
-  };
-}
-
-/**
- * Returns a function that says why a violation of this plan is expected, as a phrase to follow "expected: ", or null if it is a
- * failure. A hand-edited plan may skew clocks beyond its declared bound, which waives the guarantees that depend on clocks.
- */
-export function reasonOf(
-  registry: Registry,
-  plan: Plan,
-  isStrict: boolean,
-): (violation: Violation) => string | null {
-  const isExpected = expectedViolations(registry, isStrict);
-  const beyondSkew = isStrict ? null : clocksBeyondSkew(plan);
-  return ({ invariant, endedBy }) => {
-    if (isExpected(plan.policy, invariant, plan.cluster.replication, endedBy !== undefined)) {
-      if (endedBy === undefined) return "the policy does not guarantee this";
-      if (endedBy === REAL_TIME)
-        return "with real processes, other load on this computer can violate this invariant";
-      if (endedBy === OVER_BUDGET) return "the faults exceed the budget on which this guarantee relies";
-      return endedBy === LOSSY_NETWORK
-        ? lossText(registry, plan)
-        : `the policy guarantees this only until "${endedBy}", and that happened`;
-    }
-    return registry.invariants.find(({ name }) => name === invariant)?.dependsOnClocks ? beyondSkew : null;
-  };
-}
-
-function lossText({ systems }: Registry, plan: Plan): string {
-  const { lossMax = 1 } = findSubject(systems, plan.policy)?.guarantees.faultBudget ?? {};
-  const percent = (share: number): string => `${Number((share * 100).toPrecision(3))} %`;
-  return `the policy guarantees this only if at most ${percent(lossMax)} of messages are lost for good, and here it is ${percent(steadyLoss(plan))}`;
-}
 
 /** A campaign's findings: first the "untested" ones, then each row's errors, violations and missed bounds. */
 export function findingsOf(report: Pick<CampaignReport, "rows">, isExpected: IsExpected): Finding[] {

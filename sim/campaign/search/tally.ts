@@ -22,6 +22,7 @@ import {
   tallyExpectations,
 } from "./expectations/expectation-tally.ts";
 import { mergeRecoveries, type RecoveryTally, tallyRecovery } from "./recovery-tally.ts";
+import { errorFailure } from "../../engine/shrink/failure.ts";
 import { fingerprintOf, namelessText } from "../../engine/shrink/signature.ts";
 import type { Mismatch } from "../../engine/trace/determinism.ts";
 import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
@@ -419,6 +420,6 @@ function addOperations(a: OperationCounts, b: OperationCounts): OperationCounts 
 }
 
 export function tallyFailure(seed: number, error: unknown): JobTally {
-  const { name, message } = error instanceof Error ? error : new Error(String(error));
-  return tallyError(seed, name, message);
+  const thrown = error instanceof Error ? error : new Error(String(error));
+  return tallyError(seed, thrown.name, thrown.message, errorFailure("", thrown).violation.cause);
 }

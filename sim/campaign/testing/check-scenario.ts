@@ -26,9 +26,16 @@ import { isBlocked, mergeTested, type Tested } from "../../engine/contract/teste
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { gapsIn, untestedText } from "../../engine/regressions/gaps.ts";
 import { decisiveRun } from "../../engine/regressions/run-kept.ts";
-import { run } from "../../engine/run/run.ts";
+import { isUnexpected, judgeRun } from "../../engine/shrink/failure.ts";
 import { alternatives } from "../../engine/text/suggest.ts";
-import { findSubject, type Registry, namesOf, optionsFor, planOf } from "../../engine/registry/registry.ts";
+import {
+  findSubject,
+  type Registry,
+  namesOf,
+  optionsFor,
+  planOf,
+  sourceOf,
+} from "../../engine/registry/registry.ts";
 import {
   withFilesOf,
   withInvariantFiles,
@@ -40,7 +47,6 @@ import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { htmlPage } from "../report/html/index.ts";
 import { renderWarning } from "../report/run/certificate.ts";
 import { plainPage } from "../report/text/page.ts";
-import { withCompanionRuns } from "../../engine/check/measures/companion-runs.ts";
 import { type Expectation, expectationsFor } from "../../engine/check/measures/expectations.ts";
 import {
   type ExpectationTally,
@@ -60,7 +66,7 @@ import {
 import type { GivenInvariant } from "../../engine/registry/given-invariants.ts";
 import { addInvariants, withInvariantNames, withoutInvariantObjects } from "./added-invariants.ts";
 import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
-import { errorText, failureText, missingEvidenceText, replayLineOf, unexpectedIn } from "./verdict.ts";
+import { errorText, failureText, missingEvidenceText, replayLineOf } from "./verdict.ts";
 import { warnOnce } from "./warn-once.ts";
 import { existsSync } from "node:fs";
 import { isTrialScenario } from "../trials/trials.ts";
@@ -206,23 +212,14 @@ class ScenarioTest {
    */
   async runPlan(plan: Plan, keep: () => string | null, keptFile?: string): Promise<string | null> {
     const { registry, job, isStrict, expectations } = this;
-    const runOptions = optionsFor(await withReleases(registry, plan.releases), plan);
-    let outcome: Outcome;
-    let judged: Plan;
-    try {
-      const required = isStrict ? plan.invariants : undefined;
-      const decisive = await decisiveRun(plan, (each) => run(each, { ...runOptions, warns: true, required }));
-      [judged, outcome] = [decisive.plan, decisive.outcome];
-      if (keptFile === undefined)
-        outcome = await withCompanionRuns(
-          outcome,
-          expectations.map(({ measure }) => measure),
-          runOptions,
-          { scenario: job.scenario, draw: (scenario) => planOf(registry, { ...job, scenario }, plan.seed) },
-        );
-    } catch (error) {
+    const withOthers = await withReleases(registry, plan.releases);
+    const required = isStrict ? plan.invariants : undefined;
+    const options = { isStrict, warns: true, required, source: sourceOf(registry, job, plan.seed) };
+    const decisive = await decisiveRun(plan, (each) => judgeRun(withOthers, each, options));
+    const { plan: judged, outcome, failures } = decisive;
+    if (outcome === null) {
       const file = keep();
-      return errorText(plan, error, file === null ? null : replayLineOf(file));
+      return errorText(plan, decisive.error, file === null ? null : replayLineOf(file));
     }
     this.warn(outcome);
     if (keptFile === undefined)
@@ -230,7 +227,10 @@ class ScenarioTest {
     this.untested.push(untestedIn(outcome.record));
     this.evidence = mergeEvidence(this.evidence, outcome.evidence);
     this.tested = mergeTested(this.tested, outcome.record.tested);
-    const unexpected = unexpectedIn(outcome, registry, isStrict);
+    // The scenario's bounds are judged over all its runs, in `judgeAllRuns`. Only a regression is judged by its own bound.
+    const unexpected = failures
+      .filter((each) => isUnexpected(each) && (each.kind !== "bound" || plan.regression?.kind === "bound"))
+      .map(({ violation }) => violation);
     if (keptFile !== undefined && gapsIn(outcome).isUntested) this.untestedFiles.add(keptFile);
     if (unexpected.length === 0) return keptFile === undefined ? null : gapFailure(outcome, keptFile);
     const file = keep();
@@ -238,7 +238,9 @@ class ScenarioTest {
     // Replay the run to record details for the report. Ignore a failure of the replay, because the run may be too large to
     // record.
     const replayed =
-      file === null && !isOfServices ? null : await replay(judged, runOptions).catch(() => null);
+      file === null && !isOfServices
+        ? null
+        : await replay(judged, optionsFor(withOthers, plan)).catch(() => null);
     const stories = replayed !== null && isOfServices ? storiesOf(replayed) : undefined;
     if (file === null) return failureText(outcome, unexpected, null, null, stories);
     const page = pageAddress(file, replayed, registry, isStrict);

@@ -11,7 +11,6 @@ import { count, counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import type { KeptPlan } from "../../campaign/search/document/document.ts";
 import { findingIdentity } from "../../campaign/search/finding-groups.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
 import { type KeptRunOptions, runKeptPlans } from "../../campaign/search/kept-runs.ts";
 import { corpusStore, regressionStore, STRICT_NAME } from "../../campaign/search/plan-store.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -28,6 +27,7 @@ import {
   type RegressionResult,
 } from "../../engine/regressions/regressions.ts";
 import type { KeptRun } from "../../engine/regressions/run-kept.ts";
+import { isUnexpected } from "../../engine/shrink/failure.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { registry as known, knownNames } from "../known.ts";
 import { regressionFolder, regressionFolders } from "../scenario-files.ts";
@@ -196,7 +196,7 @@ export async function runCorpus(
     const failure = ran instanceof Error ? couldNotEnd(file, ran) : failureIn(loaded, ran, isStrict);
     if (failure !== null) failing.push(failure);
     // Keep a plan that was added under `--strict` if it would still fail under `--strict`.
-    const isStrictOnly = STRICT_NAME.test(file) && "broken" in ran && ran.broken.length > 0;
+    const isStrictOnly = STRICT_NAME.test(file) && "failures" in ran && ran.failures.length > 0;
     if (failure !== null || isStrictOnly) continue;
     if ("gaps" in ran && ran.gaps.isUntested) {
       untested.push(`${basename(file)}: not tested, so it is kept: ${ran.gaps.phrases.join("; ")}`);
@@ -239,13 +239,10 @@ async function loadCorpusPlan(file: string): Promise<LoadedPlan<Plan> | CorpusFa
 }
 
 /** Describes how a saved plan's run failed. Returns null if it has no unexpected violation. */
-function failureIn(
-  { file, plan, registry }: LoadedPlan<Plan>,
-  { broken }: KeptRun,
-  isStrict: boolean,
-): CorpusFailure | null {
-  const whyExpected = reasonOf(registry, plan, isStrict);
-  const failures = broken.filter(({ violation }) => whyExpected(violation) === null);
+function failureIn({ file, plan }: LoadedPlan<Plan>, ran: KeptRun, isStrict: boolean): CorpusFailure | null {
+  const failures = ran.failures.filter(
+    (each) => each.kind === "violation" && (isStrict || isUnexpected(each)),
+  );
   const { policy, scenario } = plan;
   const identities = failures.map(({ fingerprint: { invariant: name, shape } }) =>
     findingIdentity({ kind: "violation", policy, name, shape, scenario }),

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { useReportFolder } from "../../engine/files/report-folders.ts";
+import { renderViolation } from "../../campaign/report/run/certificate.ts";
 import { renderTwice } from "../../campaign/report/run/divergence.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import type { Chooser } from "../../engine/kernel/choices.ts";
@@ -23,10 +24,21 @@ import { renderTraceCheck, renderTraceDifference } from "../../campaign/report/r
 import { visible } from "../../campaign/report/text/visible.ts";
 import { wrap } from "../../campaign/report/text/wrap.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { without } from "../../engine/kernel/collections.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import { gapsIn, untestedText } from "../../engine/regressions/gaps.ts";
 import { decisiveRun, hasOtherRuns } from "../../engine/regressions/run-kept.ts";
+import {
+  type Failure,
+  failuresOf,
+  isUnexpected,
+  judgeRun,
+  MISMATCH,
+  savedFailureOf,
+  withBoundsMeasured,
+} from "../../engine/shrink/failure.ts";
 import { optionsFor } from "../../engine/registry/registry.ts";
 import { pageFileName } from "../../campaign/search/plan-files.ts";
 import { requireEnd } from "../../campaign/search/require-end.ts";
@@ -89,10 +101,13 @@ export async function replayPlan(
   if (flags.diff) return compareTraces(context, source, other ?? source, page);
   if (flags.step) requireTerminal(process);
   const written = looksLikeTrace(source) ? loadedOrThrow(readTrace(source, knownNames)) : null;
-  const { plan: saved, registry } =
-    written === null
-      ? await loadReplayable(source, flags, process)
-      : await recordedPlan(written.plan, source, flags, process.cwd());
+  const {
+    plan: saved,
+    registry,
+    source: scenario,
+  } = written === null
+    ? await loadReplayable(source, flags, process)
+    : await recordedPlan(written.plan, source, flags, process.cwd());
   let plan = saved;
   requireMachine(flags, plan.cluster.machines);
   const interrupt = catchInterrupt(process, context.takeOver);
@@ -101,23 +116,25 @@ export async function replayPlan(
   const options = { ...optionsFor(registry, plan), ...hooks };
   const reruns: Reruns = { twice: null, plainDigest: null, written };
   let replayed: Replay;
+  let measured: Outcome | undefined;
   try {
     if (debugging === null) {
       if (watchdog === undefined)
         await requireEnd(plan, { limitMs: flags.runLimit, signal: interrupt.signal });
       else watchdog.begin(renderPlan(plan, page));
       if (written === null && hasOtherRuns(saved)) {
-        const decisive = await decisiveRun(saved, (each) => run(each, options));
+        const decisive = await decisiveRun(saved, (each) => judgeRun(registry, each, hooks));
         plan = decisive.plan;
         if (plan !== saved) output.printSubstitution(decisive.variation);
       }
-      if (flags.twice) {
+      if (flags.twice || savedFailureOf(plan)?.invariant === MISMATCH) {
         // Record the two runs before any other, because some nondeterminism appears only in a process's first run.
         reruns.twice = await recordTwice(plan, options);
         // Also run without tracing, as a campaign does, to check that tracing does not change the result.
         reruns.plainDigest = (await run(plan, options)).digest;
       }
       replayed = await replay(plan, { ...options, trace: { event() {}, step } });
+      measured = await withBoundsMeasured(replayed.outcome, options, scenario);
     } else {
       // Restore the default Ctrl-C behaviour, because a handler cannot run while the debugger has paused the thread.
       interrupt.release();
@@ -146,20 +163,16 @@ export async function replayPlan(
   if (flags.json) process.stdout.write(`${storyJson(shown, whyExpected, flags.print === "calls")}\n`);
   else if (flags.step) await stepThrough(process, shown, whyExpected);
   else printLines(process.stdout, views ?? (flags.open ? [runTitle(replayed, page)] : report()));
-  const gaps =
-    plan.regression === undefined || shown.outcome.violations.length > 0 ? null : gapsIn(shown.outcome);
+  // Under a debugger, the further runs that bounds need are left out, and so are the bounds.
+  const judged = measured === undefined ? without(plan, "expect") : plan;
+  const failures = failuresOf(registry, judged, { outcome: measured ?? replayed.outcome }, flags.strict);
+  output.printBounds(failures);
+  const gaps = plan.regression === undefined || failures.length > 0 ? null : gapsIn(shown.outcome);
   if (gaps !== null) output.printGaps(gaps);
   output.printComparisons(shown, reruns);
 
-  const html = flags.html ?? (flags.open ? join(useReportFolder("reports"), pageFileName(plan)) : undefined);
-  const files = { flags: { ...flags, ...(html !== undefined && { html }) }, exportFile: other };
-  const details = { command: replayLine(source, flags), whyExpected, nodeVersion: process.version };
-  const problems = await writeOutputs(replayed, { ...files, ...details });
-  printLines(process.stderr, problems);
-  if (problems.length > 0) return EXIT.usage;
-  if (html !== undefined) output.printPagePath(html, flags.open && (await openInBrowser(html, process)));
-  const hasFailure = replayed.outcome.violations.some((violation) => whyExpected(violation) === null);
-  return hasFailure || gaps?.isUntested === true || !isReproduced(replayed, reruns)
+  if (!(await output.writeFiles(replayed, whyExpected, other))) return EXIT.usage;
+  return failures.some(isUnexpected) || gaps?.isUntested === true || !isReproduced(replayed, reruns)
     ? EXIT.violation
     : EXIT.ok;
 }
@@ -233,6 +246,12 @@ class ReplayOutput {
     this.printTwice(twice);
   }
 
+  /** Prints the bounds that the run crossed. The report of the run has only its violations. */
+  printBounds(failures: readonly Failure[]): void {
+    for (const { kind, violation } of failures)
+      if (kind === "bound") this.print(["", ...renderViolation(violation, null, this.page)]);
+  }
+
   /** Says what a passing regression plan no longer exercises. */
   printGaps(gaps: ReturnType<typeof gapsIn>): void {
     const { source, page } = this;
@@ -250,7 +269,26 @@ class ReplayOutput {
     this.print(["", ...renderTraceCheck({ name: this.source, trace: written }, shown, here, this.page)]);
   }
 
-  printPagePath(html: string, isOpen: boolean): void {
+  /** Writes the files that the flags ask for. Returns false if one could not be written. */
+  async writeFiles(
+    replayed: Replay,
+    whyExpected: ReturnType<typeof reasonOf>,
+    exportFile: string | null,
+  ): Promise<boolean> {
+    const { process, flags, source } = this;
+    const html =
+      flags.html ??
+      (flags.open ? join(useReportFolder("reports"), pageFileName(replayed.outcome.plan)) : undefined);
+    const files = { flags: { ...flags, ...(html !== undefined && { html }) }, exportFile };
+    const details = { command: replayLine(source, flags), whyExpected, nodeVersion: process.version };
+    const problems = await writeOutputs(replayed, { ...files, ...details });
+    printLines(process.stderr, problems);
+    if (problems.length > 0) return false;
+    if (html !== undefined) this.printPagePath(html, flags.open && (await openInBrowser(html, process)));
+    return true;
+  }
+
+  private printPagePath(html: string, isOpen: boolean): void {
     if (!this.flags.open) return this.print([visible(`diagram written to ${html}`)]);
     printLines(this.process.stdout, [
       visible(isOpen ? `${html} opens in your browser` : `open ${html} in a browser`),

@@ -74,7 +74,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
       return EXIT.violation;
     case "shrunk":
   }
-  const why = whyExpected(shrinking.violation);
+  const why = shrinking.plan.failure?.kind === undefined ? whyExpected(shrinking.violation) : null;
   printLines(stdout, renderShrunk(shrinking, why, page));
   const kept = keptPlan(shrinking, flags, why === null ? "passes" : "fails");
   const problems = await tryWrite(

@@ -12,6 +12,7 @@ export async function shrunkStory(
   page: Page,
 ): Promise<string[]> {
   const options = optionsFor(registry, plan);
-  if (options.system.host === undefined || ended === "interrupted") return [];
+  if (options.system.host === undefined || ended === "interrupted" || plan.failure?.kind !== undefined)
+    return [];
   return renderStoryOf(withoutSecrets(await replay(plan, options)), violation, page);
 }

@@ -161,6 +161,29 @@ export function checksAccounting(plan: Pick<Plan, "monitors" | "rules">): boolea
 
 const opaqueTrials: z.ZodType<Opaque<"plan">, Opaque<"plan">> = z.any();
 
+const failureSchema = z.strictObject({
+  /** The kind of failure. Default: `violation`. */
+  kind: z.enum(["violation", "bound", "error", "runaway", "nondeterminism"]).optional(),
+  /** The name of the invariant. For other kinds: the text of the bound, the name of the error, or `nondeterminism`. */
+  invariant: text,
+  /** The kinds of operations in the counterexample at the time when the plan was saved, without their ids. */
+  shape: z.array(z.string()).min(1),
+  /** The kinds of operations that succeeded in the failing run. A fix that merely rejects them does not count as verified. */
+  worked: z.array(z.string()).optional(),
+  /**
+   * The ids of the operations that succeeded in the original failure. A later run is evidence of a fix only if these
+   * operations complete in it too.
+   */
+  operations: z.array(z.string()).optional(),
+  /**
+   * For a failure found by testing a service's requests: the requests in which the bug occurred. A fix that makes the service
+   * reject one of them does not count as verified.
+   */
+  routes: z.array(z.string()).optional(),
+  /** For a bound: the seeds of the scenario over which it was measured. Default: the plan's own seed. */
+  seeds: z.strictObject({ first: z.int().min(0), last: z.int().min(0) }).optional(),
+});
+
 export const planSchema = z.strictObject({
   format: z.literal(PLAN_FORMAT),
   version: z.literal(PLAN_VERSION),
@@ -328,27 +351,17 @@ export const planSchema = z.strictObject({
    * delays.
    */
   strategy: z.strictObject({ kind: z.literal("pct"), depth: z.int().min(1).max(100) }).optional(),
+  /** The bounds of the scenario that apply to the policy, such as `availability >= 99%`. The run does not depend on them. */
+  expect: z.array(text).optional(),
+  /** The failure that the plan showed when it was saved. A regression has it in `regression`. The run does not depend on it. */
+  failure: failureSchema.optional(),
   /** Why this plan is kept as a regression, and its expected result. The run does not depend on it. */
   regression: z
     .strictObject({
       story: text,
       /** `fails` for a defect that the simulator must keep finding, `passes` for one that must not return. */
       expected: z.enum(["fails", "passes"]),
-      invariant: text,
-      /** The kinds of operations in the counterexample at the time when the plan was saved, without their ids. */
-      shape: z.array(z.string()).min(1),
-      /** The kinds of operations that succeeded in the failing run. A fix that merely rejects them does not count as verified. */
-      worked: z.array(z.string()).optional(),
-      /**
-       * The ids of the operations that succeeded in the original failure. A later run is evidence of a fix only if these
-       * operations complete in it too.
-       */
-      operations: z.array(z.string()).optional(),
-      /**
-       * For a failure found by testing a service's requests: the requests in which the bug occurred. A fix that makes the service
-       * reject one of them does not count as verified.
-       */
-      routes: z.array(z.string()).optional(),
+      ...failureSchema.shape,
       /** If the plan itself does not violate the invariant, how many variations of it to try. Default: 0. */
       variations: z.int().min(0).max(10_000).optional(),
     })
@@ -385,5 +398,7 @@ export function withFixedPhases(given: Plan): Plan {
 
 export type Plan = z.infer<typeof planSchema>;
 export type PlanRegression = NonNullable<Plan["regression"]>;
+export type SavedFailure = z.infer<typeof failureSchema>;
+export type FailureKind = NonNullable<SavedFailure["kind"]>;
 export type PlanOperation = z.infer<typeof planOperationSchema>;
 export { callName as callNameSchema, name as nameSchema, thresholdCount };

@@ -5,8 +5,8 @@ import type { Plan } from "../contract/plan.ts";
  * removing one means removing a line.
  */
 export function planText(plan: Plan): string {
-  const fields = Object.entries(plan).map(
-    ([name, value]) => `  ${JSON.stringify(name)}: ${fieldText(value)}`,
+  const fields = Object.entries(plan).flatMap(([name, value]) =>
+    value === undefined ? [] : `  ${JSON.stringify(name)}: ${fieldText(value)}`,
   );
   return `{\n${fields.join(",\n")}\n}\n`;
 }

@@ -3,6 +3,7 @@
  * All commands and library functions use this file, so that a seed gives the same run everywhere. Most call it through `planOf`,
  * which looks the policy up in a registry.
  */
+import { expectationsFor } from "../check/measures/expectations.ts";
 import type { Plan } from "../contract/plan.ts";
 import { stepNamesOf, type SubjectGuarantees, type System } from "../contract/system.ts";
 import { drawPlan, type PlanChoice } from "../plan/draw/draw-plan.ts";
@@ -31,7 +32,8 @@ export function preparePlan(scenario: Scenario, { systems = [], ...choice }: Pre
       ? withOwnKinds(system, declared, scenario)
       : withNamedSteps(system, scenario, systems),
   });
-  return withRequiredJournal(plan, declared, scenario.disk);
+  const expect = expectationsFor(scenario, policy).map(({ bound }) => bound.text);
+  return withRequiredJournal(expect.length === 0 ? plan : { ...plan, expect }, declared, scenario.disk);
 }
 
 /** Returns what a policy declares about itself. The result is empty for a policy file that has not been loaded. */

@@ -1,3 +1,5 @@
+import { parseBound } from "../check/measures/bounds.ts";
+import type { PlanSource } from "../check/measures/companion-runs.ts";
 import { expectationProblem } from "../check/measures/expectations.ts";
 import { promisedUntil } from "../contract/conditional-promises.ts";
 import { type Invariant, usualNames } from "../contract/invariant.ts";
@@ -122,6 +124,11 @@ export function planOf(
   return { ...plan, invariants: [...new Set([...plan.invariants, ...added])] };
 }
 
+/** The scenario of a seed, from which some measures draw a second plan to compare with. */
+export function sourceOf(registry: Registry, job: Job, seed: number): PlanSource {
+  return { scenario: job.scenario, draw: (scenario) => planOf(registry, { ...job, scenario }, seed) };
+}
+
 const isDrawn = ({ name, needsTrials }: Invariant): boolean => needsTrials !== true && !isInvariantFile(name);
 
 export function systemOf({ systems }: Registry, { system: wanted }: Pick<Plan, "system">): System {
@@ -217,6 +224,7 @@ export function namesOf({ systems, invariants, loaders }: Registry): KnownNames 
     thresholds: systems.flatMap(({ thresholds = {} }) => Object.keys(thresholds)),
     workloads: new Map(systems.map(({ name, workload }) => [name, workload])),
     protocols: systems.flatMap(({ protocols = {} }) => Object.keys(protocols)),
+    parseBound,
     expectationProblem: (text, scenario) => expectationProblem(text, scenario, subjects),
   };
 }

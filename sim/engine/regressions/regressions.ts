@@ -1,15 +1,14 @@
 import { readPlan } from "../plan/load/load-file.ts";
 import type { Loaded } from "../plan/load/load-problem.ts";
 import type { Violation } from "../contract/invariant.ts";
-import type { Plan, PlanRegression } from "../contract/plan.ts";
+import type { Plan, PlanRegression, SavedFailure } from "../contract/plan.ts";
 import { runsPrograms } from "../contract/program-steps.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import type { Shrunk } from "../shrink/shrink.ts";
-import { formerShapeOf, isSameFingerprint } from "../shrink/signature.ts";
+import { isSameFailure, withFailure, withOwnBound } from "../shrink/failure.ts";
 import { type Registry, namesOf } from "../registry/registry.ts";
 import { untestedText } from "./gaps.ts";
 import { type KeptRun, runKept } from "./run-kept.ts";
-import { plannedIdOf } from "./unfinished-operations.ts";
 
 export type RegressionPlan = Plan & { readonly regression: PlanRegression };
 
@@ -30,31 +29,45 @@ export function toRegression(
   expected: PlanRegression["expected"],
   story: string,
 ): RegressionPlan {
-  const { invariant, shape } = fingerprint;
-  return {
-    ...plan,
-    regression: { story, expected, invariant, shape: [...shape], ...retestFields(plan, violation) },
+  const { kind = "violation", seeds } = plan.failure ?? {};
+  const shown = violation ?? {
+    invariant: fingerprint.invariant,
+    key: null,
+    summary: story,
+    operations: [],
+    notes: [],
   };
+  return asRegression(withFailure(plan, { kind, fingerprint, violation: shown }, seeds), { story, expected });
 }
 
 const VARIATIONS = 100;
 
 /**
- * Returns the regression fields with which later runs tell a fixed bug from one that was merely not triggered. Plans that run
- * whole programs get no `variations` (extra runs), because each run takes about a second.
+ * Turns a plan that records its failure into a regression. Variations (extra runs) tell a fixed bug from one that was merely not
+ * triggered. Plans that run whole programs get none, because each run takes about a second. Nor do plans of a crossed bound,
+ * because a variation may cross the bound by chance.
  */
+export function asRegression(
+  plan: Plan & { readonly failure: SavedFailure },
+  purpose: Pick<PlanRegression, "story" | "expected" | "variations">,
+): RegressionPlan {
+  const { failure, ...others } = plan;
+  const { story, expected, variations = VARIATIONS } = purpose;
+  const isVaried = plan.trials === undefined && !runsPrograms(plan) && failure.kind !== "bound";
+  return {
+    ...withOwnBound(others, failure),
+    regression: { story, expected, ...failure, ...(isVaried && { variations }) },
+  };
+}
+
+/** The regression fields with which later runs tell a fixed bug from one that was merely not triggered. */
 export function retestFields(
   plan: Plan,
-  violation?: Violation,
+  violation: Violation,
 ): Pick<PlanRegression, "operations" | "variations"> {
-  if (plan.trials !== undefined) return {};
-  const planned = new Set(plan.operations.map(({ id }) => id));
-  const succeeded = violation?.operations.filter(({ result }) => result === "ok") ?? [];
-  const operations = [...new Set(succeeded.map(plannedIdOf))].filter((id) => planned.has(id));
-  return {
-    ...(operations.length > 0 && { operations }),
-    ...(!runsPrograms(plan) && { variations: plan.regression?.variations ?? VARIATIONS }),
-  };
+  const fingerprint = { invariant: "", policy: "", shape: [] };
+  const { operations, variations } = toRegression({ plan, fingerprint, violation }, "passes", "").regression;
+  return { ...(operations && { operations }), ...(variations && { variations }) };
 }
 
 export interface RegressionResult {
@@ -83,15 +96,11 @@ export async function replayRegression(
  */
 export function judgeRegression(
   plan: RegressionPlan,
-  { broken: all, choices, gaps, variation = 0 }: KeptRun,
+  { failures, choices, gaps, variation = 0 }: KeptRun,
 ): RegressionResult {
-  const { invariant, shape, expected } = plan.regression;
-  const broken = all.filter(({ violation }) => violation.invariant === invariant);
-  const wanted = { invariant, policy: plan.policy, shape };
-  const same = broken.find(
-    ({ fingerprint, violation }) =>
-      isSameFingerprint(fingerprint, wanted) || formerShapeOf(violation)?.join() === shape.join(),
-  );
+  const { invariant, expected } = plan.regression;
+  const broken = failures.filter(({ violation }) => violation.invariant === invariant);
+  const same = broken.find((each) => isSameFailure(each, plan.regression));
   const violation = (same ?? broken[0])?.violation ?? null;
   // A trial (a targeted test of requests) that tested nothing reports this as its only violation, which is not a real failure.
   if (gaps.isUntested && (violation === null || plan.trials !== undefined))
@@ -105,7 +114,7 @@ export function judgeRegression(
   return {
     isAsExpected: expected === "fails" ? same !== undefined : violation === null,
     summary:
-      summaryOf(expected, invariant, violation, same !== undefined) +
+      summaryOf(plan.regression, violation, same !== undefined) +
       (variation > 0 ? ` (variation ${variation})` : ""),
     violation,
     ...(gaps.phrases.length > 0 && { gaps: gaps.phrases }),
@@ -114,13 +123,14 @@ export function judgeRegression(
 }
 
 function summaryOf(
-  expected: PlanRegression["expected"],
-  invariant: string,
+  { kind = "violation", invariant, expected }: PlanRegression,
   violation: Violation | null,
   isSame: boolean,
 ): string {
-  const has = violation === null ? `keeps ${invariant}` : `breaks ${invariant}`;
+  const [passes, fails] =
+    kind === "violation" || kind === "bound" ? ["keeps", "breaks"] : ["has no", "fails with"];
+  const has = `${violation === null ? passes : fails} ${invariant}`;
   if (expected === "passes") return violation === null ? `${has}, as expected` : `${has} again`;
-  if (violation === null) return `no longer breaks ${invariant}, although it is expected to`;
+  if (violation === null) return `no longer ${fails} ${invariant}, although it is expected to`;
   return isSame ? `${has}, as expected` : `${has}, but not in the way that was saved`;
 }

@@ -1,27 +1,26 @@
 /** Runs a saved regression plan. This is a separate file so that workers need not load the code that parses plans. */
 import type { HandSetChoices } from "../kernel/choices.ts";
-import type { Violation } from "../contract/invariant.ts";
 import type { Plan, PlanRegression } from "../contract/plan.ts";
-import type { Outcome } from "../run/outcome.ts";
-import { run } from "../run/run.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import { withTimeToFinish } from "../shrink/time-to-finish.ts";
-import { type Fingerprint, fingerprintOf } from "../shrink/signature.ts";
-import { matching } from "../shrink/trial.ts";
-import { type Registry, optionsFor } from "../registry/registry.ts";
+import { type Failure, isSameFailure, type JudgedRun, judgeRun } from "../shrink/failure.ts";
+import type { Registry } from "../registry/registry.ts";
 import { type Gaps, gapsIn } from "./gaps.ts";
 import { variationOf } from "./variations.ts";
 
-/** The violations found by running a saved plan. It is plain data, so that a worker thread can return it. */
+/** The failures found by running a saved plan. It is plain data, so that a worker thread can return it. */
 export interface KeptRun {
-  readonly broken: readonly { readonly violation: Violation; readonly fingerprint: Fingerprint }[];
+  readonly failures: readonly Failure[];
   readonly choices: HandSetChoices;
   readonly gaps: Gaps;
   /** Which variation of the plan produced this result, or 0 for the plan itself. */
   readonly variation?: number;
 }
 
-/** @param options `onRun` is called before each run, with the number of runs so far */
+/**
+ * @param options `onRun` is called before each run, with the number of runs so far
+ * @throws the error that ends a run, unless the plan was saved for an error of that name
+ */
 export async function runKept(
   plan: Plan,
   registry: Registry,
@@ -30,17 +29,19 @@ export async function runKept(
     ...options
   }: Pick<RunOptions, "isAborted"> & { readonly onRun?: (doneCount: number) => void } = {},
 ): Promise<KeptRun> {
-  const { outcome, variation } = await decisiveRun(plan, (each, number) => {
+  const { outcome, error, failures, variation } = await decisiveRun(plan, (each, number) => {
     onRun?.(number);
-    return run(each, { ...optionsFor(registry, each), ...options });
+    return judgeRun(registry, each, options);
   });
-  const broken = outcome.violations.map((violation) => {
-    return { violation, fingerprint: fingerprintOf(plan.policy, violation, outcome.record.history) };
-  });
+  if (outcome === null) {
+    if (error.name !== plan.regression?.invariant) throw error;
+    const gaps = { phrases: [], isUntested: false };
+    return { failures, choices: { appliedCount: 0, notApplied: [] }, gaps, variation };
+  }
   // Do not report fixed choices that went unused in a variation. A variation changes the run on purpose, so they do not indicate
   // that the code has changed.
   const choices = variation > 0 ? { ...outcome.choices, notApplied: [] } : outcome.choices;
-  return { broken, choices, gaps: gapsIn(outcome), variation };
+  return { failures, choices, gaps: gapsIn(outcome), variation };
 }
 
 /** Ranks the outcomes of a regression's runs. The run with the highest rank decides the result. */
@@ -59,12 +60,12 @@ export function hasOtherRuns(plan: Plan): boolean {
  */
 export async function decisiveRun(
   plan: Plan,
-  runPlan: (plan: Plan, variation: number) => Promise<Outcome>,
-): Promise<{ readonly plan: Plan; readonly outcome: Outcome; readonly variation: number }> {
-  let best = { plan, outcome: await runPlan(plan, 0), variation: 0 };
+  runPlan: (plan: Plan, variation: number) => Promise<JudgedRun>,
+): Promise<JudgedRun & { readonly plan: Plan; readonly variation: number }> {
+  let best = { ...(await runPlan(plan, 0)), plan, variation: 0 };
   const { regression } = plan;
   if (regression === undefined || !hasOtherRuns(plan)) return best;
-  let bestRank = rankOf(best.outcome, regression);
+  let bestRank = rankOf(best, regression);
   const longer = withTimeToFinish(plan);
   const first = bestRank === RANK.untested && longer !== plan ? 0 : 1;
   for (
@@ -73,21 +74,24 @@ export async function decisiveRun(
     variation++
   ) {
     const varied = variation === 0 ? longer : variationOf(longer, variation);
-    const outcome = await runPlan(varied, variation);
+    const judged = await runPlan(varied, variation);
     // Skip a variation in which an event, such as an eviction, ended the violated guarantee (`endedBy`). Such a violation is not
     // a failure.
-    if (regression.expected === "passes" && outcome.violations.some(({ endedBy }) => endedBy !== undefined))
+    if (
+      regression.expected === "passes" &&
+      judged.outcome?.violations.some(({ endedBy }) => endedBy !== undefined)
+    )
       continue;
-    const rank = rankOf(outcome, regression);
-    if (rank > bestRank || variation === 0) [best, bestRank] = [{ plan: varied, outcome, variation }, rank];
+    const rank = rankOf(judged, regression);
+    if (rank > bestRank || variation === 0) [best, bestRank] = [{ ...judged, plan: varied, variation }, rank];
   }
   return best;
 }
 
-function rankOf(outcome: Outcome, { invariant, shape, expected }: PlanRegression): number {
-  if (!outcome.violations.some((each) => each.invariant === invariant))
-    return gapsIn(outcome).isUntested ? RANK.untested : RANK.passed;
-  const isWanted =
-    expected === "passes" || matching(outcome, { invariant, shape, policy: outcome.plan.policy }) !== null;
+function rankOf({ outcome, failures }: JudgedRun, regression: PlanRegression): number {
+  if (outcome === null) return RANK.failed;
+  const own = failures.filter(({ violation }) => violation.invariant === regression.invariant);
+  if (own.length === 0) return gapsIn(outcome).isUntested ? RANK.untested : RANK.passed;
+  const isWanted = regression.expected === "passes" || own.some((each) => isSameFailure(each, regression));
   return isWanted ? RANK.failed : RANK.failedOtherwise;
 }

@@ -3,12 +3,10 @@ import { type Operation, REFUSED } from "../contract/history.ts";
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { groupBy } from "../kernel/collections.ts";
+import { plannedIdOf } from "../shrink/failure.ts";
 
 /** A plan within these bounds was shrunk or written by hand, so its failure is assumed to need every fault and operation. */
 export const SMALL = { faultCount: 3, operationCount: 12 };
-
-/** The run adds `~2`, `~3` and so on to the id of an operation that it repeats. */
-export const plannedIdOf = ({ id }: Pick<Operation, "id">): string => id.replace(/~\d+$/, "");
 
 function lastOfEachKind(operations: readonly PlanOperation[]): PlanOperation[] {
   // In a large plan, skip the operations that are tied to a leader's term (a `term` fault), because most terms end before all of

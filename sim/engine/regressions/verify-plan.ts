@@ -11,10 +11,11 @@ import { runsPrograms, type StepKind } from "../contract/program-steps.ts";
 import type { Outcome } from "../run/outcome.ts";
 import { checkPlan } from "../plan/load/load-plan-check.ts";
 import { namesOf, planOf } from "../registry/registry.ts";
+import { plannedIdOf } from "../shrink/failure.ts";
 import { withTimeToFinish } from "../shrink/time-to-finish.ts";
 import { gapsIn, savedInvariantOf } from "./gaps.ts";
 import { atSteps, longer, overlapping, probing, shifted, withoutProbe } from "./nearby-plans.ts";
-import { decisiveOperations, plannedIdOf, SMALL } from "./unfinished-operations.ts";
+import { decisiveOperations, SMALL } from "./unfinished-operations.ts";
 import { variationOf } from "./variations.ts";
 import type { Conclusion, VerificationRuns, VerifyOptions } from "./verification.ts";
 

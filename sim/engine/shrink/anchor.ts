@@ -7,13 +7,13 @@ import type { Operation } from "../contract/history.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { CLIENT_RESULT } from "../contract/program-steps.ts";
 import { without } from "../kernel/collections.ts";
-import { optionsFor, type Registry } from "../registry/registry.ts";
+import type { Registry } from "../registry/registry.ts";
 import type { Outcome } from "../run/outcome.ts";
-import { run } from "../run/run.ts";
 import { type AimedFault, isNamed } from "../world/faults/aimed.ts";
 import type { Fault } from "../world/faults/index.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
 import type { Attempts } from "./attempts.ts";
+import { judgeRun } from "./failure.ts";
 import { withTimeToFinish } from "./time-to-finish.ts";
 
 /** Plans with more operations and faults than this are not anchored to events, because that would take too many runs. */
@@ -42,14 +42,16 @@ export async function anchorToEvents(
     );
     await attempts.attempt({ ...attempts.plan, operations: prompt });
   }
-  let outcome: Outcome | undefined;
+  let outcome: Outcome | null = null;
   const invariant = registry.invariants.find(({ name }) => name === attempts.violation.invariant);
   const needsRecovery = invariant?.isPrefixClosed !== true || invariants.length > 1 || progress !== undefined;
   const patient = (ran: Outcome): Plan =>
     withPatientFaults(ran, needsRecovery ? phases.healMs : phases.endMs);
   for (const anchored of [withCrashesAtResults, patient, withOperationsInOrder]) {
-    outcome ??= await run(attempts.plan, optionsFor(registry, attempts.plan));
-    if (await attempts.attempt(anchored(outcome))) outcome = undefined;
+    outcome ??= (await judgeRun(registry, attempts.plan)).outcome;
+    // A run that ends with an error has no history to anchor to.
+    if (outcome === null) return;
+    if (await attempts.attempt(anchored(outcome))) outcome = null;
   }
 }
 

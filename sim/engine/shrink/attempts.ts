@@ -3,14 +3,16 @@ import type { Violation } from "../contract/invariant.ts";
 import type { KnownNames } from "../plan/load/load-names.ts";
 import { checkPlan } from "../plan/load/load-plan-check.ts";
 import type { Outcome } from "../run/outcome.ts";
-import type { Plan } from "../contract/plan.ts";
+import type { FailureKind, Plan } from "../contract/plan.ts";
 import type { System } from "../contract/system.ts";
 import type { Fingerprint } from "./signature.ts";
 import { type Registry, namesOf, systemOf } from "../registry/registry.ts";
+import { reasonOf } from "../registry/expected-violations.ts";
+import { declarationsOf } from "../registry/prepare-plan.ts";
 import { planText } from "../plan/plan-text.ts";
 import { isFair } from "./fair.ts";
 import { partCount } from "./plan-size.ts";
-import { limitMsAfter, matching, type CandidateResult, type CandidateRunner } from "./trial.ts";
+import { limitMsAfter, type CandidateResult, type CandidateRunner } from "./trial.ts";
 
 /** Counts the outcomes of the candidate plans that shrinking has tried. */
 export interface AttemptCounts {
@@ -57,6 +59,11 @@ export interface AttemptOptions {
   readonly onKept: (attempts: Attempts) => void;
 }
 
+interface FirstRun extends Pick<Attempts, "plan" | "violation" | "kind"> {
+  /** Null if the failure is an error that ended the run. */
+  readonly outcome: Outcome | null;
+}
+
 /** A candidate is abandoned once it has fired this many times as many events as the original failing run. */
 const EVENTS_FACTOR = 4;
 const EVENTS_MIN = 10_000;
@@ -74,9 +81,10 @@ export class Attempts {
     invalid: 0,
     unfair: 0,
   };
+  readonly kind: FailureKind;
   private readonly options: AttemptOptions;
   private readonly known: KnownNames;
-  private readonly eventsMax: number;
+  private readonly eventsMax: number | undefined;
   private readonly seenPlans: Set<string>;
   private current: Pick<Attempts, "plan" | "violation">;
   /** Converts a candidate to the plan that is really run: see `withShortRuns`. */
@@ -87,14 +95,14 @@ export class Attempts {
    * @param first the original failing run, whose failure every candidate must reproduce
    * @param earlier previous attempts, whose current plan is the starting point
    */
-  constructor(first: Outcome, options: AttemptOptions, earlier?: Attempts) {
+  constructor(first: FirstRun, options: AttemptOptions, earlier?: Attempts) {
     this.options = options;
+    this.kind = first.kind;
     this.known = namesOf(options.registry);
-    this.eventsMax = first.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
-    this.current = earlier?.current ?? {
-      plan: first.plan,
-      violation: matching(first, options.fingerprint) as Violation,
-    };
+    const { plan, violation, outcome } = first;
+    this.eventsMax =
+      outcome === null ? undefined : outcome.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
+    this.current = earlier?.current ?? { plan, violation };
     this.seenPlans = new Set([planText(this.plan)]);
   }
 
@@ -127,7 +135,7 @@ export class Attempts {
       return false;
     }
     const { found, hasPassed } = result;
-    if (found === null || isExcusedUnlike(found, this.violation)) {
+    if (found === null || isExcusedUnlike(found, this.violation) || this.isNewlyExpected(candidate, found)) {
       if (hasPassed) counts.passed++;
       else counts.failedOtherwise++;
       return false;
@@ -191,9 +199,31 @@ export class Attempts {
       !hasItsMachines(systemOf(this.options.registry, this.plan), candidate)
     )
       this.counts.invalid++;
-    else if (isFair(this.plan, candidate)) return true;
+    else if (isFair(this.plan, candidate) && this.keepsDeclarations(candidate)) return true;
     else this.counts.unfair++;
     return false;
+  }
+
+  /**
+   * Whether a candidate keeps the disks that the policy declares it needs. Without them the policy could fail in a way that only
+   * looks the same, and loading the plan would put the disks back.
+   */
+  private keepsDeclarations(candidate: Plan): boolean {
+    if (this.plan.cluster.durability !== "journal" || candidate.cluster.durability === "journal") return true;
+    const { durability, supports } = declarationsOf(
+      systemOf(this.options.registry, candidate),
+      candidate.policy,
+    );
+    return (
+      durability?.includes("memory") !== false &&
+      (supports?.diskLoss !== false || candidate.faults.length === 0)
+    );
+  }
+
+  /** Whether the policy no longer guarantees the violated invariant in the candidate, for example with fewer replicas. */
+  private isNewlyExpected(candidate: Plan, found: Violation): boolean {
+    const reasonIn = (plan: Plan) => reasonOf(this.options.registry, plan, false);
+    return reasonIn(candidate)(found) !== null && reasonIn(this.plan)(this.violation) === null;
   }
 
   private async run(candidate: Plan): Promise<CandidateResult> {

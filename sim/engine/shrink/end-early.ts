@@ -8,6 +8,8 @@ import type { Attempts } from "./attempts.ts";
  */
 export async function endEarly(attempts: Attempts, { invariants }: Registry): Promise<void> {
   const { invariant } = attempts.violation;
+  // An error or a crossed bound is not an invariant, so the plan keeps its checks.
+  if (attempts.kind !== "violation") return;
   await attempts.attempt({ ...attempts.plan, invariants: [invariant] });
   if (invariants.find(({ name }) => name === invariant)?.isPrefixClosed !== true) return;
   const returns = attempts.violation.operations.map(({ returnUs }) => returnUs);

@@ -2,9 +2,9 @@ import { choiceIdentity } from "../kernel/choices.ts";
 import type { Plan } from "../contract/plan.ts";
 import { isAlwaysSeeded } from "../run/other-choices.ts";
 import type { Outcome } from "../run/outcome.ts";
-import { run } from "../run/run.ts";
-import { type Registry, optionsFor } from "../registry/registry.ts";
+import type { Registry } from "../registry/registry.ts";
 import type { Attempts } from "./attempts.ts";
+import { judgeRun } from "./failure.ts";
 import { minimize } from "./minimize.ts";
 
 /**
@@ -60,8 +60,7 @@ export function withAppliedChoices({ plan, choices: { notApplied } }: Outcome): 
 /** Runs the plan and returns every random choice whose outcome was not the mildest possible. */
 export async function choicesOf(plan: Plan, registry: Registry): Promise<ExplicitChoice[]> {
   const taken = new Map<string, number>();
-  await run(plan, {
-    ...optionsFor(registry, plan),
+  await judgeRun(registry, plan, {
     chooser: (usual) => ({
       quantile(site, cause, ordinal) {
         const quantile = usual.quantile(site, cause, ordinal);

@@ -1,11 +1,19 @@
 import { performance } from "node:perf_hooks";
+import { without } from "../kernel/collections.ts";
 import { AbortedError } from "../kernel/kernel.ts";
 import type { Violation } from "../contract/invariant.ts";
-import type { Outcome } from "../run/outcome.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import type { Plan } from "../contract/plan.ts";
-import { type Fingerprint, fingerprintOf } from "./signature.ts";
-import { type Registry, optionsFor, systemOf } from "../registry/registry.ts";
+import {
+  isSameFailure,
+  type JudgedRun,
+  judgeRun,
+  savedFailureOf,
+  withFailure,
+  withOwnBound,
+} from "./failure.ts";
+import type { Fingerprint } from "./signature.ts";
+import { type Registry, systemOf } from "../registry/registry.ts";
 import { anchorToEvents } from "./anchor.ts";
 import { type AttemptCounts, type AttemptOptions, Attempts, AttemptsOver } from "./attempts.ts";
 import { earlierTimes } from "./earlier-times.ts";
@@ -19,10 +27,10 @@ import { removeFaults } from "./remove-faults.ts";
 import { removeMachines } from "./remove-machines.ts";
 import { removeOperations, removePairs, simplifyInputs } from "./remove-operations.ts";
 import { simplifyWorld, usualSettings } from "./simplify-world.ts";
-import { matching, runCandidate, type CandidateRunner } from "./trial.ts";
+import { runCandidate, type CandidateRunner } from "./trial.ts";
 import { untangleFaults } from "./untangle-faults.ts";
 import { weakenFaults } from "./weaken-faults.ts";
-import { type Mismatch, runToItsEnd, runTwice, type Twice } from "../trace/determinism.ts";
+import type { Mismatch } from "../trace/determinism.ts";
 import { withTrafficListed } from "../plan/draw/draw-traffic.ts";
 
 /**
@@ -58,9 +66,10 @@ export interface ShrinkProgress {
 
 export interface Shrunk {
   readonly kind: "shrunk";
+  /** The shrunk plan. Its field `failure` records the failure that it shows. */
   readonly plan: Plan;
   readonly fingerprint: Fingerprint;
-  /** The violation in the run of the shrunk plan. */
+  /** The violation in the run of the shrunk plan. A crossed bound or an error has the same form, without operations. */
   readonly violation: Violation;
   /** The plan before shrinking, with all its operations listed. */
   readonly original: Plan;
@@ -81,7 +90,7 @@ export type Shrinking =
   | { readonly kind: "nondeterministic"; readonly mismatch: Mismatch }
   /** The search was stopped before the plan had run. */
   | { readonly kind: "interrupted" }
-  /** The plan cannot be run to its end. */
+  /** The plan's run ends with an error that `isMeant` excludes. */
   | { readonly kind: "unfinished"; readonly error: Error };
 
 const CANDIDATES_MAX = 5000;
@@ -109,17 +118,28 @@ export async function shrink(
   const startedMs = performance.now();
   const elapsed = (): number => performance.now() - startedMs;
   const original = withTrafficListed(plan, systemOf(registry, plan).workload);
-  const { regression: _, ...given } = original;
+  const saved = savedFailureOf(plan);
+  const given = without(original, "regression", "failure");
   const first = await runChecked(given, options);
   if (first.kind !== "ran") return first;
-  const { outcome } = first;
-  const meant = outcome.violations.filter(isMeant);
-  const violation = meant.find(preferred) ?? meant[0];
-  if (violation === undefined) {
-    return { kind: "passes", broken: [...new Set(outcome.violations.map(({ invariant }) => invariant))] };
+  const { outcome, error, failures } = first.judged;
+  const meant = failures.filter(({ violation }) => isMeant(violation));
+  const failure =
+    meant.find((each) => saved !== undefined && isSameFailure(each, saved)) ??
+    meant.find(({ kind, violation }) => kind !== "violation" || preferred(violation)) ??
+    meant[0];
+  if (failure === undefined) {
+    if (error) return { kind: "unfinished", error };
+    return { kind: "passes", broken: [...new Set(failures.map(({ violation }) => violation.invariant))] };
   }
 
-  const fingerprint = fingerprintOf(plan.policy, violation, outcome.record.history);
+  const { kind, violation, fingerprint } = failure;
+  const start = {
+    plan: withOwnBound(outcome?.plan ?? given, { kind, ...fingerprint }),
+    kind,
+    violation,
+    outcome,
+  };
   const reportProgress = ({ plan: current, counts }: Attempts): void =>
     options.onProgress?.({ plan: current, counts: { ...counts }, elapsedMs: elapsed() });
   const limits: AttemptOptions = {
@@ -134,13 +154,15 @@ export async function shrink(
     },
     onKept: reportProgress,
   };
-  const attempts = new Attempts(outcome, limits);
+  const attempts = new Attempts(start, limits);
   let ended: Shrunk["ended"] = "minimal";
   try {
     // A plan that tests two requests for a race is already minimal: it contains only what those requests need.
     if (plan.trials === undefined) {
-      await pinTargets(attempts, outcome);
-      await pinTimes(attempts, outcome);
+      if (outcome !== null) {
+        await pinTargets(attempts, outcome);
+        await pinTimes(attempts, outcome);
+      }
       await (isThorough ? search : quickSearch)(attempts, registry);
       await simplifyInputs(attempts, registry);
     }
@@ -151,7 +173,7 @@ export async function shrink(
 
   // Run `anchorToEvents`, which ties the plan's times to events, without the search's limits. The search may have used them up,
   // and this step takes only a few runs.
-  const result = new Attempts(outcome, { ...limits, ...UNLIMITED }, attempts);
+  const result = new Attempts(start, { ...limits, ...UNLIMITED }, attempts);
   if (plan.trials === undefined && ended !== "interrupted")
     await anchorToEvents(result, registry, ended !== "time");
 
@@ -163,14 +185,18 @@ export async function shrink(
       ? null
       : await runChecked(result.plan, { registry, checksDeterminism }, { warns: true });
   if (last !== null && last.kind !== "ran") return last;
-  const proof = last === null ? result.violation : matching(last.outcome, fingerprint);
-  if (proof === null) {
+  const proof =
+    last === null
+      ? result.violation
+      : last.judged.failures.find((each) => isSameFailure(each, fingerprint))?.violation;
+  if (proof === undefined) {
     const summary = `the shrunk plan had failed with "${result.violation.summary}", and no longer does`;
     return { kind: "nondeterministic", mismatch: { summary, divergence: null } };
   }
+  const small = last?.judged.outcome ? withAppliedChoices(last.judged.outcome) : result.plan;
   return {
     kind: "shrunk",
-    plan: last === null ? result.plan : withAppliedChoices(last.outcome),
+    plan: withFailure(small, { kind, fingerprint, violation: proof }, saved?.seeds),
     fingerprint,
     violation: proof,
     original,
@@ -222,7 +248,7 @@ async function removeParts(attempts: Attempts, registry: Registry): Promise<void
   });
 }
 
-type CheckedRun = { readonly kind: "ran"; readonly outcome: Outcome } | Exclude<Shrinking, Shrunk>;
+type CheckedRun = { readonly kind: "ran"; readonly judged: JudgedRun } | Exclude<Shrinking, Shrunk>;
 
 /**
  * Runs a plan twice to check that it is deterministic. A difference is tolerated if it comes from a real server outside the
@@ -233,17 +259,14 @@ async function runChecked(
   { registry, signal, checksDeterminism }: Pick<ShrinkOptions, "registry" | "signal" | "checksDeterminism">,
   extras: Pick<RunOptions, "warns"> = {},
 ): Promise<CheckedRun> {
-  const options = { ...optionsFor(registry, plan), ...extras, isAborted: () => signal?.aborted === true };
-  const runs: Promise<Pick<Twice, "first" | "mismatch">> =
-    checksDeterminism === false
-      ? runToItsEnd(plan, options).then((first) => ({ first, mismatch: null }))
-      : runTwice(plan, options);
-  const ran = await runs.catch(nullIfAborted);
-  if (ran === null) return { kind: "interrupted" };
-  const { first, mismatch } = ran;
-  if (mismatch !== null && mismatch.isOutside !== true) return { kind: "nondeterministic", mismatch };
-  if (first.outcome === null) return { kind: "unfinished", error: first.error };
-  return { kind: "ran", outcome: first.outcome };
+  const isAborted = (): boolean => signal?.aborted === true;
+  const options = { ...extras, isAborted, isRepeated: checksDeterminism !== false };
+  const judged = await judgeRun(registry, plan, options).catch(nullIfAborted);
+  if (judged === null) return { kind: "interrupted" };
+  const { mismatch } = judged;
+  return mismatch && mismatch.isOutside !== true
+    ? { kind: "nondeterministic", mismatch }
+    : { kind: "ran", judged };
 }
 
 function nullIfAborted(error: unknown): null {

@@ -1,17 +1,17 @@
-import { AbortedError, RunawayError } from "../kernel/kernel.ts";
+import { RunawayError } from "../kernel/kernel.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
-import { type Registry, optionsFor } from "../registry/registry.ts";
-import type { Outcome } from "../run/outcome.ts";
-import { run } from "../run/run.ts";
+import type { Registry } from "../registry/registry.ts";
 import type { RunOptions } from "../run/run-options.ts";
-import { type Fingerprint, fingerprintOf, isSameFingerprint } from "./signature.ts";
+import { isSameFailure, judgeRun } from "./failure.ts";
+import type { Fingerprint } from "./signature.ts";
 
 /** A request to run one candidate plan. It is plain data, like its result, so that it can be sent to a worker thread. */
 export interface CandidateTask {
   readonly candidate: Plan;
   readonly fingerprint: Fingerprint;
-  readonly eventsMax: number;
+  /** Default: the plan's own limit, which a candidate must reach to count as the same runaway. */
+  readonly eventsMax: number | undefined;
 }
 
 export type CandidateResult =
@@ -48,20 +48,9 @@ export async function runCandidate(
   isAborted: () => boolean = () => false,
   chooser?: RunOptions["chooser"],
 ): Promise<CandidateResult> {
-  let outcome: Outcome;
-  try {
-    outcome = await run(candidate, { ...optionsFor(registry, candidate), eventsMax, isAborted, chooser });
-  } catch (error) {
-    if (error instanceof AbortedError) throw error;
-    if (error instanceof RunawayError) return { kind: "unfinished" };
-    return { kind: "broken", message: error instanceof Error ? error.message : String(error) };
-  }
-  return { kind: "ran", found: matching(outcome, fingerprint), hasPassed: outcome.violations.length === 0 };
-}
-
-export function matching({ plan, record, violations }: Outcome, wanted: Fingerprint): Violation | null {
-  const isWanted = (violation: Violation): boolean =>
-    violation.invariant === wanted.invariant &&
-    isSameFingerprint(fingerprintOf(plan.policy, violation, record.history), wanted);
-  return violations.find(isWanted) ?? null;
+  const limit = eventsMax === undefined ? {} : { eventsMax };
+  const { error, failures } = await judgeRun(registry, candidate, { ...limit, isAborted, chooser });
+  const found = failures.find((each) => isSameFailure(each, fingerprint))?.violation ?? null;
+  if (found !== null || !error) return { kind: "ran", found, hasPassed: failures.length === 0 };
+  return error instanceof RunawayError ? { kind: "unfinished" } : { kind: "broken", message: error.message };
 }

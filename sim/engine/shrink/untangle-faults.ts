@@ -2,12 +2,12 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Plan } from "../contract/plan.ts";
 import type { Hit } from "../contract/program-steps.ts";
-import { optionsFor, type Registry } from "../registry/registry.ts";
-import { run } from "../run/run.ts";
+import type { Registry } from "../registry/registry.ts";
 import { type AimedFault, isNamed } from "../world/faults/aimed.ts";
 import type { Fault } from "../world/faults/index.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
 import type { Attempts } from "./attempts.ts";
+import { judgeRun } from "./failure.ts";
 
 export async function untangleFaults(attempts: Attempts, registry: Registry): Promise<void> {
   await rewriteAimed(attempts, registry);
@@ -42,7 +42,7 @@ async function joinOverlapping(attempts: Attempts): Promise<void> {
 async function rewriteAimed(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan } = attempts;
   if (!plan.faults.some(({ kind }) => kind === "aimed")) return;
-  const { hits = [] } = (await run(plan, optionsFor(registry, plan))).record;
+  const hits = (await judgeRun(registry, plan)).outcome?.record.hits ?? [];
   /** The latest fault for each effect and target. The next fault with the same effect and target may be merged into it. */
   const latest = new Map<string, AimedFault>();
   for (const hit of hits) {

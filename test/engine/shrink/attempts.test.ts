@@ -19,15 +19,18 @@ test.each([
   { name: "drops a larger plan when it runs out of attempts", sizes: [8, 6, 3], reported: [5] },
 ])("a retry from an earlier plan $name", async ({ sizes, reported }) => {
   const progress: number[] = [];
-  const attempts = new Attempts(outcome, {
-    registry,
-    fingerprint: fingerprintOf(plan.policy, violation, outcome.record.history),
-    candidatesMax: 3,
-    runner: async () => ({ kind: "ran", found: violation, hasPassed: false }),
-    firstRunsMs: 0,
-    isOver: () => null,
-    onKept: (kept) => progress.push(kept.plan.operations.length),
-  });
+  const attempts = new Attempts(
+    { plan, violation, outcome, kind: "violation" },
+    {
+      registry,
+      fingerprint: fingerprintOf(plan.policy, violation, outcome.record.history),
+      candidatesMax: 3,
+      runner: async () => ({ kind: "ran", found: violation, hasPassed: false }),
+      firstRunsMs: 0,
+      isOver: () => null,
+      onKept: (kept) => progress.push(kept.plan.operations.length),
+    },
+  );
   const keepFirst = (count: number) =>
     attempts.attempt({ ...attempts.plan, operations: attempts.plan.operations.slice(0, count) });
 

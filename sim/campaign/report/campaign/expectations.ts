@@ -1,5 +1,5 @@
 import type { Unit } from "../../../engine/check/measures/measure.ts";
-import { figureText } from "../../search/expectations/missed-expectations.ts";
+import { figureText } from "../../../engine/check/measures/expectations.ts";
 import type { ExpectationTally } from "../../search/expectations/expectation-tally.ts";
 import { type JudgedExpectation, judgeExpectation } from "../../search/expectations/judge-expectation.ts";
 import type { CampaignRow } from "../../search/ledger.ts";

@@ -2,7 +2,7 @@
 import { sumOf } from "../../../engine/kernel/collections.ts";
 import { trialCountsOf } from "../../trials/trial-tally.ts";
 import { judgeExpectation } from "../expectations/judge-expectation.ts";
-import { figureText } from "../expectations/missed-expectations.ts";
+import { figureText } from "../../../engine/check/measures/expectations.ts";
 import type { AffectedRoute } from "../failure-extent.ts";
 import { isInPlaces, namesCause, placesOf } from "../failure-places.ts";
 import { findingIdentity } from "../finding-groups.ts";

@@ -1,6 +1,4 @@
-import { meets } from "../../../engine/check/measures/bounds.ts";
-import { type Expectation, expectationOf } from "../../../engine/check/measures/expectations.ts";
-import { estimate } from "../../../engine/check/measures/measure.ts";
+import { type Expectation, expectationOf, measureRun } from "../../../engine/check/measures/expectations.ts";
 import type { Outcome } from "../../../engine/run/outcome.ts";
 import { type Bars, barsOf, mergeBars } from "../histogram.ts";
 
@@ -46,14 +44,12 @@ export function tallyExpectations(
 
 function tallyExpectation(seed: number, outcome: Outcome, { bound, measure }: Expectation): ExpectationTally {
   const figure = measure.figure(outcome);
-  const isEndless = measure.isEndless?.(outcome) ?? false;
-  const estimated = estimate(measure, [figure]);
-  const value = isEndless || estimated === Infinity ? "never" : estimated;
+  const { value, isBeyond } = measureRun({ bound, measure }, outcome, figure);
   const values = figure.kind === "samples" ? figure.values : [];
   return {
     bound: bound.text,
     measuredCount: value === null ? 0 : 1,
-    beyondCount: value === null || (value !== "never" && meets(bound, value)) ? 0 : 1,
+    beyondCount: isBeyond ? 1 : 0,
     part: figure.kind === "ratio" ? figure.part : 0,
     whole: figure.kind === "ratio" ? figure.whole : 0,
     valueCount: values.length,

@@ -1,5 +1,4 @@
-import { expectationOf } from "../../../engine/check/measures/expectations.ts";
-import type { Unit } from "../../../engine/check/measures/measure.ts";
+import { figureText } from "../../../engine/check/measures/expectations.ts";
 import type { ProblemKind } from "../tally.ts";
 import type { ExpectationTally, WorstRun } from "./expectation-tally.ts";
 import { type JudgedExpectation, judgeExpectation } from "./judge-expectation.ts";
@@ -45,21 +44,4 @@ function sentence(
       ? `bound violated in ${beyondCount} of ${runs}`
       : `measured ${figureText(value, measure.unit, bound)} over ${runs}`;
   return `expected ${bound}, ${measured}; the worst is seed ${worst.seed} with ${figureText(worst.value, measure.unit, bound)}`;
-}
-
-/**
- * Formats a measured value: "12.3 ms", "97.2 %", "41.7 messages", "no end", "failed".
- *
- * @param bound the bound that is printed beside it; a time gets the same unit
- */
-export function figureText(value: WorstRun["value"], unit: Unit, bound: string): string {
-  if (value === "never" || value === Infinity)
-    return expectationOf(bound).measure.quantile === undefined ? "no end" : "failed";
-  if (unit === "share") return `${digits(value * 100)} %`;
-  if (unit === "ms" && /\d\s*s\b/.test(bound)) return `${digits(value / 1000)} s`;
-  return `${digits(value)} ${unit}`;
-}
-
-function digits(value: number): string {
-  return String(Number(value.toPrecision(4)));
 }

@@ -1,9 +1,10 @@
 import { isSubjectFile } from "../../contract/subject-file.ts";
 import { isSameSubject, subjectBaseName } from "../../contract/subject-text.ts";
 import type { Scenario } from "../../plan/scenario/scenario.ts";
-import { type Bound, parseBound, shareProblem } from "./bounds.ts";
+import type { Outcome } from "../../run/outcome.ts";
+import { type Bound, meets, parseBound, shareProblem } from "./bounds.ts";
 import { measureByName } from "./index.ts";
-import type { Measure, Need } from "./measure.ts";
+import { estimate, type Figure, type Measure, type Need, type Unit } from "./measure.ts";
 import { CRASHES, hasTriggers } from "./triggers.ts";
 
 export type Measured = Pick<Scenario, "faults" | "policies" | "workload" | "cpu" | "origin">;
@@ -69,6 +70,37 @@ export function expectationOf(text: string): Expectation {
   const measure = measureByName(bound.measure);
   if (measure === undefined) throw new RangeError(`no measure is called "${bound.measure}"`);
   return { bound, measure };
+}
+
+/**
+ * Measures one run against a bound. The value is null if the run has nothing to measure. It is "never" if the measured state did
+ * not end, or if the quantile falls on a failed operation.
+ */
+export function measureRun(
+  { bound, measure }: Expectation,
+  outcome: Outcome,
+  figure: Figure = measure.figure(outcome),
+): { readonly value: number | "never" | null; readonly isBeyond: boolean } {
+  const estimated = estimate(measure, [figure]);
+  const value = measure.isEndless?.(outcome) === true || estimated === Infinity ? "never" : estimated;
+  return { value, isBeyond: value !== null && (value === "never" || !meets(bound, value)) };
+}
+
+/**
+ * Formats a measured value: "12.3 ms", "97.2 %", "41.7 messages", "no end", "failed".
+ *
+ * @param bound the bound that is printed beside it; a time gets the same unit
+ */
+export function figureText(value: number | "never", unit: Unit, bound: string): string {
+  if (value === "never" || value === Infinity)
+    return expectationOf(bound).measure.quantile === undefined ? "no end" : "failed";
+  if (unit === "share") return `${digits(value * 100)} %`;
+  if (unit === "ms" && /\d\s*s\b/.test(bound)) return `${digits(value / 1000)} s`;
+  return `${digits(value)} ${unit}`;
+}
+
+function digits(value: number): string {
+  return String(Number(value.toPrecision(4)));
 }
 
 const NEEDS: Readonly<Record<Need, { why: string; isMet: (scenario: Measured) => boolean }>> = {

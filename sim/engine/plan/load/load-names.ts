@@ -39,6 +39,8 @@ export interface KnownNames {
   readonly workloads?: ReadonlyMap<string, Workload>;
   /** Says what is wrong with one of a scenario's expectations. Null if it is valid. */
   readonly expectationProblem?: (text: string, scenario: Scenario) => string | null;
+  /** Parses a bound of a plan. The result has a `problem` if the text is not a valid bound. */
+  readonly parseBound?: ((text: string) => object) | undefined;
   readonly configure?: Configurator | undefined;
 }
 

@@ -62,6 +62,12 @@ export function checkPlan(plan: Plan, given: KnownNames): ContentProblem[] {
     ...checkNames(["invariants"], plan.invariants, (path, name) =>
       isSubjectFile(plan.system) ? [] : checkInvariant(path, name, known.invariants),
     ),
+    ...(plan.expect ?? []).flatMap((text, index) => {
+      const bound = known.parseBound?.(text);
+      return bound !== undefined && "problem" in bound
+        ? problem(["expect", index], String(bound.problem))
+        : [];
+    }),
     ...checkRegression(plan),
   ];
 }
@@ -90,9 +96,12 @@ function checkSystem({ system, policy }: Plan, { systems }: KnownNames): Content
   ];
 }
 
-function checkRegression({ regression, invariants }: Plan): ContentProblem[] {
+function checkRegression({ regression, invariants, expect = [] }: Plan): ContentProblem[] {
   if (regression === undefined) return [];
-  return checkName(["regression", "invariant"], "invariants of the plan", regression.invariant, invariants);
+  const { kind = "violation", invariant } = regression;
+  const path = ["regression", "invariant"];
+  if (kind === "bound") return checkName(path, "bounds of the plan", invariant, expect);
+  return kind === "violation" ? checkName(path, "invariants of the plan", invariant, invariants) : [];
 }
 
 function checkFaults(plan: Plan, given: KnownNames): ContentProblem[] {
