@@ -132,6 +132,35 @@ test.each([
   expect(describeChanges(calls)(calls[1] as Call)).toBe(`t: 1 row updated${ending}`);
 });
 
+function mysqlPacket(sequence: number, ...payload: (number[] | Buffer)[]): Buffer {
+  const bytes = Buffer.concat(payload.map((part) => Buffer.from(part)));
+  return Buffer.concat([Buffer.from([bytes.length, 0, 0, sequence]), bytes]);
+}
+
+test.each([
+  ["is open", [0, 0, 0, 3, 0, 0, 0], "committed"],
+  ["was rolled back after a deadlock", [0xff, 0xbd, 0x04], "open"],
+])(
+  "MySQL: a second BEGIN commits only if the transaction is still open, and here it %s",
+  (_, reply, outcome) => {
+    const inTransaction = [0, 0, 0, 3, 0, 0, 0];
+    const query = (sql: string, response: number[]): Write[] => [
+      ["client", mysqlPacket(0, [3], Buffer.from(sql))],
+      ["server", mysqlPacket(1, response)],
+    ];
+    const calls = decodeCalls([
+      ["server", mysqlPacket(0, [10], Buffer.from("8.0\0"), Buffer.alloc(44))],
+      ["client", mysqlPacket(1, Buffer.alloc(40))],
+      ["server", mysqlPacket(2, [0, 0, 0, 2, 0, 0, 0])],
+      ...query("BEGIN", inTransaction),
+      ...query("UPDATE t SET n = 1", reply),
+      ...query("BEGIN", inTransaction),
+    ]).slice(1);
+    expect(calls.map((call) => transactionOutcome(call, call.answer))).toEqual(["open", "open", outcome]);
+    expect(calls.map(({ transaction }) => transaction)).toEqual([1, 1, 1]);
+  },
+);
+
 test.each([
   [["INSERT 0 0"], "no-match"],
   [["DELETE 0"], "no-match"],

@@ -46,7 +46,8 @@ const OTHER_COMMANDS: Readonly<Record<number, string>> = {
 const CAN = { compress: 1 << 5, omitEof: 1 << 24, sendAttributes: 1 << 27 };
 const MARIADB_CAN = { extendTypes: 1 << 3, omitColumns: 1 << 4 };
 const LOCAL_FILE = 0xfb;
-const MORE_RESULTS = 8;
+const [IN_TRANSACTION, MORE_RESULTS] = [1, 8];
+const DEADLOCK = "1213";
 const TLS_REQUEST_BYTES = 32;
 /** With this id, MariaDB executes the statement that is still being prepared. */
 const LATEST = 0xffffffff;
@@ -92,6 +93,8 @@ class Session {
   /** What both sides can do. */
   private flags = 0;
   private mariadbFlags = 0;
+  /** As the server has last reported it. */
+  private isInTransaction = false;
 
   constructor(conversation: Conversation) {
     this.conversation = conversation;
@@ -118,7 +121,14 @@ class Session {
     }
   }
 
-  private ask(command: number, request: Request, statement = statementOf()): void {
+  private ask(command: number, sent: Request, statement = statementOf()): void {
+    // `BEGIN` commits the open transaction, whereas `XA START` fails in one. An unanswered command may yet end it.
+    const commits =
+      this.isInTransaction &&
+      this.waiting.length === 0 &&
+      sent.action?.begins === true &&
+      !/^xa /i.test(sent.kind);
+    const request: Request = commits ? { ...sent, action: { ends: "commit", ...sent.action } } : sent;
     this.waiting.push({ command, statement, exchange: this.conversation.ask(request) });
   }
 
@@ -192,11 +202,15 @@ class Session {
       const { command, statement } = this.waiting[0] ?? {};
       if (statement === undefined) continue;
       let answer = success("OK");
+      if (OTHER_COMMANDS[command as number] === "reset" || command === COMMAND.logIn)
+        this.isInTransaction = false;
       if (first[0] === ERROR) answer = errorOf(first);
       else if (command === COMMAND.prepare) yield* this.prepared(first, statement);
       else if (first[0] === LOCAL_FILE || (command === COMMAND.logIn && first[0] !== OK)) continue;
       else if (command === COMMAND.query) answer = yield* this.result(first, statement, textRow);
       else if (command === COMMAND.execute) answer = yield* this.result(first, statement, binaryRow);
+      // An error has no status flags.
+      if (answer.status === DEADLOCK) this.isInTransaction = false;
       this.waiting.shift()?.exchange.answer(answer);
     }
   }
@@ -247,7 +261,9 @@ class Session {
     const [affected] =
       hasRows && (this.flags & CAN.omitEof) === 0 ? end.take(2) : [countOf(end), countOf(end)];
     rows.followsChange ||= !hasRows && affected !== 0;
-    if (end.byte() & MORE_RESULTS) return yield* this.result(yield* this.next(), statement, rowOf, rows);
+    const status = end.byte();
+    this.isInTransaction = (status & IN_TRANSACTION) !== 0;
+    if (status & MORE_RESULTS) return yield* this.result(yield* this.next(), statement, rowOf, rows);
     return rows.answer(hasRows ? "SELECT" : "OK", `OK, ${affected} affected`);
   }
 }

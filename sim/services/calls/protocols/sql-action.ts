@@ -1,6 +1,6 @@
 /**
  * Classifies the SQL of a call by its keywords. The text does not show everything: this knows nothing of the statement behind
- * `EXECUTE` or `CALL`, or of MySQL's `autocommit = 0` and the commit that its `BEGIN` implies in an open transaction.
+ * `EXECUTE` or `CALL`, or of MySQL's `autocommit = 0`. MySQL's decoder adds the commit that `BEGIN` implies in an open transaction.
  */
 import type { DatabaseAction } from "../../../engine/contract/call.ts";
 
