@@ -108,12 +108,16 @@ describe("with ids that differ between tables", () => {
   );
 
   test("wrong links are corrected, a right one stays, and one without a source is reported", async () => {
-    const { learnedLinks, lines } = await prove(file);
+    const { learnedLinks, lines, outcomes } = await prove(file);
     // The service rejects a wrong id for the payment. For the shipment it only changes nothing.
     expect(
       learnedLinks?.().map(({ step, source, path }) => [step, source, ...path].join(" ")),
       lines.join("\n"),
     ).toEqual(["pay order body orderId", "ship order body orderId"]);
     expect(lines.join("\n")).toMatch(/ids of different tables are equal, .*: POST \/parcels\/\{id\}\/scan$/m);
+    expect(lines.join("\n")).toContain("5 of 6 operations succeed");
+    expect(outcomes.flatMap(({ label, refusal }) => (refusal ? [[label, refusal.status]] : []))).toEqual([
+      ["POST /parcels/{id}/scan", 404],
+    ]);
   });
 });

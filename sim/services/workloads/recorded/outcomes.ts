@@ -24,6 +24,12 @@ export const refusalOf = (
   { refused }: Baseline,
 ): Sent | undefined => (same.every((step) => refused.has(step)) ? refused.get(same[0]) : undefined);
 
+/** As `refusalOf`, but a step also fails if it works only while the ids of different tables are equal. */
+function failureOf(same: readonly RecordedStep[], { refused, unconfirmed }: Baseline): Sent | undefined {
+  const failures = same.map((step) => refused.get(step) ?? unconfirmed?.get(step.name));
+  return failures.includes(undefined) ? undefined : failures[0];
+}
+
 /** The refused steps of the sign-in. None if it works without them, as when the seed data has done the setup. */
 export function failedSignIn(operations: Operations, baseline: Baseline): [RecordedStep, Sent][] {
   const refused = [...baseline.refused].filter(([step]) => step.isSignIn);
@@ -58,7 +64,10 @@ export function routeOutcomes(operations: Operations, baseline: Baseline): Outco
   );
   return [...routes.values()].map((same) => {
     const hasEffect = same.some(({ name }) => baseline.effective.has(name));
-    const outcome = outcomeOf(same[0], refusalOf(same, baseline), hasEffect);
+    const failure = failureOf(same, baseline);
+    if (failure !== undefined && failure.refusal === undefined)
+      return { ...outcomeOf(same[0], undefined, hasEffect), isWithoutEffect: true };
+    const outcome = outcomeOf(same[0], failure, hasEffect);
     if (outcome.isWrite !== true || hasEffect) return outcome;
     if (ASKS.test(outcome.label) && same[0].method === "POST") return { ...outcome, isWrite: false };
     return outcome.refusal === undefined ? { ...outcome, isWithoutEffect: true } : outcome;
@@ -87,8 +96,9 @@ export function notesOn(operations: Operations, baseline: Baseline): string[] {
   const labelsWhere = (test: (template: Template) => boolean): string[] => [
     ...new Set([...service.templates.values()].filter(test).map(({ label }) => label)),
   ];
+  const working = [...operations.values()].filter((same) => failureOf(same, baseline) === undefined);
   return [
-    `without faults, ${operations.size - failed.length} of ${operations.size} operations succeed`,
+    `without faults, ${working.length} of ${operations.size} operations succeed`,
     ...noteOf(
       isExisting
         ? "the login fails (the account must exist in the simulated database: seed it, or record its sign-up too)"
@@ -108,7 +118,7 @@ export function notesOn(operations: Operations, baseline: Baseline): string[] {
     ),
     ...noteOf(
       "these requests work only while the ids of different tables are equal, so correct their links",
-      baseline.unconfirmed ?? [],
+      labelsWhere(({ step }) => baseline.unconfirmed?.has(step.name) === true),
     ),
     ...noteOf("these requests got no response at least once, without any fault", [
       ...new Set(baseline.unanswered),

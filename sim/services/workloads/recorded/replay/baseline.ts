@@ -38,8 +38,8 @@ export interface Baseline {
   readonly unanswered: readonly string[];
   /** For `confirmLinks`. */
   readonly doubtfulLinks: DoubtfulLinks | null;
-  /** The labels of the requests that fail once the ids of different tables differ. */
-  readonly unconfirmed?: readonly string[];
+  /** The steps that fail once the ids of different tables differ. */
+  readonly unconfirmed?: ConfirmedLinks["unconfirmed"];
   /** Why the sign-in does not work a second time. */
   readonly secondSignIn: string | undefined;
 }

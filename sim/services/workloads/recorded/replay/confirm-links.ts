@@ -34,8 +34,8 @@ export interface DoubtfulLinks {
 export interface ConfirmedLinks {
   /** The slots of the steps that need other links, by step name. */
   readonly corrections: ReadonlyMap<string, readonly Slot[]>;
-  /** The labels of the requests for which no link works. */
-  readonly unconfirmed: readonly string[];
+  /** The steps for which no link works, by name. Each has its last attempt, which was rejected or has missed its rows. */
+  readonly unconfirmed: ReadonlyMap<string, Sent>;
 }
 
 /** Signs that a request has found its rows. A service may accept any id, and then change nothing or return an empty list. */
@@ -100,12 +100,12 @@ export async function confirmLinks(
   caller: Caller,
 ): Promise<ConfirmedLinks> {
   const corrections = new Map<string, readonly Slot[]>();
-  const unconfirmed = new Set<string>();
+  const unconfirmed = new Map<string, Sent>();
   const templates = new Map(learned);
   const user = new User({ ...given, templates }, client);
   const player = new WatchingPlayer(user);
   if ((await client.separateIds?.()) !== true || (await user.signIn(caller)) !== undefined)
-    return { corrections, unconfirmed: [] };
+    return { corrections, unconfirmed };
   const known: Known = new Map();
 
   async function works(sending: Promise<Played>, marks: readonly string[] = []): Promise<boolean> {
@@ -125,7 +125,7 @@ export async function confirmLinks(
   }
 
   for (const [name, template] of learned) {
-    const { step, isRefused, label } = template;
+    const { step, isRefused } = template;
     if (step.isSignIn || step.isSignOut === true || isRefused === true) continue;
     if (!isReady(template, known, user.service)) continue;
     const doubt = doubts.get(name);
@@ -139,9 +139,10 @@ export async function confirmLinks(
     }
     // The first replay may have needed new resources too, or a pause.
     if (corrections.has(name) || status === 429) continue;
-    if (!(await works(player.playAnew(template, caller), doubt.marks))) unconfirmed.add(label);
+    const anew = player.playAnew(template, caller);
+    if (!(await works(anew, doubt.marks))) unconfirmed.set(name, await anew);
   }
-  return { corrections, unconfirmed: [...unconfirmed] };
+  return { corrections, unconfirmed };
 }
 
 /** The slots with other values: first with one change, then with two, and so on. */
