@@ -58,6 +58,40 @@ describe("random values", () => {
       expect(await causesWith(kind, seed, true), `seed ${seed}`).toEqual(["lost-update: pages.votes"]);
   });
 
+  describe.each([3, 1000])("a random amount of up to %i", (max) => {
+    function earning(
+      seed: number,
+      change: (votes: number, amount: number) => number,
+      isRacy: boolean,
+    ): Routes {
+      let count = 0;
+      return {
+        [SETUP]: setup,
+        async "POST /a"({ read, swap }) {
+          const amount = createDraw(seed).int(`${count++}`, 1, max);
+          for (;;) {
+            const votes = Number((await read("pages"))[0]?.["votes"]);
+            if (await swap("pages", isRacy ? {} : { votes }, { votes: change(votes, amount) })) return;
+          }
+        },
+      };
+    }
+
+    test.each(SEEDS)("is lost if it is added to a stale value (seed %i)", async (seed) => {
+      expect(await causesOf(earning(seed, (votes, amount) => votes + amount, true))).toEqual([
+        "lost-update: pages.votes",
+      ]);
+    });
+
+    test.each(SEEDS)(
+      "is no race if it is added atomically, or replaces the value (seed %i)",
+      async (seed) => {
+        expect(await causesOf(earning(seed, (votes, amount) => votes + amount, false))).toEqual([]);
+        expect(await causesOf(earning(seed, (_, amount) => amount, true))).toEqual([]);
+      },
+    );
+  });
+
   test("a column that is random in one row is still compared in another row", async () => {
     const choose = chooser(1);
     const causes = await causesOf({

@@ -24,6 +24,8 @@ export interface Controls {
   readonly sentValues?: ReadonlySet<unknown>;
   /** The places that other races of the pair have damaged. See `placeOf`. */
   readonly blamed?: ReadonlySet<string>;
+  /** A random number that many runs of this race have moved less than the sequential orders do. */
+  readonly lostAmount?: Difference | undefined;
   /** Counted only if an expiring key has missed one of the requests. */
   readonly limit?: LimitCounts;
 }

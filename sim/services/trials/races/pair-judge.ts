@@ -7,6 +7,7 @@ import { type Difference, differencesOf, placeOf, placesIn } from "./differences
 import { ExpiringKeys } from "./expiring-keys.ts";
 import { countToLimit } from "./limits.ts";
 import { isSound, type PairRuns } from "./pair-runs.ts";
+import { RandomAmounts } from "./random-amounts.ts";
 import { RandomFields } from "./random-fields.ts";
 import { isWarning, judge, needsReads, type Suspect } from "./verdict.ts";
 
@@ -49,6 +50,9 @@ export class PairJudge {
   /** The patterns of keys for which requests were repeated up to a limit. */
   private readonly counted = new Set<string>();
   private readonly random: RandomFields;
+  private readonly amounts: RandomAmounts;
+  /** By the order that loses them, as JSON. */
+  private readonly lostAmounts = new Map<string, Difference | undefined>();
   /** The further runs of the sequential orders, each with the name and the first run of its order. */
   private reruns: { readonly name: string; readonly first: Observation; readonly again: Observation }[] = [];
   /** The suspects that those runs have not explained. See `chanceNameOf`. */
@@ -58,6 +62,7 @@ export class PairJudge {
     this.context = context;
     this.runs = runs;
     this.random = new RandomFields(context.variation);
+    this.amounts = new RandomAmounts(runs);
     this.keys = new ExpiringKeys(context.variation, (request, deleted) => runs.probe(request, deleted));
   }
 
@@ -71,13 +76,21 @@ export class PairJudge {
   async examine(race: Observation): Promise<Suspect | null | typeof UNRELIABLE> {
     const suspect = await this.compare(race);
     if (suspect === UNRELIABLE || this.isNewFailure(suspect) || race.order.kind !== "overlap") return suspect;
+    if (!answersOf(race).every(({ isAccepted }) => isAccepted)) return suspect;
+    if (suspect === null && (await this.losesAmount(race))) return this.judge(race);
     // Each operation that counts is paired with itself, so its other pairs need not repeat it.
-    if (this.runs.pair.isTriedAlone !== true || !answersOf(race).every(({ isAccepted }) => isAccepted))
-      return suspect;
+    if (this.runs.pair.isTriedAlone !== true) return suspect;
     const lost = this.keys.lostCountIn(race, ordersFor(race, this.runs.sequences));
     if (lost === undefined || this.counted.has(lost.table)) return suspect;
     this.counted.add(lost.table);
     return (await this.judgeLimit(race, lost, false)) ?? suspect;
+  }
+
+  private async losesAmount(race: Observation): Promise<boolean> {
+    const orders = ordersFor(race, this.runs.sequences);
+    const lost = await this.amounts.lostIn(this.context.variation.outcomeOf(race), orders);
+    this.lostAmounts.set(JSON.stringify(race.order), lost);
+    return lost !== undefined;
   }
 
   /** Runs the sequential orders again, to rule out the service's own randomness. @returns what is still wrong with the race */
@@ -259,6 +272,7 @@ export class PairJudge {
       privateTexts: this.runs.pair.isPrivate === true ? texts : null,
       sentValues: new Set([...texts.values()].flatMap((each) => [...each])),
       blamed: this.blamed,
+      lostAmount: this.lostAmounts.get(JSON.stringify(observation.order)),
       ...(limit && { limit }),
     };
     const race = outcomeOf(observation);

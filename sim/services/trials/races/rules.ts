@@ -207,7 +207,8 @@ const isCount = ({ key, field }: Difference): boolean => key === "" && field ===
 
 /** What reads count as a side effect, such as views, is seldom exact. */
 function lostUpdate(race: Outcome, controls: Controls): InRows {
-  if (endsAsAnOrder(race, controls) || onlyReads(race.observation)) return null;
+  if (onlyReads(race.observation)) return null;
+  if (controls.lostAmount !== undefined || endsAsAnOrder(race, controls)) return shownBy(controls.lostAmount);
   if (differencesOf(race, controls.orders).length > 0)
     return shownBy(
       unblamed(race, controls).find(
