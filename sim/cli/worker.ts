@@ -113,13 +113,22 @@ async function work(task: Task): Promise<unknown> {
   }
 }
 
-async function pageOf({ plan, command, isStrict }: PageTask, own: Registry): Promise<string> {
-  const { htmlPage } = await import("../campaign/report/html/index.ts");
+async function pageOf(
+  { plan, slot, command, isStrict, findings = [] }: PageTask,
+  own: Registry,
+): Promise<string> {
+  const { errorPage, htmlPage } = await import("../campaign/report/html/index.ts");
   const { replayWithinMemory } = await import("./watch-replay.ts");
+  const others = findings.filter(({ kind }) => kind !== "violation");
+  const facts = others.map(({ kind, summary }) => [kind, summary] as const);
+  // A run that ended with an error has no history to draw, so it is not repeated.
+  if (others.some(({ kind }) => kind === "error")) return errorPage(plan, command, facts);
+  control.show(slot, { seed: plan.seed, doneCount: 0, violatingCount: 0 });
   return htmlPage(await replayWithinMemory(plan, optionsFor(own, plan)), {
     command,
     whyExpected: reasonOf(own, plan, isStrict),
     writer: { code: packageVersion(), node: process.version },
+    facts,
   });
 }
 

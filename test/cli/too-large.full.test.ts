@@ -35,7 +35,7 @@ describe("a replay", () => {
       env: { NODE_OPTIONS: `--max-old-space-size=${megabytes}` },
     });
     expect(stderr).toContain(
-      "1 HTML report could not be made: such a run does not end, or needs more memory",
+      "1 HTML report could not be made: recording such a run needs a longer --run-limit, or more memory",
     );
     expect(stdout).toMatch(/^FAILED: \d+ unexpected problems?; 1 run/m);
     expect(code).toBe(1);

@@ -2,23 +2,11 @@ import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
-import { defaultRunLimitMs } from "./campaign.ts";
-import {
-  overrunAdvice,
-  overrunSummary,
-  type RunLimit,
-  startRunLimit,
-} from "../../engine/threads/run-limit.ts";
-import { isDeath, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import type { Experiment } from "../explain/experiment.ts";
-import { type KeptTask, startWorkers } from "./worker-pool.ts";
-import { planOperationCount } from "../../engine/plan/arrivals.ts";
+import { runWatched, type WatchedRunOptions } from "./watched-runs.ts";
+import { type KeptTask, startWorkers, type WorkerPool } from "./worker-pool.ts";
 
-export interface RequireEndOptions {
-  /** The run's CPU time limit. Default: one minute, or more for a very long plan. */
-  readonly limitMs?: number | undefined;
-  readonly signal: AbortSignal;
-}
+export type RequireEndOptions = WatchedRunOptions & { readonly signal: AbortSignal };
 
 /**
  * Checks that a plan terminates by first running it in another thread. User code may loop without yielding, and nothing in the
@@ -36,7 +24,7 @@ export type TrialTask =
   | { readonly kind: "load"; readonly plan: Plan }
   | { readonly kind: "trial"; readonly experiment: Experiment };
 
-export type TrialThread = WorkerThreads<TrialTask, unknown>;
+export type TrialThread = WorkerPool<TrialTask, unknown>;
 
 export async function withTrialThread<Result>(
   work: (thread: TrialThread) => Promise<Result>,
@@ -53,23 +41,12 @@ export async function withTrialThread<Result>(
 export async function requireEndIn(
   thread: TrialThread,
   plan: Plan,
-  { limitMs = defaultRunLimitMs(planOperationCount(plan)), signal }: RequireEndOptions,
+  options: RequireEndOptions,
 ): Promise<void> {
-  let limit: RunLimit | undefined;
-  try {
-    // Load the code first, so that loading does not count towards the time limit.
-    await thread.perform({ kind: "load", plan }, AbortSignal.any([signal]));
-    limit = startRunLimit(limitMs);
-    await thread.perform({ kind: "kept", plan, slot: 0 }, AbortSignal.any([signal, limit.signal]));
-  } catch (error) {
-    if (signal.aborted) throw new AbortedError("the run was stopped");
-    const overrun = limit?.overrun();
-    if (overrun) throw new RunawayError(`${overrunSummary(overrun)}: ${overrunAdvice(overrun)}`);
-    if (isDeath(error)) throw new RunawayError(`the thread of the run died: ${error.message}`);
-    // Ignore other errors. They recur when the caller runs the plan, with more detail.
-  } finally {
-    limit?.clear();
-  }
+  const [result] = await runWatched([{ kind: "kept", plan } as const], thread, options);
+  if (options.signal.aborted) throw new AbortedError("the run was stopped");
+  // Ignore other errors. They recur when the caller runs the plan, with more detail.
+  if (result instanceof RunawayError) throw result;
 }
 
 /** Whether running the plan executes any user code. */

@@ -11,7 +11,8 @@ import { count, counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import type { KeptPlan } from "../../campaign/search/document/document.ts";
 import { findingIdentity } from "../../campaign/search/finding-groups.ts";
-import { type KeptRunOptions, runKeptPlans } from "../../campaign/search/kept-runs.ts";
+import { runWatched, type WatchedRunOptions } from "../../campaign/search/watched-runs.ts";
+import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { corpusStore, regressionStore, STRICT_NAME } from "../../campaign/search/plan-store.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
@@ -50,7 +51,10 @@ export interface CorpusFailure extends Omit<KeptPlan, "from"> {
   readonly identities: readonly string[];
 }
 
-export type ReplayOptions = Omit<KeptRunOptions, "onProgress">;
+export type ReplayOptions = WatchedRunOptions & {
+  readonly workers: WorkerPool;
+  readonly signal: AbortSignal;
+};
 
 /** With at least this many plans, the progress line appears immediately. */
 const MANY_PLANS = 10;
@@ -65,8 +69,8 @@ async function replayAll<Each extends LoadedPlan<Plan>>(
   const status = createStatusLine(process.stderr, loaded.length < MANY_PLANS ? "when slow" : "at once");
   const onProgress = (doneCount: number): void =>
     status.show(`replaying ${counted(loaded.length, noun)}: ${count(doneCount)} done`);
-  const plans = loaded.map(({ plan }) => plan);
-  const runs = await runKeptPlans(plans, { ...options, onProgress }).finally(status.clear);
+  const tasks = loaded.map(({ plan }) => ({ kind: "kept", plan }) as const);
+  const runs = await runWatched(tasks, options.workers, { ...options, onProgress }).finally(status.clear);
   return runs.flatMap((ran, index) => (ran === undefined ? [] : [[loaded[index] as Each, ran]]));
 }
 

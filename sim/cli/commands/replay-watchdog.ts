@@ -12,6 +12,7 @@ import {
   overrunAdvice,
   overrunOf,
   overrunSummary,
+  RECORDING_FACTOR,
   type TimeSpent,
 } from "../../engine/threads/run-limit.ts";
 import { WorkerStartError } from "../../engine/threads/worker-start-error.ts";
@@ -35,9 +36,6 @@ export type ReplayMessage =
   | { readonly kind: "output"; readonly stream: StreamName; readonly chunk: string | Uint8Array }
   /** A run has started. `heading` describes its plan, and is printed if the run hangs. */
   | { readonly kind: "running"; readonly heading: readonly string[] };
-
-/** A replay may take this many times the run limit, because that limit is meant for campaign runs, which record no events. */
-const RECORDING_FACTOR = 4;
 
 export async function replayInThread(
   { process, takeOver }: CliContext,

@@ -216,7 +216,14 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
         kind === "untested" ? isOver() : !testsNothing(),
       );
       const plans = findingPlans(registry, jobs, findings);
-      await keepCauses(context, plans, { folder, isStrict, invariantFiles, signal, done });
+      await keepCauses(context, plans, {
+        folder,
+        isStrict,
+        runLimit: flags.runLimit,
+        invariantFiles,
+        signal,
+        done,
+      });
       if (isOver()) return interrupt.exitCode;
     }
   } finally {

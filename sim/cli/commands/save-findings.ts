@@ -79,7 +79,7 @@ const PAGES_SHARE = 0.1;
 export async function saveFindings(
   { process, takeOver }: CliContext,
   plans: FindingPlans,
-  { reports, html, shrink, strict, plans: wantsAll, timeBudget = Infinity }: RunFlags,
+  { reports, html, shrink, strict, plans: wantsAll, runLimit, timeBudget = Infinity }: RunFlags,
 ): Promise<string[]> {
   const saving = { stderr: process.stderr, store: reportStore(reports), plans };
   const { findings } = plans;
@@ -92,14 +92,16 @@ export async function saveFindings(
   );
   if (count > 0) lines.push(visible(`${counted(count, "plan")} in ${reports}/ to edit and replay`));
   const failuresFirst = [...new Set([...failuresIn(findings), ...findings])];
-  const pages = html ? await keepPages(saving, failuresFirst, strict, PAGES_SHARE * timeBudget) : null;
+  const pages = html
+    ? await keepPages(saving, failuresFirst, { isStrict: strict, runLimit }, PAGES_SHARE * timeBudget)
+    : null;
   const { madeCount = 0, lackingCount = 0, lateCount = 0 } = pages ?? {};
   if (lateCount > 0)
     lines.push(`no time for ${counted(lateCount, "HTML report")}: \`replay --open\` makes one`);
   if (madeCount > 0)
     lines.push(visible(`${counted(madeCount, "HTML report")} in ${reports}/ to open in a browser`));
   if (lackingCount > 0) {
-    const why = "such a run does not end, or needs more memory than Node.js may take";
+    const why = "recording such a run needs a longer --run-limit, or more memory than Node.js may take";
     const more = "NODE_OPTIONS=--max-old-space-size=8000 allows 8 GB";
     printLines(process.stderr, [
       `${counted(lackingCount, "HTML report")} could not be made: ${why}; ${more}`,
@@ -139,6 +141,7 @@ function failuresIn(findings: readonly Finding[], kept: ReadonlySet<string> = ne
 export interface CauseOptions {
   readonly folder: string;
   readonly isStrict: boolean;
+  readonly runLimit: number | undefined;
   readonly invariantFiles: readonly string[];
   readonly signal: AbortSignal;
   /**
@@ -161,7 +164,7 @@ const SHRUNK_AT_ONCE = 3;
 export async function keepCauses(
   { process: { stdout, stderr, env } }: CliContext,
   plans: FindingPlans,
-  { folder, isStrict, invariantFiles, signal, done }: CauseOptions,
+  { folder, isStrict, runLimit, invariantFiles, signal, done }: CauseOptions,
 ): Promise<void> {
   const store = reportStore(folder);
   const saving = { stderr, store, plans };
@@ -182,7 +185,7 @@ export async function keepCauses(
   const withoutPage = groups
     .flatMap((group) => keptOf(group) ?? [])
     .filter((each) => isLacking(pageFileName(each)));
-  const hasPages = (await keepPages(saving, withoutPage, isStrict)) !== null;
+  const hasPages = (await keepPages(saving, withoutPage, { isStrict, runLimit })) !== null;
   if (hasPages) for (const finding of withoutPage) done.add(pageFileName(finding));
 
   const shrunkName = (finding: Finding): string => shrunkFileName(finding, finding.name);
@@ -229,21 +232,20 @@ export function keepPlans(
 async function keepPages(
   { stderr, store, plans }: SaveContext,
   findings: readonly Finding[],
-  isStrict: boolean,
+  { isStrict, runLimit }: Pick<CauseOptions, "isStrict" | "runLimit">,
   budgetMs = Infinity,
 ): Promise<{ madeCount: number; lackingCount: number; lateCount: number } | null> {
   const endMs = performance.now() + budgetMs;
   const tasks = [...plansOf(plans, findings)].map(([name, plan, finding]) => {
     const flags = [...overrideFlags(finding), ...releaseFlags(finding.releases)];
-    return [
-      name,
-      { plan, command: replayCommand(plans.fileOf(finding), finding, plan.seed, flags), isStrict },
-    ] as const;
+    const command = replayCommand(plans.fileOf(finding), finding, plan.seed, flags);
+    const own = findings.filter((each) => each.kind !== "untested" && planFileName(each) === name);
+    return [name, { plan, command, isStrict, findings: own }] as const;
   });
   let madeCount = 0;
   let triedCount = 0;
   try {
-    for await (const [name, page] of pagesOf(new Map(tasks))) {
+    for await (const [name, page] of pagesOf(new Map(tasks), runLimit)) {
       keepPage(join(store.folder, name), page);
       if (page !== null) madeCount++;
       triedCount++;

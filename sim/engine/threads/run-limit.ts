@@ -13,6 +13,8 @@ export interface TimeSpent {
 /** The real-time limit is this multiple of the CPU time limit, and at least a minute. */
 const WALL_FACTOR = 10;
 const WALL_MS_MIN = 60_000;
+/** A replay may take this many times the run limit, because that limit is meant for campaign runs, which record no events. */
+export const RECORDING_FACTOR = 4;
 export const LOOK_EVERY_MS = 100;
 export const NO_TIME: TimeSpent = { cpuMs: 0, wallMs: 0 };
 /** A longer interval between two measurements means that the process was suspended, so it is capped at this. */

@@ -1,10 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
 import { gzipSync } from "node:zlib";
+import type { Plan } from "../../../engine/contract/plan.ts";
 import { withHostPaths } from "../../../engine/files/container.ts";
 import { outputText } from "../../../engine/files/output.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { withoutSecrets } from "../../../engine/trace/without-secrets.ts";
 import { runChartsSection } from "./charts/run-charts.ts";
+import { escapeHtml, htmlDocument } from "./document.ts";
 import { pagePayload, type PageOptions } from "./page-payload.ts";
 import { scriptSection, withOriginLanes } from "./script-section.ts";
 import { skeleton } from "./skeleton.ts";
@@ -36,4 +38,16 @@ export function htmlPage(replay: Replay, options: PageOptions): string {
     runChartsSection(shown.outcome.record),
     scriptSection(timeline),
   );
+}
+
+/** Renders the page of a run that ended with an error. It has only the facts about the error, and the command to replay it. */
+export function errorPage(
+  { scenario, policy, seed }: Plan,
+  command: string,
+  facts: PageOptions["facts"] = [],
+): string {
+  const title = `${scenario}, ${policy}, seed ${seed}`;
+  const problems = facts.map(([, text]) => `<p class="problem">${escapeHtml(outputText(text))}</p>`);
+  const main = `${problems.join("")}<div class="command"><code>${escapeHtml(command)}</code></div>`;
+  return htmlDocument({ title, brand: "cache-sim", heading: title, main, script: "campaign" });
 }
