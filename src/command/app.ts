@@ -18,6 +18,7 @@ import type { startNode } from "./start-node.ts";
 import { BACKUP_ROUTES } from "./backup/routes.ts";
 import { config, type Flags, flagsOf, type ServerContext, settingsOf } from "./flags.ts";
 import { flagOf, SETTINGS, type SettingName, variableOf } from "./settings.ts";
+import { VERSION } from "./version.ts";
 
 export type { ServerContext };
 
@@ -97,15 +98,9 @@ export function createApp(
     },
     {
       help: helpWithOutro(),
-      version: version({ brief: "Print the version", info: { getCurrentVersion: readVersion } }),
+      version: version({ brief: "Print the version", info: { getCurrentVersion: async () => VERSION } }),
     },
   );
-}
-
-async function readVersion(): Promise<string> {
-  const { readFile } = await import("node:fs/promises");
-  const text = await readFile(new URL("../../package.json", import.meta.url), "utf8");
-  return (JSON.parse(text) as { version: string }).version;
 }
 
 function helpWithOutro(): StricliIntegration<ServerContext> {

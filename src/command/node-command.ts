@@ -23,6 +23,7 @@ import { UsageError } from "./usage-error.ts";
 import { whenSignalled } from "./signals.ts";
 import { isAlone } from "./node-options.ts";
 import { type FurtherOptions, startNode } from "./start-node.ts";
+import { VERSION } from "./version.ts";
 
 const HOST = "127.0.0.1";
 const PORT = 6379;
@@ -71,6 +72,7 @@ function processInfoOf(process: NodeJS.Process): ProcessInfo {
   const { user, system } = process.cpuUsage();
   return {
     id: process.pid,
+    version: VERSION,
     usedBytes: process.memoryUsage().rss,
     userCpuSeconds: user / 1e6,
     systemCpuSeconds: system / 1e6,

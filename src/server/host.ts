@@ -37,6 +37,8 @@ export interface ServerCounts {
 
 export interface ProcessInfo {
   readonly id: number;
+  /** Shown by `INFO` as `cache_version`. A simulated server has none, so that a new version number changes no run. */
+  readonly version?: string;
   readonly usedBytes: number;
   readonly userCpuSeconds: number;
   readonly systemCpuSeconds: number;

@@ -1,7 +1,7 @@
 /** INFO, with the Redis field names that dashboards expect. The figures describe this node, and their cost is independent of the key count. */
 import { replicaOf } from "../../node/replica.ts";
 import { namespaceOf } from "../databases.ts";
-import type { ServerHost } from "../host.ts";
+import type { ProcessInfo, ServerHost } from "../host.ts";
 import { isSubscriber } from "../client.ts";
 import { type Reply, Verbatim } from "../protocol/reply.ts";
 import { type Text, wordOf } from "../text.ts";
@@ -10,6 +10,8 @@ import { REDIS_VERSION } from "../redis-version.ts";
 
 type Fields = Readonly<Record<string, string | number>>;
 type Section = (host: ServerHost) => Fields | Promise<Fields>;
+
+const versionField = ({ version }: ProcessInfo): Fields => (version ? { cache_version: version } : {});
 
 function uptimeSeconds({ clock, startedMs }: ServerHost): number {
   return Math.floor((clock.now().monoMs - startedMs) / 1000);
@@ -42,6 +44,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     redis_version: REDIS_VERSION,
     redis_mode: "standalone",
     server_name: "phyxius-cache",
+    ...versionField(host.processInfo()),
     process_id: host.processInfo().id,
     run_id: host.self,
     tcp_port: host.endpoint.port,

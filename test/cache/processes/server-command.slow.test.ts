@@ -7,6 +7,7 @@ import { connect } from "node:tls";
 import { fileURLToPath } from "node:url";
 import { Redis } from "ioredis";
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { packageVersion } from "../../../sim/engine/files/package-files.ts";
 import { TEST_IDENTITY } from "../../support/certificates.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { connectRaw } from "../../support/raw-client.ts";
@@ -120,6 +121,7 @@ describe("phyxius-cache", () => {
     const client = await connectRaw(port);
     expect(await client.ask("SET", "k", "v")).toBe("+OK\r\n");
     expect(await client.ask("INFO")).toContain("maxmemory_policy:noeviction");
+    expect(await client.ask("INFO", "server")).toContain(`cache_version:${packageVersion()}\r\n`);
     expect((await fetch(`${http}/livez`)).status).toBe(200);
     expect((await fetch(`${http}/readyz`)).status).toBe(200);
     expect(await (await fetch(`${http}/metrics`)).text()).toMatch(/^phyxius_cache_writes_total 1$/m);
