@@ -3,6 +3,7 @@
 //
 //   lint     checks the manifest and the types of the tarball
 //   node-N   installs the tarball into an empty project on Node.js N, and uses it: commands, a program, a test, the types
+//   locked   installs the tarball into a project that has older versions of our dependencies, none of which may move
 //   git      installs the last commit from a git URL, which must give the same files
 import { exec, execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -18,7 +19,7 @@ import {
 } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
-import { stop } from "../build/install.js";
+import { lockedPackages, stop } from "../build/install.js";
 import { nodeBinary } from "./node-binary.js";
 
 /** Each with the newest Vitest and fast-check that run on it. Types depend only on these two, so each pair is compiled once. */
@@ -31,10 +32,19 @@ const VERSIONS = [
 /** The tests run on the oldest, so this one is tried each time. It also builds the package from a git URL. */
 const newest = VERSIONS.at(-1);
 
+/** Older versions of our dependencies, of theirs, and of optional peers. npm saves each with a caret, which admits ours. */
+const OLDER = `zod@4.1.5 ws@8.18.0 yaml@2.6.0 graphql@16.8.1 immutable@5.0.3 prom-client@15.1.0 socket.io-client@4.7.5
+  debug@4.3.4 ms@2.1.2 @opentelemetry/api@1.3.0 rolldown@1.0.0 fast-check@4.0.0 @electric-sql/pglite@0.3.14 smtp-server@2.0.3`;
+
+/** An install may not grow beyond these. */
+const PACKAGES_MAX = 64;
+const MEGABYTES_MAX = 82;
+
 /** The longest comes first. */
 const TRIALS = new Map([
   ["git", () => tryGitUrl(newest)],
   ...VERSIONS.map((version) => [`node-${version.node}`, () => tryTarball(version)]),
+  ["locked", tryLockedProject],
   ["lint", lintTarball],
 ]);
 const defaults = process.env.FULL === "1" ? [...TRIALS.keys()] : [`node-${newest.node}`, "lint"];
@@ -119,11 +129,31 @@ async function checkTypes(run) {
   }
 }
 
+async function tryLockedProject() {
+  const project = join(folder, "locked");
+  mkdirSync(project);
+  const run = (command) => execute(command, { cwd: project });
+  await run("npm init -y");
+  await run(`npm install --save-exact=false ${OLDER.replaceAll(/\s+/g, " ")}`);
+  const before = lockedPackages(project);
+  await run(`npm install --save-dev "${tarball}"`);
+  const after = lockedPackages(project);
+  const moved = Object.keys(before).filter((path) => after[path]?.version !== before[path].version);
+  if (moved.length > 0) throw new Error(`the install moved ${moved.join(", ")}`);
+  // A project's CI installs from the lock file, which must be complete.
+  await run("npm ci");
+  expectIn(await run("npx cache-sim run partition-heal --policy abd --seed 1 --workers 1"), "clean");
+}
+
 async function tryGitUrl({ node }) {
   const { project, run } = createProject(node, "git");
   await run("npm init -y");
   await run(`npm install "git+file://${resolve(".")}"`);
   expectPublished(project);
+  const packages = Object.keys(lockedPackages(project, "node_modules/.package-lock.json")).length;
+  const megabytes = Number.parseInt(await run("du -sm node_modules"), 10);
+  if (packages > PACKAGES_MAX || megabytes > MEGABYTES_MAX)
+    throw new Error(`the install has grown to ${packages} packages and ${megabytes} MB`);
   expectIn(await run("npx cache-sim run partition-heal --policy abd --seeds 1..5"), "clean");
 }
 

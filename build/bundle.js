@@ -72,7 +72,7 @@ const modules = {
   process: "packages/process/src/index.ts",
 };
 
-/** The only packages of others that are bundled. docs/decisions/0020-one-package.md has the reason for each. */
+/** The only dependencies whose code is merged with ours. docs/decisions/0020-one-package.md has the reason for each. */
 const BUNDLED = new Set(["fengari", "immutable", "zod"]);
 
 const { dependencies, peerDependencies } = JSON.parse(readFileSync("package.json", "utf8"));
@@ -133,7 +133,16 @@ export async function bundle() {
     output: { ...form, dir: "dist/bundle" },
   });
   if (hasPgDump) copyFileSync(PG_DUMP, "dist/bundle/pg_dump.wasm");
-  writeFileSync("dist/THIRD-PARTY-NOTICES.txt", noticesOf(output.flatMap((file) => file.moduleIds ?? [])));
+
+  // The parser and compiler for users' programs. Only its native addon is installed, so a project keeps its own Rolldown.
+  const oxc = await bundleSources({
+    input: "rolldown/utils",
+    platform: "node",
+    output: { file: "dist/bundle/oxc.js", comments: false },
+  });
+
+  const bundled = [...output, ...oxc.output].flatMap((file) => file.moduleIds ?? []);
+  writeFileSync("dist/THIRD-PARTY-NOTICES.txt", noticesOf(bundled));
   // Not published. Tests look up which source files a command has loaded.
   const sources = output.map(({ fileName, moduleIds = [] }) => [fileName, moduleIds]);
   writeFileSync("dist/bundle-sources.json", JSON.stringify(Object.fromEntries(sources)));

@@ -15,6 +15,9 @@ const DEV_FOLDERS = {
   all: ["", "build/short-tests", "build/other-checks"],
 };
 
+/** Every purpose needs the bundler. This workspace has it as a dependency, so `--omit=dev` keeps it. */
+const BUNDLER = "build/bundler";
+
 export const lockedPackages = (folder, file = "package-lock.json") =>
   JSON.parse(readFileSync(join(folder, file), "utf8")).packages;
 
@@ -40,6 +43,7 @@ function isInstalled(purpose) {
   const [locked, installed] = [lockedPackages(root), lockedPackages(root, note)];
   const needed = [
     locked[""].dependencies,
+    locked[BUNDLER].dependencies,
     ...DEV_FOLDERS[purpose].map((each) => locked[each].devDependencies),
   ]
     .flatMap((versions) => Object.keys(versions))
@@ -55,7 +59,7 @@ function isInstalled(purpose) {
 /** @param {keyof typeof DEV_FOLDERS} purpose */
 export function install(purpose) {
   if (!isInstalled(purpose)) {
-    const workspaces = ["packages", ...DEV_FOLDERS[purpose].filter(Boolean)];
+    const workspaces = ["packages", BUNDLER, ...DEV_FOLDERS[purpose].filter(Boolean)];
     const words = [
       // Both take the versions from the lock file, but `npm ci` first deletes what is installed.
       isInstalled("start") ? "npm install --no-save --package-lock" : "npm ci",

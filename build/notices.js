@@ -21,8 +21,10 @@ export function noticesOf(files) {
 /** The licence's own text; a few packages only name it. */
 function noticeOf(name, folder) {
   const { version, license, author } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-  const file = readdirSync(folder).find((each) => /^licen[cs]e(\.\w+)?$/i.test(each));
-  const text =
-    file === undefined ? `Author: ${author?.name ?? author}` : readFileSync(join(folder, file), "utf8");
+  const texts = readdirSync(folder)
+    .filter((file) => /^(?:third-party-)?licen[cs]e(\.\w+)?$/i.test(file))
+    .sort()
+    .map((file) => readFileSync(join(folder, file), "utf8"));
+  const text = texts.length === 0 ? `Author: ${author?.name ?? author}` : texts.join("\n");
   return `${name} ${version} (${license})\n\n${text.trim()}\n`;
 }

@@ -6,10 +6,14 @@ import { expect, test } from "vitest";
 const urlOf = (file: string): URL => new URL(`../../${file}`, import.meta.url);
 const read = (file: string): string => readFileSync(urlOf(file), "utf8");
 
-const { dependencies, devDependencies, peerDependencies } = JSON.parse(read("package.json")) as Record<
-  "dependencies" | "devDependencies" | "peerDependencies",
-  Record<string, string>
->;
+type Versions = Record<string, string>;
+type Manifest = Record<`${"dev" | "optional" | "peer"}Dependencies` | "dependencies", Versions> & {
+  bundleDependencies: string[];
+};
+const manifestOf = (folder: string): Manifest => JSON.parse(read(`${folder}/package.json`)) as Manifest;
+
+const { dependencies, bundleDependencies, devDependencies, optionalDependencies, peerDependencies } =
+  manifestOf(".");
 
 /** The build writes one notice for each package of which the bundler has included a module. */
 function bundledVersions(): Record<string, string> {
@@ -24,10 +28,11 @@ function importsOf(file: string): string[] {
     .filter((name) => !name.startsWith(".") && !isBuiltin(name));
 }
 
-test("three packages are bundled beside pg_dump, and each is a dependency at that version, so that npm audit sees it", () => {
-  const { "@electric-sql/pglite-tools": tools, pg_dump: pgDump, ...bundled } = bundledVersions();
+test("three packages are bundled beside pg_dump and Rolldown, and each is a dependency at that version, so that npm audit sees it", () => {
+  const { "@electric-sql/pglite-tools": tools, pg_dump: pgDump, rolldown, ...bundled } = bundledVersions();
   // As a dependency it would install PGlite for everyone.
   expect([tools, pgDump]).toEqual([devDependencies["@electric-sql/pglite-tools"], "19.0"]);
+  expect(rolldown).toBe(devDependencies["rolldown"]);
   expect(Object.keys(bundled)).toEqual(["fengari", "immutable", "zod"]);
   expect(dependencies).toMatchObject(bundled);
 });
@@ -45,4 +50,22 @@ test("the bundle imports only packages that are installed with it", () => {
 test("dependencies have exact versions, so that every installation gives the same hashes", () => {
   const ranges = Object.entries(dependencies).filter(([, version]) => !/^\d+\.\d+\.\d+$/.test(version));
   expect(ranges.map(([name]) => name)).toEqual(["fast-check"]);
+});
+
+test("the tarball contains every dependency except fast-check, so that npm replaces none of a project's packages", () => {
+  expect(Object.keys(dependencies).filter((name) => !bundleDependencies.includes(name))).toEqual([
+    "fast-check",
+  ]);
+});
+
+test("optional peers accept every version, so that npm leaves a project's older copy in place", () => {
+  expect(new Set(Object.values(peerDependencies))).toEqual(new Set(["*"]));
+});
+
+test("the native addons are those of the bundled Rolldown, which npm start installs too", () => {
+  // The WebAssembly build has dependencies of its own, which npm would merge with a project's.
+  const { "@rolldown/binding-wasm32-wasi": _, ...native } =
+    manifestOf("node_modules/rolldown").optionalDependencies;
+  expect(optionalDependencies).toEqual(native);
+  expect(manifestOf("build/bundler").dependencies).toEqual({ rolldown: devDependencies["rolldown"] });
 });

@@ -1,5 +1,5 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { isAbsolute, join, relative } from "node:path";
 import { expect, test } from "vitest";
 import { cli, emptyFolder, execute, root } from "../support/cli.ts";
 
@@ -47,4 +47,24 @@ test("a failing script for the cache loads no module from services", async () =>
   const loaded = sourcesLoadedIn(cwd);
   expect(loaded).toContainEqual(expect.stringContaining("script/run-script.ts"));
   expect(loaded.filter((path) => path.includes("/sim/services/"))).toEqual([]);
+});
+
+test('import "cache-sim" loads only the cache, the primitives and immutable', async () => {
+  const cwd = emptyFolder();
+  mkdirSync(join(cwd, "node_modules"));
+  symlinkSync(root, join(cwd, "node_modules/cache-sim"), "junction");
+  // Hooks do not see require(), so the script lists what that has loaded.
+  const script = `import "cache-sim";
+    import { createRequire } from "node:module";
+    console.log(JSON.stringify(Object.keys(createRequire(import.meta.url).cache)));`;
+  writeFileSync(join(cwd, "script.mjs"), script);
+  const { stdout } = await execute(process.execPath, [`--import=${PRELOAD}`, "script.mjs"], { cwd });
+  expect(JSON.parse(stdout)).toEqual([]);
+  const urls = readFileSync(join(cwd, "loaded.txt"), "utf8").trim().split("\n");
+  expect(urls.filter((url) => !/^node:|\/dist\/bundle\/|\/script\.mjs$/.test(url))).toEqual([]);
+  const parts = sourcesLoadedIn(cwd)
+    // The bundler's own helpers have no path.
+    .filter((path) => isAbsolute(path))
+    .map((path) => /^(?:node_modules.)?[^\\/]+/.exec(relative(root, path))?.[0].replace("\\", "/"));
+  expect(new Set(parts)).toEqual(new Set(["src", "packages", "node_modules/immutable"]));
 });

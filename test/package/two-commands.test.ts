@@ -27,6 +27,7 @@ printf '%s ' "$1" >>log
 [ -e broken ] && exit 1
 [ "$1" = run ] && exec node build/main.js
 mkdir -p node_modules/yaml
+case "$*" in *build/bundler*) mkdir -p node_modules/rolldown ;; esac
 case "$*" in *--include=dev*) mkdir -p node_modules/typescript ${PG_DUMP} && touch ${PG_DUMP}/pg_dump.wasm ;; esac
 case "$*" in *short-tests*) mkdir -p node_modules/express ;; esac
 case "$*" in *other-checks*) mkdir -p node_modules/knip ;; esac
@@ -37,10 +38,14 @@ const lock = (version: string): string =>
   JSON.stringify({
     packages: {
       "": { dependencies: { yaml: version }, devDependencies: { typescript: version } },
+      "build/bundler": { dependencies: { rolldown: version } },
       "build/short-tests": { devDependencies: { express: version } },
       "build/other-checks": { devDependencies: { knip: version } },
       ...Object.fromEntries(
-        ["yaml", "typescript", "express", "knip"].map((name) => [`node_modules/${name}`, { version }]),
+        ["yaml", "rolldown", "typescript", "express", "knip"].map((name) => [
+          `node_modules/${name}`,
+          { version },
+        ]),
       ),
     },
   });

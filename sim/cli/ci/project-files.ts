@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { parseSync } from "rolldown/utils";
+import { oxc } from "../../services/nodejs/program/transform/syntax.ts";
 
 /** The testable files of a project. All paths are relative to the project folder, and begin with `./`. */
 export interface ProjectFiles {
@@ -47,7 +47,7 @@ type Kind = "system" | "policy" | "helper" | null;
 function kindOf(file: string, text: string): Kind {
   const isSim = SIM.test(file);
   if (!isSim && !text.includes("cache-sim")) return null;
-  const { module, errors } = parseSync(file, text);
+  const { module, errors } = oxc().parseSync(file, text);
   const entries = module.staticExports.flatMap((each) => each.entries);
   const names = new Set(entries.filter(({ isType }) => !isType).map(({ exportName }) => exportName.name));
   if (isSim) {

@@ -3,7 +3,7 @@
  * importing them, because the host may be unable to run them.
  */
 import { dirname, resolve } from "node:path";
-import { parseSync } from "rolldown/utils";
+import { oxc } from "../../services/nodejs/program/transform/syntax.ts";
 import { readUserText, UnreadableError } from "../../engine/files/env-file.ts";
 import { BACKEND_NAMES, type BackendName } from "../../services/backends/needs.ts";
 import { isFile } from "../../services/init/draft.ts";
@@ -54,7 +54,7 @@ export function readMachineFiles(files: readonly string[]): MachineFiles {
 function addModule(file: string, modules: Map<string, readonly Node[]>): void {
   if (modules.has(file)) return;
   const text = asUsageError(UnreadableError, () => readUserText(file, file));
-  const { program, errors } = parseSync(file, text);
+  const { program, errors } = oxc().parseSync(file, text);
   if (modules.size === 0 && errors[0] !== undefined) throw new UsageError(`${file}: ${errors[0].message}`);
   const nodes = nodesIn(program);
   modules.set(file, nodes);

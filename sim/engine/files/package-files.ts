@@ -18,7 +18,7 @@ export function packageVersion(): string {
   return version;
 }
 
-/** The bundled modules that worker threads and child processes load by path. `bundle.js` uses the same names. */
+/** The bundled modules that are loaded by path, mostly by worker threads and child processes. `bundle.js` uses the same names. */
 export type ThreadModule =
   | "worker"
   | "replayer"
@@ -30,6 +30,7 @@ export type ThreadModule =
   | "measured-node"
   | "echo"
   | "pg-dump"
+  | "oxc"
   | "systems"
   | "bugs";
 

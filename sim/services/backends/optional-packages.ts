@@ -5,6 +5,14 @@ import { packageAround } from "../nodejs/program/resolve/packages.ts";
 import { BackendError } from "./backend-error.ts";
 import { dirname, hostPath, simulatedPath } from "../nodejs/host/paths.ts";
 
+/** The oldest versions that work. As ranges in `peerDependencies`, they would make npm replace a project's older copy. */
+const OLDEST: Readonly<Record<string, string>> = {
+  "@20minutes/s3rver": "4.0.4",
+  "@electric-sql/pglite": "0.6.3",
+  "postman-collection": "5.0.0",
+  "smtp-server": "3.0.0",
+};
+
 /**
  * The main file of each package, looked up from the machine file and then from this package.
  *
@@ -19,19 +27,35 @@ export function findPackages<const Packages extends readonly string[]>(
 ): { readonly [Index in keyof Packages]: string } {
   const files = packages.map((each) => findPackage(each, from));
   const missing = packages.filter((_, index) => files[index] === null);
-  // Their own files are not read through the simulator, so their versions stand for them.
-  for (const each of files) if (each !== null) packageAround(projectFiles, dirname(each));
   if (missing.length === 0) return files as { [Index in keyof Packages]: string };
-  throw new BackendError(`${backend} is not installed: npm install --save-dev ${missing.join(" ")}`);
+  const old = missing.find((each) => copiesOf(each, from).length > 0);
+  if (old === undefined)
+    throw new BackendError(`${backend} is not installed: npm install --save-dev ${missing.join(" ")}`);
+  const name = nameOf(old);
+  throw new BackendError(
+    `${backend} needs ${name} ${OLDEST[name]} or later: npm install --save-dev ${name}@latest`,
+  );
 }
 
-/** @param wanted `name` or `name@version` */
+/** @param wanted `name` or `name@version` @returns null if it is missing or too old */
 export function findPackage(wanted: string, from: string): string | null {
-  const name = wanted.replace(/(?<=.)@.*/, "");
-  for (const place of [hostPath(from), import.meta.url]) {
+  const oldest = OLDEST[nameOf(wanted)] ?? "0";
+  const isUsable = (file: string): boolean => {
+    // Its own files are not read through the simulator, so its version stands for them.
+    const version = packageAround(projectFiles, dirname(file))?.version;
+    return typeof version !== "string" || version.localeCompare(oldest, "en", { numeric: true }) >= 0;
+  };
+  return copiesOf(wanted, from).find(isUsable) ?? null;
+}
+
+const nameOf = (wanted: string): string => wanted.replace(/(?<=.)@.*/, "");
+
+function copiesOf(wanted: string, from: string): string[] {
+  return [hostPath(from), import.meta.url].flatMap((place) => {
     try {
-      return simulatedPath(createRequire(place).resolve(name));
-    } catch {}
-  }
-  return null;
+      return simulatedPath(createRequire(place).resolve(nameOf(wanted)));
+    } catch {
+      return [];
+    }
+  });
 }

@@ -8,6 +8,7 @@ import { type ModuleFiles, projectFiles } from "./module-files.ts";
 export interface Package {
   readonly folder: string;
   readonly name: unknown;
+  readonly version: unknown;
   readonly type: unknown;
   readonly main: unknown;
   readonly exports: PathConditions | null;
@@ -51,12 +52,13 @@ function readPackage(files: ModuleFiles, path: string): Package | null {
   try {
     const {
       name,
+      version,
       type,
       main,
       exports = null,
       imports = null,
     } = JSON.parse(files.read(path)) as Partial<Package>;
-    return { folder: dirname(path), name, type, main, exports, imports };
+    return { folder: dirname(path), name, version, type, main, exports, imports };
   } catch (error) {
     throw codedError(
       "ERR_INVALID_PACKAGE_CONFIG",

@@ -1,12 +1,15 @@
 /** The parser. It takes 60 ms and 18 MiB to load, which a run with a warm cache does without. */
 import { createRequire } from "node:module";
+import { fileURLToPath } from "node:url";
 import type * as Oxc from "rolldown/utils";
+import { builtModule } from "../../../../engine/files/package-files.ts";
 
 export type Node = Oxc.ESTree.Node;
 
 const require = createRequire(import.meta.url);
+const OXC = fileURLToPath(builtModule("oxc"));
 
-export const oxc = (): typeof Oxc => require("rolldown/utils") as typeof Oxc;
+export const oxc = (): typeof Oxc => require(OXC) as typeof Oxc;
 
 /** @throws SyntaxError whose message begins with the file, line and column */
 export function parse(file: string, text: string, options: Oxc.ParserOptions): Oxc.ParseResult {
