@@ -1,3 +1,4 @@
+import { packageVersion } from "../../../engine/files/package-files.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import { type CampaignDocument, documentFindings } from "../../search/document/document.ts";
 import { type FindingGroup, groupFindings } from "../../search/finding-groups.ts";
@@ -39,7 +40,7 @@ export function indexPage(
 ${listed.map((group) => article(group, document, options)).join("\n")}</details></section>`;
   return htmlDocument({
     title: "Campaign",
-    brand: "cache-sim",
+    brand: `cache-sim ${packageVersion()}`,
     heading: `Campaign, seeds ${first} to ${last}`,
     aside: verdictHtml(document, comparison),
     style: STYLE,

@@ -1,4 +1,5 @@
 /** The page of a campaign of services: what is wrong, the worst first, and then what was and was not tested. */
+import { packageVersion } from "../../../engine/files/package-files.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { type BaselineComparison, groupCompared } from "../../../campaign/search/document/baseline.ts";
@@ -60,7 +61,7 @@ export function servicesPage(
   ].join(", ");
   return htmlDocument({
     title: heading,
-    brand: "cache-sim campaign",
+    brand: `cache-sim ${packageVersion()} campaign`,
     heading,
     aside: verdictHtml(document, comparison),
     style: servicesStyle,

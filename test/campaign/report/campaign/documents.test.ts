@@ -32,6 +32,7 @@ import { DocumentError, readDocument } from "../../../../sim/campaign/search/doc
 import { mergeDocuments } from "../../../../sim/campaign/search/document/merge-documents.ts";
 import { shardsOf } from "../../../../sim/campaign/search/document/shards.ts";
 import type { ProblemKind } from "../../../../sim/campaign/search/tally.ts";
+import { packageVersion } from "../../../../sim/engine/files/package-files.ts";
 import { defined } from "../../../support/defined.ts";
 import { harnessModule, invariants, systems, toyScenario } from "../../search/toy-harness.ts";
 
@@ -112,6 +113,15 @@ describe("the reports of all shards", () => {
     expect(seedsOf(merged)).toBe(seedsOf(one.document) + seedsOf(three.document));
     expect(markdownSummary(merged, compareWith(merged, null))).toContain("(partial: no report of shard 2)");
   });
+
+  test.each(["html"] as const)(
+    "are merged into a report in %s that names the version of cache-sim",
+    (format) => {
+      const merged = mergeDocuments(shardsOf(shards));
+      const text = renderOutput(format, merged, compareWith(merged, null), { linkOf: () => null, checkout });
+      expect(text).toContain(`cache-sim ${packageVersion()}`);
+    },
+  );
 
   test("count once for a shard that ran twice, whichever report is first", () => {
     const [one, two, three] = shards as [(typeof shards)[0], (typeof shards)[0], (typeof shards)[0]];
