@@ -36,6 +36,7 @@ const modules = {
   worker: "sim/cli/worker.ts",
   replayer: "sim/cli/commands/replay-thread.ts",
   hunter: "sim/cache/bugs/hunter.ts",
+  "draw-thread": "sim/cli/library/draw-thread.ts",
   "module-hooks": "sim/engine/registry/own-modules/module-hooks.ts",
   reaper: "sim/experiments/real/reaper-process.ts",
   program: "sim/services/real/program-process.ts",

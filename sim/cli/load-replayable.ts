@@ -2,9 +2,9 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { PlanSource } from "../engine/check/measures/companion-runs.ts";
 import { readPlan } from "../engine/plan/load/load-file.ts";
-import type { Plan } from "../engine/contract/plan.ts";
+import type { FailureOrigin, Plan } from "../engine/contract/plan.ts";
 import type { Scenario } from "../engine/plan/scenario/scenario.ts";
-import { type Job, overridesOf, type ScenarioOverrides } from "../engine/registry/job.ts";
+import { type Job, originOf, overridesOf, type ScenarioOverrides } from "../engine/registry/job.ts";
 import { type Registry, invariantsOf, planOf, sourceOf, systemOf } from "../engine/registry/registry.ts";
 import { type CliContext, printLines } from "./context.ts";
 import { adaptationRemarks } from "./adaptation-remarks.ts";
@@ -42,6 +42,7 @@ export interface Replayable {
   readonly registry: Registry;
   /** The plan's scenario, if the plan was drawn from it just now. */
   readonly source?: PlanSource;
+  readonly origin?: FailureOrigin;
 }
 
 export async function drawFromFile(
@@ -72,7 +73,11 @@ export async function drawFromFile(
   const { job, registry } = await loadJob(file, { ...flags, policy }, process);
   printLines(process.stderr, [...faultRemarks(registry, [job]), ...adaptationRemarks(registry, [job])]);
   const drawn = withNamedInvariant({ plan: planOf(registry, job, seed), registry }, flags.invariant);
-  return { ...drawn, source: sourceOf(registry, job, seed) };
+  return {
+    ...drawn,
+    source: sourceOf(registry, job, seed),
+    origin: originOf({ ...job, ...overridesOf(flags) }),
+  };
 }
 
 /** Loads a scenario file as a job for one policy or system. */

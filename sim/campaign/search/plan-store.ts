@@ -36,7 +36,7 @@ export function reportStore(folder: string): PlanStore {
   };
 }
 
-/** The store for findings in services. Each `ID.plan.json` records its violated invariant, so it can become a regression. */
+/** The store for the findings of campaigns. Each `ID.plan.json` records its failure, so it can become a regression. */
 export const findingStore = (reports: string): PlanStore => reportStore(join(reports, "findings"));
 
 /** The store for regression plans, named `NAME.json`. Each records its expected result. */

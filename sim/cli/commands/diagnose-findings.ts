@@ -13,7 +13,7 @@ import { findingStore, keepPage, type PlanStore } from "../../campaign/search/pl
 import { SERVER_NONDETERMINISM } from "../../campaign/search/tally.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { plainStory } from "../../campaign/report/run/shrink-report.ts";
-import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
+import { asRegression } from "../../engine/regressions/regressions.ts";
 import { isTrialScenario } from "../../campaign/trials/trials.ts";
 import { outputText } from "../../engine/files/output.ts";
 import { findSubject } from "../../engine/registry/registry.ts";
@@ -178,7 +178,7 @@ class Diagnoser {
       result = { plan, story: { ...ownStoryOf(violation), summary, shrunk: null }, page: null };
     else if (leftMs > 0) result = await this.perform(task, this.runMsOf(symptom), leftMs);
     if (result !== null) this.diagnoses.set(symptom, { ...identity, ...result.story });
-    this.savePlan(symptom, plan, result);
+    this.savePlan(symptom, result);
   }
 
   /** Runs a task in a worker. If it fails or times out while shrinking, it is retried without shrinking. */
@@ -192,21 +192,22 @@ class Diagnoser {
     return isToRepeat ? this.perform({ ...task, shrinkMs: 0 }, runMs) : result;
   }
 
-  /** Saves a failure's plan as a regression plan, even if it could not be diagnosed. Warnings get no file. */
-  private savePlan(symptom: Symptom, plan: Plan, result: Diagnosed | null): void {
-    const { name, failure } = symptom;
-    if (failure === null) return;
+  /** Replaces the plan that `keepFindings` saved by the shrunk one, with what the diagnosis found. Warnings get no file. */
+  private savePlan(symptom: Symptom, result: Diagnosed | null): void {
+    const { failure } = symptom;
+    const { plans } = this.options;
+    const plan = failure && plans.failingPlanOf(failure.finding);
+    if (failure === null || plan === null) return;
     const diagnosis = this.diagnoses.get(symptom);
     try {
-      const regression: PlanRegression = {
+      const details = {
+        ...plan.failure,
         story: outputText(plainStory(diagnosis ?? symptom)),
-        expected: "passes",
-        invariant: name,
-        shape: [...(failure.finding.shape ?? [name])],
         ...result?.retest,
-        ...(plan.trials && { routes: affectedRequests(failure.findings, this.options.plans) }),
+        ...(plan.trials && { routes: affectedRequests(failure.findings, plans) }),
       };
-      const path = this.store.keep(planNameOf(symptom), { ...(result?.plan ?? plan), regression });
+      const kept = asRegression({ ...(result?.plan ?? plan), failure: details }, "passes", 0);
+      const path = this.store.keep(planNameOf(symptom), kept);
       const page = result?.page ?? null;
       const pagePath = keepPage(path, page);
       if (diagnosis !== undefined)

@@ -7,7 +7,7 @@ import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
 import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 import { optionsFor, type Registry } from "../../engine/registry/registry.ts";
-import { retestFields } from "../../engine/regressions/regressions.ts";
+import { succeededIn } from "../../engine/shrink/failure.ts";
 import { shrink } from "../../engine/shrink/shrink.ts";
 import { openedOn } from "../../engine/trace/opened-on.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
@@ -66,7 +66,7 @@ export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<
     summary: violation.summary,
     shrunk: plan === task.plan ? null : counts,
   };
-  const retest = { worked: workedIn(replayed.outcome.record), ...retestFields(plan, violation) };
+  const retest = { worked: workedIn(replayed.outcome.record), ...succeededIn(plan, violation) };
   if (pageCommand === null) return { plan, story, retest, page: null };
   const { htmlPage } = await import("../../campaign/report/html/index.ts");
   const writer = { code: packageVersion(), node: process.version };

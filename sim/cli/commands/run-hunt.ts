@@ -35,6 +35,7 @@ import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { earlierHunt, type HuntFolder, openHunt, usualPolicies } from "./hunt-folder.ts";
 import { prepareCampaign, type PreparedCampaign } from "./prepare-campaign.ts";
+import { keepFindings } from "./keep-findings.ts";
 import { findingPlans, keepCauses } from "./save-findings.ts";
 import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
 
@@ -123,9 +124,10 @@ async function withDiagnoses(
   { folder: reports, strict, workers }: HuntFlags,
   isInterrupted: boolean,
 ): Promise<CampaignDocument> {
+  const plans = findingPlans(registry, jobs, documentFindings(document));
+  printLines(context.process.stderr, keepFindings(reports, plans.findings, plans.failingPlanOf));
   if (isInterrupted || !registry.systems.some(({ machines }) => machines !== undefined)) return document;
   const { diagnoseFindings } = await import("./diagnose-findings.ts");
-  const plans = findingPlans(registry, jobs, documentFindings(document));
   const flags = { reports, strict, html: false, shrink: true, shrinkBudget: WARNINGS_MS };
   const pool = startWorkers(workers);
   const diagnoses = await diagnoseFindings(context, document, plans, flags, pool).finally(() => pool.close());

@@ -24,6 +24,7 @@ import type { FileJob } from "./campaign-jobs.ts";
 import { prepareCampaign, type PreparedCampaign, requireFolder } from "./prepare-campaign.ts";
 import { printedCampaign, type FinishedCampaign } from "./printed-campaign.ts";
 import type { RunFlags } from "../routes/run.ts";
+import { keepFindings } from "./keep-findings.ts";
 import { regressionsFor } from "./kept-plans.ts";
 import { addToCorpus, findingPlans, saveFindings } from "./save-findings.ts";
 import type { TimeBudget } from "./time-budget.ts";
@@ -82,7 +83,9 @@ export async function runScenarios(
   const outOfTime = isOutOfTime(ran.report) ? budget.usedUpLines() : null;
   await checkpoints.end();
   const searched = documentOfCampaign(ran);
-  const plans = findingPlans(registry, jobs, documentFindings(searched));
+  const settings = { ...searched.campaign, runLimitMs: flags.runLimit };
+  const plans = findingPlans(registry, jobs, documentFindings(searched), settings);
+  printLines(stderr, keepFindings(flags.reports, plans.findings, plans.failingPlanOf));
   if (flags.corpus !== undefined) addToCorpus(context, plans, ran.corpus, flags.corpus, flags.strict);
   // Save the report now, because rendering pages and shrinking can take minutes, and CI may kill the process meanwhile.
   if (flags.html || flags.shrink || hasServices) {

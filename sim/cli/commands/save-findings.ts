@@ -22,11 +22,13 @@ import { pageFileName, planFileName, shrunkFileName } from "../../campaign/searc
 import { corpusStore, keepPage, type PlanStore, reportStore } from "../../campaign/search/plan-store.ts";
 import { shrinkWatched } from "../../campaign/search/watched-trials.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
 import { type Registry, planOf } from "../../engine/registry/registry.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import { writeProblem } from "../write-problem.ts";
 import type { FileJob } from "./campaign-jobs.ts";
+import { type CampaignSettings, type FailingPlanOf, withFinding } from "./keep-findings.ts";
 import type { CorpusFailure } from "./kept-plans.ts";
 import { pagesOf } from "./page-thread.ts";
 import type { RunFlags } from "../routes/run.ts";
@@ -38,6 +40,7 @@ export interface FindingPlans {
   readonly planOf: (
     finding: Pick<Finding, "scenario" | "policy" | "seed"> & Partial<Pick<Finding, "violation">>,
   ) => Plan | null;
+  readonly failingPlanOf: FailingPlanOf;
   /** The scenario file of a finding, as it should appear in printed commands. */
   readonly fileOf: (finding: Finding) => string;
 }
@@ -46,10 +49,11 @@ export function findingPlans(
   registry: Registry,
   jobs: readonly FileJob[],
   findings: readonly Finding[],
+  settings: CampaignSettings = {},
 ): FindingPlans {
   const jobOf = (finding: Pick<Finding, "scenario" | "policy">): FileJob | undefined =>
     jobs.find(({ scenario, policy }) => scenario.name === finding.scenario && policy === finding.policy);
-  return {
+  const plans: FindingPlans = {
     registry,
     findings,
     planOf(finding) {
@@ -61,8 +65,13 @@ export function findingPlans(
         return null;
       }
     },
+    failingPlanOf(finding) {
+      const [job, plan] = [jobOf(finding), plans.planOf(finding)];
+      return job && plan ? withFinding(plan, finding, job, settings) : null;
+    },
     fileOf: (finding) => jobOf(finding)?.file ?? finding.scenario,
   };
+  return plans;
 }
 
 /** The context for saving files. A write error is printed rather than thrown, so the report is still completed. */
@@ -198,13 +207,14 @@ export async function keepCauses(
   if (!signal.aborted) for (const finding of next) done.add(shrunkName(finding));
 }
 
-/** Yields each distinct plan once, even if it has several findings. Skips plans that cannot be generated. */
+/** Yields each distinct plan once, with the first of its failures recorded in it. Skips plans that cannot be generated. */
 function* plansOf(
   plans: FindingPlans,
   findings: readonly Finding[],
 ): Iterable<[name: string, Plan, Finding]> {
-  for (const [name, finding] of new Map(findings.map((each) => [planFileName(each), each]))) {
-    const plan = plans.planOf(finding);
+  for (const [name, own] of groupBy(findings, planFileName)) {
+    const finding = own.find(({ isExpected, kind }) => !isExpected && kind !== "untested") ?? own[0];
+    const plan = plans.failingPlanOf(finding) ?? plans.planOf(finding);
     if (plan !== null) yield [name, plan, finding];
   }
 }
@@ -273,7 +283,7 @@ async function keepShrunk(
   const lines: string[] = [];
   for (const finding of findings.slice(0, SHRUNK_MAX)) {
     if (signal.aborted) return [...lines, "interrupted: shrink did not reach the other plans"];
-    const plan = plans.planOf(finding);
+    const plan = plans.failingPlanOf(finding);
     if (plan === null) continue;
     const isMeant = ({ invariant }: { readonly invariant: string }): boolean => invariant === finding.name;
     const shrinking = await shrinkWatched(plan, { registry, isMeant, candidatesMax: CANDIDATES_MAX, signal });

@@ -4,20 +4,21 @@ import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { commandLine, replayLine } from "../../campaign/report/text/command-line.ts";
 import { explainProgressText } from "../../campaign/report/run/explain-report.ts";
-import { plainStory, renderShrunk, shrinkProgressText } from "../../campaign/report/run/shrink-report.ts";
+import { renderShrunk, shrinkProgressText } from "../../campaign/report/run/shrink-report.ts";
 import { renderFailedReplay } from "../../campaign/report/run/replay-report.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { counted } from "../../campaign/report/text/units.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
-import { toRegression } from "../../engine/regressions/regressions.ts";
+import { asRegression } from "../../engine/regressions/regressions.ts";
+import { withFailure } from "../../engine/shrink/failure.ts";
 import { explainWatched, shrinkWatched } from "../../campaign/search/watched-trials.ts";
 import type { Shrinking, ShrinkOptions, Shrunk } from "../../engine/shrink/shrink.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
-import { loadReplayable } from "../load-replayable.ts";
+import { loadReplayable, type Replayable } from "../load-replayable.ts";
 import { requireInvariant } from "../require-invariant.ts";
 import type { ShrinkFlags } from "../routes/shrink.ts";
 import { newRegressionFile } from "../scenario-files.ts";
@@ -76,7 +77,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
   }
   const why = shrinking.plan.failure?.kind === undefined ? whyExpected(shrinking.violation) : null;
   printLines(stdout, renderShrunk(shrinking, why, page));
-  const kept = keptPlan(shrinking, flags, why === null ? "passes" : "fails");
+  const kept = keptPlan(shrinking, replayable, flags, why === null ? "passes" : "fails");
   const problems = await tryWrite(
     file,
     planText(kept),
@@ -169,9 +170,20 @@ function targetFile({ save, out, force, story, expect }: ShrinkFlags, plan: Plan
 }
 
 /** The plan to write: a regression with `--save`, and otherwise a plan without an expected result. */
-function keptPlan(shrunk: Shrunk, flags: ShrinkFlags, usual: PlanRegression["expected"]): Plan {
-  if (flags.save === undefined) return shrunk.plan;
-  return toRegression(shrunk, flags.expect ?? usual, flags.story ?? plainStory(shrunk.violation));
+function keptPlan(
+  { plan, fingerprint, violation }: Shrunk,
+  { origin = plan.failure?.origin }: Replayable,
+  flags: ShrinkFlags,
+  usual: PlanRegression["expected"],
+): Plan {
+  const failing = withFailure(
+    plan,
+    { kind: plan.failure?.kind ?? "violation", fingerprint, violation },
+    origin,
+  );
+  if (flags.save === undefined) return failing;
+  const { story = failing.failure.story, expect = usual } = flags;
+  return asRegression({ ...failing, failure: { ...failing.failure, story } }, expect);
 }
 
 function nothingToShrink(word: string, invariant: string | undefined, broken: readonly string[]): string {

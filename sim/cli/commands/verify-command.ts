@@ -3,7 +3,6 @@ import { basename, dirname, join, resolve } from "node:path";
 import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { isSameSubject } from "../../engine/contract/subject-text.ts";
 import { keptPlanCommand } from "../../campaign/report/campaign/kept-plans.ts";
-import { plainStory } from "../../campaign/report/run/shrink-report.ts";
 import {
   renderVerified,
   type VerifiedFinding,
@@ -11,17 +10,20 @@ import {
   verifySummary,
 } from "../../campaign/report/run/verify-report.ts";
 import { span } from "../../campaign/report/text/units.ts";
+import { ownStoryOf } from "../../campaign/search/diagnosis.ts";
+import { requireEndIn, withTrialThread } from "../../campaign/search/require-end.ts";
 import { findingStore } from "../../campaign/search/plan-store.ts";
 import { startWorkers, type WorkerPool } from "../../campaign/search/worker-pool.ts";
-import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { readPlan, readScenario } from "../../engine/plan/load/load-file.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
 import { without } from "../../engine/kernel/collections.ts";
-import type { Job } from "../../engine/registry/job.ts";
-import { retestFields } from "../../engine/regressions/regressions.ts";
+import { type Job, overridesOf } from "../../engine/registry/job.ts";
+import { asRegression } from "../../engine/regressions/regressions.ts";
 import type { Verification } from "../../engine/regressions/verification.ts";
 import { WorkerStartError } from "../../engine/threads/worker-start-error.ts";
-import { formerShapeOf } from "../../engine/shrink/signature.ts";
+import { RunawayError } from "../../engine/kernel/kernel.ts";
+import { errorFailure, isSameFailure, withFailure } from "../../engine/shrink/failure.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
@@ -56,12 +58,12 @@ async function verifyFindings(
   const regressionFile = flags.save === undefined ? null : newRegressionFile(flags.save, flags.force);
   const wanted: Saved[] = [];
   for (const file of files) {
-    const { plan } = await loadReplayable(file, {}, process);
+    const plan = planToVerify((await loadReplayable(file, {}, process)).plan, regressionFile !== null);
     wanted.push({ id: idOf(file), file, plan, original: await originalJob(plan, file, flags, process) });
   }
   if (regressionFile !== null && wanted[0]?.plan.regression === undefined)
     throw new UsageError(
-      `${files[0]} does not record which invariant it violated: save it with cache-sim shrink --save while it fails`,
+      `${files[0]} does not record how it failed: shrink it while it fails, and verify the shrunk plan`,
     );
   const known = all.flatMap((file) => {
     const loaded = readPlan(file, knownNames);
@@ -82,7 +84,7 @@ async function verifyFindings(
         ([other, { policy }]) => other !== id && isSameSubject(policy, plan.policy),
       );
       const task = { kind: "verify", plan, others, original, runsMax: flags.runs } as const;
-      const verified = await perform(pool, task, flags.timeBudget, interrupt.signal);
+      const verified = withEvidence(plan, await perform(pool, task, flags.timeBudget, interrupt.signal));
       const finding = await written(saved, verified, { reports: flags.reports, regressionFile, problems });
       findings.push(finding);
       status.clear();
@@ -101,24 +103,48 @@ async function verifyFindings(
 }
 
 /**
- * Finds the scenario that generated a plan. The plan stores only the scenario's name, so this also searches the plan's folder and
- * the current folder.
+ * Turns a plan that records its failure into a regression, so that it is held to the conditions of one. A plan that will be saved
+ * also gets the variations that `run` will try.
+ */
+function planToVerify(plan: Plan, isToSave: boolean): Plan {
+  const failure = plan.regression ? without(plan.regression, "expected", "variations") : plan.failure;
+  if (failure === undefined) return without(plan, "expect");
+  const variations = plan.regression?.variations ?? (isToSave ? undefined : 0);
+  return asRegression({ ...plan, failure }, plan.regression?.expected ?? "passes", variations);
+}
+
+/** A plan that passes proves no repair unless it is known to have failed. */
+function withEvidence({ regression, invariants, otherChoices }: Plan, verified: Verified): Verified {
+  const { verdict, tried, notes } = verified.verification;
+  // Earlier versions recorded no failure in a shrunk plan, but left only the violated invariant in it, and fixed its choices.
+  const hasFailed = regression !== undefined || (invariants.length === 1 && otherChoices === "mildest");
+  if (hasFailed || verdict !== "repaired") return verified;
+  const reason =
+    "every run passes, but the plan does not record a failure: verify a plan that run or shrink has saved";
+  return { verification: { verdict: "not-tested", reason, tried, notes }, story: null };
+}
+
+/**
+ * Finds the scenario that generated a plan. If the plan names no file, or that file has moved, this looks for the scenario's name
+ * in the plan's folder and the current folder.
  */
 async function originalJob(
-  { scenario, policy, trials }: Plan,
+  { scenario, policy, trials, regression }: Plan,
   planFile: string,
   flags: VerifyFlags,
   process: CliContext["process"],
 ): Promise<VerifyTask["original"]> {
   if (trials !== undefined || flags.scenario === "none") return null;
   const cwd = process.cwd();
-  const load = async (file: string): Promise<Job> => (await loadJob(file, { policy }, process)).job;
+  const { origin = {} } = regression ?? {};
+  const load = async (file: string): Promise<Job> =>
+    (await loadJob(file, { policy, ...overridesOf(origin) }, process)).job;
   if (flags.scenario !== undefined) return load(scenarioFile(flags.scenario, cwd));
   const nearby = [dirname(planFile), "."].flatMap((folder) =>
     ["yaml", "yml"].map((end) => join(folder, `${scenario}.${end}`)),
   );
   const file =
-    nearby.find((each) => existsSync(each)) ??
+    [origin.file ?? [], nearby].flat().find((each) => existsSync(each)) ??
     [dirname(planFile), ".", "scenarios"]
       .flatMap((folder) => filesIn(folder, cwd))
       .find((each) => {
@@ -155,7 +181,7 @@ function filesOf(
   const files = words.length === 0 ? [...all] : [...new Set(named.flatMap((file) => file ?? []))];
   if (files.length === 0 || named.includes(null))
     throw new UsageError(
-      `there is no finding in ${folder}: run cache-sim run on a service first, or name a plan file`,
+      `there is no finding in ${folder}: cache-sim run saves its findings there; or name a plan file`,
     );
   if (save !== undefined && files.length > 1)
     throw new UsageError(`--save keeps one finding: name one of ${files.map(idOf).join(", ")}`);
@@ -173,6 +199,8 @@ async function perform(
   const limit = AbortSignal.timeout(Math.ceil(limitMs));
   try {
     interrupt.throwIfAborted();
+    const stuck = await stillStuck(task.plan, AbortSignal.any([interrupt, limit]));
+    if (stuck !== null) return stuck;
     return await pool.perform(task, AbortSignal.any([interrupt, limit]));
   } catch (error) {
     if (error instanceof WorkerStartError) throw error;
@@ -182,6 +210,27 @@ async function perform(
         ? `it had not ended after ${span(limitMs)}: --time-budget allows more, unless something loops without waiting`
         : `a run could not end: ${error instanceof Error ? error.message : String(error)}`;
     return { verification: { verdict: "not-tested", reason, tried: [], notes: [] }, story: null };
+  }
+}
+
+/** Retests a failure in which a run's thread had to be stopped, or died. Only another thread can see that happen again. */
+async function stillStuck(plan: Plan, signal: AbortSignal): Promise<Verified | null> {
+  const { invariant = "", origin } = plan.regression ?? {};
+  if (invariant !== "RunTooLong" && invariant !== "WorkerDied") return null;
+  try {
+    await withTrialThread((thread) => requireEndIn(thread, plan, { limitMs: origin?.runLimitMs, signal }));
+    return null;
+  } catch (error) {
+    if (!(error instanceof RunawayError)) throw error;
+    const failure = errorFailure(plan.policy, { name: invariant, message: error.message });
+    const verification = {
+      verdict: "still-fails",
+      plan,
+      failure,
+      tried: ["the saved plan"],
+      notes: [],
+    } as const;
+    return { verification, story: ownStoryOf(failure.violation) };
   }
 }
 
@@ -212,14 +261,19 @@ async function written(
   if (verification.verdict === "not-tested") return { ...finding, reason: verification.reason };
   const regression = regressionOf(saved, verification);
   async function write(path: string): Promise<string | null> {
-    const lines = await tryWrite(path, planText({ ...plan, ...(regression && { regression }) }));
+    const lines =
+      regression === null
+        ? [
+            `${path} was not written: no single plan passes now that failed before. The bound in the scenario guards the fix`,
+          ]
+        : await tryWrite(path, planText(regression));
     problems.push(...lines);
     return lines.length === 0 ? path : null;
   }
-  const { plan } = verification;
   const kept = { ...finding, regression: regressionFile === null ? null : await write(regressionFile) };
   if (verification.verdict === "repaired" || story === null) return kept;
-  const { invariant, summary } = verification.violation;
+  const { plan, failure } = verification;
+  const { invariant, summary } = failure.violation;
   const { source, steps, explanation, isCertain, rule } = story;
   const isSaved = planText(plan) === planText(saved);
   const shownBy =
@@ -227,12 +281,9 @@ async function written(
   const { regression: was } = saved;
   // Compare the shapes of the two counterexamples only for plans with `trials` (systematic tests of requests), where the shape
   // identifies the cause. In other plans it changes with the timing of a fault.
-  const isSameCause =
-    saved.trials === undefined ||
-    [verification.shape, formerShapeOf(verification.violation)].some(
-      (shape) => shape !== null && shape.join() === was?.shape.join(),
-    );
-  const isSame = was === undefined || (was.invariant === invariant && isSameCause);
+  const isSame =
+    was === undefined ||
+    (saved.trials === undefined ? was.invariant === invariant : isSameFailure(failure, was));
   const replay = keptPlanCommand({ file: shownBy });
   return {
     ...kept,
@@ -252,13 +303,21 @@ async function written(
   };
 }
 
-function regressionOf({ regression }: Plan, verification: Verification): PlanRegression | undefined {
-  if (verification.verdict !== "still-fails") return regression && { ...regression, expected: "passes" };
-  const { plan, violation, shape } = verification;
-  const { invariant } = violation;
-  const failure = { shape: [...shape], ...retestFields(plan, violation) };
-  if (invariant === regression?.invariant) return { ...without(regression, "operations"), ...failure };
-  return { story: plainStory(violation), expected: "passes", invariant, ...failure };
+/** The plan that a verification ended with, as a regression that is expected to pass. */
+function regressionOf(
+  { regression: was }: Plan,
+  verification: Exclude<Verification, { verdict: "not-tested" }>,
+): Plan | null {
+  if (verification.verdict === "repaired")
+    return verification.plan && { ...verification.plan, regression: was && { ...was, expected: "passes" } };
+  const plan = withFailure(verification.plan, verification.failure, was?.origin);
+  if (was?.invariant !== plan.failure.invariant) return asRegression(plan, "passes", was?.variations);
+  const failure = {
+    ...without(was, "operations", "expected", "variations"),
+    ...plan.failure,
+    story: was.story,
+  };
+  return asRegression({ ...plan, failure }, was.expected, was.variations);
 }
 
 export default toAction(verifyFindings);

@@ -1,10 +1,12 @@
 /** Verifies one finding, and explains it if it still fails. This runs in a worker because user code may loop forever. */
 import { type FindingStory, ownStoryOf } from "../../campaign/search/diagnosis.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
+import { verifyBound } from "../../campaign/search/expectations/verify-bound.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import { withFilesOf } from "../../engine/registry/with-files.ts";
 import {
+  type Conclusion,
+  FailedRun,
   type Verification,
   VerificationRuns,
   type VerifyOptions,
@@ -33,20 +35,16 @@ export async function verify(
 ): Promise<Verified> {
   const registry =
     original === null || typeof original === "string" ? given : await withFilesOf(given, original);
-  const runs = new VerificationRuns(plan, {
-    registry,
-    isFailure: (violation, of) => reasonOf(registry, of, false)(violation) === null,
-    others: new Map(others),
-    runsMax,
-    original,
+  const runs = new VerificationRuns(plan, { registry, others: new Map(others), runsMax, original });
+  const conclusion = await conclude(runs).catch((error: unknown) => {
+    if (error instanceof FailedRun) return error.conclusion;
+    throw error;
   });
-  const conclusion = await (plan.trials === undefined
-    ? verifyPlan(runs)
-    : (await import("../../services/trials/verify-trials.ts")).verifyTrials(runs));
   const verification = { ...conclusion, tried: runs.tried, notes: [...runs.notes] };
   if (conclusion.verdict !== "still-fails") return { verification, story: null };
-  const { violation } = conclusion;
-  if (violation.steps !== undefined) return { verification, story: ownStoryOf(violation) };
+  const { kind, violation } = conclusion.failure;
+  if (kind !== "violation" || violation.steps !== undefined)
+    return { verification, story: ownStoryOf(violation) };
   const { invariant: name, summary } = violation;
   const diagnosed = await diagnose(
     {
@@ -61,4 +59,11 @@ export async function verify(
     registry,
   );
   return { verification, story: diagnosed?.story ?? ownStoryOf(violation) };
+}
+
+async function conclude(runs: VerificationRuns): Promise<Conclusion> {
+  const { regression, trials } = runs.saved;
+  if (trials !== undefined)
+    return (await import("../../services/trials/verify-trials.ts")).verifyTrials(runs);
+  return regression?.kind === "bound" ? verifyBound(runs, regression) : verifyPlan(runs);
 }

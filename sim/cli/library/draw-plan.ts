@@ -15,6 +15,7 @@ import { type GivenSystem, systemGiven, workloadGiven } from "../../engine/regis
 import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { cacheSystem } from "../../cache/cache.ts";
 import { defaultPolicyOf, type ScenarioGiven, scenarioToDraw } from "../../campaign/testing/scenario-of.ts";
+import { drawInThread } from "./draw-in-thread.ts";
 import { registry } from "./registry.ts";
 import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 
@@ -83,9 +84,13 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
   // A built-in scenario cannot be adapted to a system that is given only by name.
   const prepared = typeof system === "string" ? { ...adapted, isShipped: false } : adapted;
   const { systems } = registry;
-  return withFormerNames(
-    preparePlan(prepared, { seed, system: chosen, systems, policy, invariants: checked }),
-  );
+  const choice = { seed, policy, invariants: checked };
+  const isOfFile =
+    system === cacheSystem &&
+    (given.hooks ?? given.workload) === undefined &&
+    isSubjectFile(subjectBaseName(policy));
+  const ofFile = isOfFile ? drawInThread({ ...choice, scenario: prepared, system: chosen.name }) : null;
+  return withFormerNames(ofFile ?? preparePlan(prepared, { ...choice, system: chosen, systems }));
 }
 
 /** A placeholder for a system that is given only by name. Its clients perform the cache's operations. */
@@ -106,7 +111,7 @@ function seedGiven(given: unknown): number {
   throw new RangeError(`seed: expected a whole number, zero or more, got ${shown(given)}`);
 }
 
-/** Validates a policy name. A policy from a user's file is not checked here, because the file is only loaded when the plan runs. */
+/** Validates a policy name. A policy from a user's file is not checked here: its problems are reported when the plan runs. */
 function requireSubject(policy: string, system: System, replication: number): void {
   if (typeof policy !== "string") throw new RangeError(`policy: expected its name, got ${shown(policy)}`);
   const name = subjectBaseName(policy);

@@ -8,6 +8,7 @@ import { latencySchema } from "../world/network/latency.ts";
 import { networkSchema } from "../world/network/network-settings.ts";
 import { releaseName } from "../world/machines/release.ts";
 import type { Data } from "./history.ts";
+import { MONITOR_LEVELS } from "./monitor-level.ts";
 import { releaseSchema } from "./release.ts";
 import type { Opaque } from "./opaque.ts";
 import { applicationSchema } from "./application.ts";
@@ -161,7 +162,21 @@ export function checksAccounting(plan: Pick<Plan, "monitors" | "rules">): boolea
 
 const opaqueTrials: z.ZodType<Opaque<"plan">, Opaque<"plan">> = z.any();
 
+/** Where a failure was found. `verify` needs this to draw more plans like those of the campaign. */
+const originOfFailureSchema = z.strictObject({
+  /** The scenario's file, unless the scenario is built in. */
+  file: text.optional(),
+  /** The values of `--strategy`, `--monitors` and `--run-limit`. */
+  strategy: text.optional(),
+  monitors: z.enum(MONITOR_LEVELS).optional(),
+  runLimitMs: millis.optional(),
+  /** For a bound: the seeds over which it was measured. Default: the plan's own seed. */
+  seeds: z.strictObject({ first: z.int().min(0), last: z.int().min(0) }).optional(),
+});
+
 const failureSchema = z.strictObject({
+  /** The failure in words. */
+  story: text,
   /** The kind of failure. Default: `violation`. */
   kind: z.enum(["violation", "bound", "error", "runaway", "nondeterminism"]).optional(),
   /** The name of the invariant. For other kinds: the text of the bound, the name of the error, or `nondeterminism`. */
@@ -180,8 +195,11 @@ const failureSchema = z.strictObject({
    * reject one of them does not count as verified.
    */
   routes: z.array(z.string()).optional(),
-  /** For a bound: the seeds of the scenario over which it was measured. Default: the plan's own seed. */
-  seeds: z.strictObject({ first: z.int().min(0), last: z.int().min(0) }).optional(),
+  /** Set if the guarantee had been waived when it was violated. Such violations count as this failure, though as no other. */
+  isWaived: z.literal(true).optional(),
+  origin: originOfFailureSchema.optional(),
+  /** The version of the simulator that found the failure. For information only. */
+  foundBy: text.optional(),
 });
 
 export const planSchema = z.strictObject({
@@ -358,7 +376,6 @@ export const planSchema = z.strictObject({
   /** Why this plan is kept as a regression, and its expected result. The run does not depend on it. */
   regression: z
     .strictObject({
-      story: text,
       /** `fails` for a defect that the simulator must keep finding, `passes` for one that must not return. */
       expected: z.enum(["fails", "passes"]),
       ...failureSchema.shape,
@@ -399,6 +416,7 @@ export function withFixedPhases(given: Plan): Plan {
 export type Plan = z.infer<typeof planSchema>;
 export type PlanRegression = NonNullable<Plan["regression"]>;
 export type SavedFailure = z.infer<typeof failureSchema>;
+export type FailureOrigin = z.infer<typeof originOfFailureSchema>;
 export type FailureKind = NonNullable<SavedFailure["kind"]>;
 export type PlanOperation = z.infer<typeof planOperationSchema>;
 export { callName as callNameSchema, name as nameSchema, thresholdCount };

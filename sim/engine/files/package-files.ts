@@ -23,6 +23,7 @@ export type ThreadModule =
   | "worker"
   | "replayer"
   | "hunter"
+  | "draw-thread"
   | "module-hooks"
   | "reaper"
   | "program"

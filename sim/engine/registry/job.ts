@@ -1,4 +1,5 @@
 import type { MonitorLevel } from "../contract/monitor-level.ts";
+import type { FailureOrigin } from "../contract/plan.ts";
 import type { DroppedFault } from "../plan/draw/draw-plan-faults.ts";
 import type { Scenario } from "../plan/scenario/scenario.ts";
 import type { Opaque } from "../contract/opaque.ts";
@@ -39,6 +40,11 @@ export interface Job extends ScenarioOverrides {
   readonly onDropped?: ((dropped: DroppedFault) => void) | undefined;
   /** The paths of further invariants to check. */
   readonly invariantFiles?: readonly string[] | undefined;
+}
+
+/** What is needed to draw more plans of a job. A built-in scenario is found by its name. */
+export function originOf(job: Job & { readonly file: string }): FailureOrigin {
+  return { ...(job.scenario.isShipped !== true && !job.trials && { file: job.file }), ...overridesOf(job) };
 }
 
 /** A range of seeds, including both ends. */

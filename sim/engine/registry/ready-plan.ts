@@ -72,7 +72,7 @@ export async function readyPlan(
   );
   const named = added.length === 0 ? plan : { ...plan, invariants: [...plan.invariants, ...added] };
   return {
-    // Enable the write-ahead log if the policy requires one. `drawPlan` cannot do this, because it cannot load a policy file.
+    // Enable the write-ahead log if the policy requires one, because the plan may have been drawn for another policy.
     plan: withRequiredJournal(named, declarationsOf(present, plan.policy)),
     system: found,
     exposePlan: withFormerNames,

@@ -1,11 +1,17 @@
 import { readPlan } from "../plan/load/load-file.ts";
 import type { Loaded } from "../plan/load/load-problem.ts";
 import type { Violation } from "../contract/invariant.ts";
-import type { Plan, PlanRegression, SavedFailure } from "../contract/plan.ts";
+import type { Plan, PlanRegression } from "../contract/plan.ts";
 import { runsPrograms } from "../contract/program-steps.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import type { Shrunk } from "../shrink/shrink.ts";
-import { isSameFailure, withFailure, withOwnBound } from "../shrink/failure.ts";
+import {
+  type FailingPlan,
+  isSameFailure,
+  otherFailure,
+  withFailure,
+  withOwnBound,
+} from "../shrink/failure.ts";
 import { type Registry, namesOf } from "../registry/registry.ts";
 import { untestedText } from "./gaps.ts";
 import { type KeptRun, runKept } from "./run-kept.ts";
@@ -29,15 +35,10 @@ export function toRegression(
   expected: PlanRegression["expected"],
   story: string,
 ): RegressionPlan {
-  const { kind = "violation", seeds } = plan.failure ?? {};
-  const shown = violation ?? {
-    invariant: fingerprint.invariant,
-    key: null,
-    summary: story,
-    operations: [],
-    notes: [],
-  };
-  return asRegression(withFailure(plan, { kind, fingerprint, violation: shown }, seeds), { story, expected });
+  const { kind = "violation", origin } = plan.failure ?? {};
+  const shown = violation ?? otherFailure(plan.policy, kind, fingerprint.invariant, story, "").violation;
+  const failing = withFailure(plan, { kind, fingerprint, violation: shown }, origin);
+  return asRegression({ ...failing, failure: { ...failing.failure, story } }, expected);
 }
 
 const VARIATIONS = 100;
@@ -48,26 +49,18 @@ const VARIATIONS = 100;
  * because a variation may cross the bound by chance.
  */
 export function asRegression(
-  plan: Plan & { readonly failure: SavedFailure },
-  purpose: Pick<PlanRegression, "story" | "expected" | "variations">,
+  plan: FailingPlan,
+  expected: PlanRegression["expected"],
+  variations = VARIATIONS,
 ): RegressionPlan {
   const { failure, ...others } = plan;
-  const { story, expected, variations = VARIATIONS } = purpose;
-  const isVaried = plan.trials === undefined && !runsPrograms(plan) && failure.kind !== "bound";
+  const { story, ...details } = failure;
+  const isVaried =
+    variations > 0 && plan.trials === undefined && !runsPrograms(plan) && failure.kind !== "bound";
   return {
     ...withOwnBound(others, failure),
-    regression: { story, expected, ...failure, ...(isVaried && { variations }) },
+    regression: { story, expected, ...details, ...(isVaried && { variations }) },
   };
-}
-
-/** The regression fields with which later runs tell a fixed bug from one that was merely not triggered. */
-export function retestFields(
-  plan: Plan,
-  violation: Violation,
-): Pick<PlanRegression, "operations" | "variations"> {
-  const fingerprint = { invariant: "", policy: "", shape: [] };
-  const { operations, variations } = toRegression({ plan, fingerprint, violation }, "passes", "").regression;
-  return { ...(operations && { operations }), ...(variations && { variations }) };
 }
 
 export interface RegressionResult {

@@ -2,20 +2,23 @@
  * Shared types for verifying that a code change has fixed a bug. Replaying the saved failing plan is not enough, because the fix
  * changes the calls at which the plan injects its faults.
  */
-import { type Violation, warningsOf } from "../contract/invariant.ts";
+import { warningsOf } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { Job } from "../registry/job.ts";
-import { optionsFor, type Registry } from "../registry/registry.ts";
+import type { Registry } from "../registry/registry.ts";
 import type { Outcome } from "../run/outcome.ts";
-import { run } from "../run/run.ts";
-import type { RunOptions } from "../run/run-options.ts";
-import { fingerprintOf } from "../shrink/signature.ts";
+import {
+  type Failure,
+  failuresOf,
+  isUnexpected,
+  type JudgeOptions,
+  judgeRun,
+  MISMATCH,
+} from "../shrink/failure.ts";
 import { savedInvariantOf } from "./gaps.ts";
 
 export interface VerifyOptions {
   readonly registry: Registry;
-  /** Returns false for a violation that the system under test is allowed to have. */
-  readonly isFailure: (violation: Violation, plan: Plan) => boolean;
   /** The system's other findings, by id. A violation that only repeats one of them does not count against this finding. */
   readonly others: ReadonlyMap<string, Plan>;
   /** The maximum number of runs. It does not apply to plans with `trials`. */
@@ -30,15 +33,24 @@ export type Verification = {
 } & Conclusion;
 
 export type Conclusion =
-  | {
-      readonly verdict: "still-fails";
-      readonly plan: Plan;
-      readonly violation: Violation;
-      readonly shape: readonly string[];
-    }
-  /** The bug is fixed. `plan` is the one to save as a regression test, because its faults still trigger in the changed code. */
-  | { readonly verdict: "repaired"; readonly plan: Plan }
+  | { readonly verdict: "still-fails"; readonly plan: Plan; readonly failure: Failure }
+  /**
+   * The bug is fixed. `plan` is the one to save as a regression test, because its faults still trigger in the changed code. It is
+   * null if no single plan can serve as one.
+   */
+  | { readonly verdict: "repaired"; readonly plan: Plan | null }
   | { readonly verdict: "not-tested"; readonly reason: string };
+
+/** Ends a verification when one of its runs ends with an error. That run has no outcome to continue from. */
+export class FailedRun extends Error {
+  override readonly name = "FailedRun";
+  readonly conclusion: Conclusion;
+
+  constructor(plan: Plan, failure: Failure) {
+    super(failure.violation.summary);
+    this.conclusion = { verdict: "still-fails", plan, failure };
+  }
+}
 
 /** Runs the plans of one verification, and collects the notes for its report. */
 export class VerificationRuns {
@@ -52,28 +64,40 @@ export class VerificationRuns {
     this.options = options;
   }
 
-  run(plan: Plan, afterPair?: RunOptions["afterPair"]): Promise<Outcome> {
-    return run(plan, { ...optionsFor(this.options.registry, plan), warns: true, afterPair });
-  }
-
   /**
-   * The failures of a run, starting with violations of the invariant that is being verified. Those count even if the system's
-   * configuration downgrades them to warnings.
+   * Runs a plan, and returns its failures, starting with the one that is being verified. That one counts even if the policy does
+   * not guarantee the invariant, or the system's configuration downgrades it to a warning.
+   *
+   * @throws FailedRun if the run ends with an error
    */
-  failuresIn({ plan, violations, record }: Outcome): Violation[] {
-    const isOwn = ({ invariant, endedBy }: Violation): boolean =>
-      invariant === savedInvariantOf(this.saved) && endedBy === undefined;
-    const warnings = warningsOf(record);
-    for (const warning of warnings) if (!isOwn(warning)) this.notes.add(`Warning: ${warning.summary}`);
-    return [
-      ...[...violations, ...warnings].filter(isOwn),
-      ...violations.filter((each) => !isOwn(each) && this.options.isFailure(each, plan)),
-    ];
+  async run(
+    plan: Plan,
+    extras?: JudgeOptions,
+  ): Promise<{ readonly outcome: Outcome; readonly failures: Failure[] }> {
+    const { registry } = this.options;
+    const own = savedInvariantOf(this.saved);
+    const { outcome, failures } = await judgeRun(registry, plan, {
+      warns: true,
+      isRepeated: own === MISMATCH,
+      ...extras,
+    });
+    if (outcome === null) throw new FailedRun(plan, failures[0] as Failure);
+    const isOwn = ({ violation: { invariant, endedBy } }: Failure): boolean =>
+      invariant === own && (endedBy === undefined || this.saved.regression?.isWaived === true);
+    const warned = { outcome: { ...outcome, violations: warningsOf(outcome.record) } };
+    const warnings = failuresOf(registry, { ...plan, expect: [] }, warned);
+    for (const warning of warnings)
+      if (!isOwn(warning)) this.notes.add(`Warning: ${warning.violation.summary}`);
+    const others = failures.filter((each) => !isOwn(each) && isUnexpected(each));
+    return { outcome, failures: [...[...failures, ...warnings].filter(isOwn), ...others] };
   }
 
-  /** @param plan the plan as it was passed to `run`, before any adaptation */
-  failed(plan: Plan, violation: Violation, { record }: Outcome): Conclusion {
-    const { shape } = fingerprintOf(plan.policy, violation, record.history);
-    return { verdict: "still-fails", plan, violation, shape };
+  /** Whether a failure only repeats another finding, which is then noted. */
+  isOfOtherFinding({ violation: { invariant } }: Failure): boolean {
+    if (invariant === savedInvariantOf(this.saved)) return false;
+    const [id] =
+      [...this.options.others].find(([, { regression }]) => regression?.invariant === invariant) ?? [];
+    if (id !== undefined) this.notes.add(`Runs also break ${invariant}, which is the finding ${id}`);
+    return id !== undefined;
   }
 }

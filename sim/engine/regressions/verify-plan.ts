@@ -5,9 +5,9 @@
 import { untestedIn, usualEnds, workedIn } from "../check/untested.ts";
 import { counted } from "../check/wording.ts";
 import { type Operation, REFUSED } from "../contract/history.ts";
-import type { Violation } from "../contract/invariant.ts";
 import { checksAccounting, type Plan } from "../contract/plan.ts";
 import { runsPrograms, type StepKind } from "../contract/program-steps.ts";
+import { without } from "../kernel/collections.ts";
 import type { Outcome } from "../run/outcome.ts";
 import { checkPlan } from "../plan/load/load-plan-check.ts";
 import { namesOf, planOf } from "../registry/registry.ts";
@@ -50,8 +50,8 @@ class NearbySearch {
 
   async run(): Promise<Conclusion> {
     const { saved, tried, notes, options } = this.runs;
-    let first = await this.attempt(saved, true);
     tried.push("the saved plan");
+    let first = await this.attempt(saved, true);
     const longerPlan = withTimeToFinish(first.plan);
     if (this.failure === null && longerPlan !== first.plan && gapsIn(first).isUntested) {
       first = await this.attempt(longerPlan, true);
@@ -156,18 +156,18 @@ class NearbySearch {
     if (job === null) return void notes.add("No scenario was searched");
     if (typeof job === "string") return;
     const own = savedInvariantOf(saved);
-    const invariants = own === undefined ? saved.invariants : [own];
+    const invariants = own === undefined || saved.regression?.kind !== undefined ? saved.invariants : [own];
     const seedCount = seedCountFor(saved, options.runsMax);
     let count = 0;
     while (this.failure === null && count < seedCount) {
-      const drawn = planOf(options.registry, job, saved.seed + count++);
+      const drawn = without(planOf(options.registry, job, saved.seed + count++), "expect");
       // Enable the same checks that found the failure.
       const plan = { ...drawn, invariants, ...(checksAccounting(saved) && { monitors: undefined }) };
-      const outcome = await this.runs.run(plan);
-      const violation = this.runs
-        .failuresIn(outcome)
-        .find((each) => invariants.includes(each.invariant) && !this.isOfOtherFinding(each));
-      if (violation !== undefined) this.failure = this.runs.failed(plan, violation, outcome);
+      const failure = (await this.runs.run(plan)).failures.find(
+        (each) =>
+          [own, ...invariants].includes(each.violation.invariant) && !this.runs.isOfOtherFinding(each),
+      );
+      if (failure !== undefined) this.failure = { verdict: "still-fails", plan, failure };
     }
     tried.push(`${counted(count, "seed")} of the scenario ${job.scenario.name}, from seed ${saved.seed}`);
   }
@@ -180,24 +180,16 @@ class NearbySearch {
 
   /** @param hasFaults false if the plan deliberately omits some of the finding's faults */
   private async attempt(plan: Plan, hasFaults: boolean): Promise<Outcome> {
-    const outcome = await this.runs.run(plan);
+    const { outcome, failures } = await this.runs.run(plan);
     const { record } = outcome;
     for (const kind of workedIn(record)) this.worked.add(kind);
     for (const each of record.history)
       if (each.result === "ok" || each.error === REFUSED) this.succeededIds.add(plannedIdOf(each));
     if (hasFaults && !gapsIn(outcome).isUntested) this.hitting ??= plan;
-    const violation = this.runs.failuresIn(outcome).find((each) => !this.isOfOtherFinding(each));
-    if (violation !== undefined)
-      this.failure ??= this.runs.failed(hasFaults ? plan : withoutProbe(plan), violation, outcome);
+    const failure = failures.find((each) => !this.runs.isOfOtherFinding(each));
+    if (failure !== undefined)
+      this.failure ??= { verdict: "still-fails", plan: hasFaults ? plan : withoutProbe(plan), failure };
     return outcome;
-  }
-
-  private isOfOtherFinding({ invariant }: Violation): boolean {
-    const { saved, options, notes } = this.runs;
-    if (invariant === savedInvariantOf(saved)) return false;
-    const [id] = [...options.others].find(([, { regression }]) => regression?.invariant === invariant) ?? [];
-    if (id !== undefined) notes.add(`Runs also break ${invariant}, which is the finding ${id}`);
-    return id !== undefined;
   }
 
   /**

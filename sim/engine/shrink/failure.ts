@@ -3,7 +3,8 @@ import { withCompanionRuns, type PlanSource } from "../check/measures/companion-
 import { expectationOf, figureText, measureRun } from "../check/measures/expectations.ts";
 import type { Operation } from "../contract/history.ts";
 import type { Violation } from "../contract/invariant.ts";
-import type { FailureKind, Plan, SavedFailure } from "../contract/plan.ts";
+import type { FailureKind, FailureOrigin, Plan, SavedFailure } from "../contract/plan.ts";
+import { packageVersion } from "../files/package-files.ts";
 import { without } from "../kernel/collections.ts";
 import { AbortedError } from "../kernel/kernel.ts";
 import { reasonOf } from "../registry/expected-violations.ts";
@@ -129,7 +130,8 @@ export function errorKindOf(name: string): FailureKind {
   return name === "NondeterminismError" ? "nondeterminism" : "error";
 }
 
-function otherFailure(
+/** Describes a failure that is not a violation. @param cause the part of the summary that identifies the failure */
+export function otherFailure(
   policy: string,
   kind: FailureKind,
   name: string,
@@ -161,26 +163,36 @@ export function savedFailureOf({ regression, failure }: Plan): SavedFailure | un
   return regression ?? failure;
 }
 
-/** Records in a plan the failure that it shows. @param seeds for a bound, the seeds over which it was measured */
+export type FailingPlan = Plan & { readonly failure: SavedFailure };
+
+/** Records in a plan the failure that it shows. */
 export function withFailure(
   plan: Plan,
   failure: Omit<Failure, "whyExpected">,
-  seeds?: SavedFailure["seeds"],
-): Plan & { readonly failure: SavedFailure } {
+  origin: FailureOrigin = {},
+): FailingPlan {
   const { kind, fingerprint, violation } = failure;
-  const planned = new Set(plan.trials === undefined ? plan.operations.map(({ id }) => id) : []);
-  const succeeded = violation.operations.filter(({ result }) => result === "ok");
-  const operations = [...new Set(succeeded.map(plannedIdOf))].filter((id) => planned.has(id));
   return {
     ...without(plan, "regression"),
     failure: {
+      story: violation.summary.endsWith(".") ? violation.summary : `${violation.summary}.`,
       ...(kind !== "violation" && { kind }),
       invariant: fingerprint.invariant,
       shape: [...fingerprint.shape],
-      ...(operations.length > 0 && { operations }),
-      ...(kind === "bound" && seeds !== undefined && { seeds }),
+      ...succeededIn(plan, violation),
+      ...(violation.endedBy !== undefined && { isWaived: true }),
+      ...(Object.keys(origin).length > 0 && { origin }),
+      foundBy: `cache-sim ${packageVersion()}`,
     },
   };
+}
+
+/** The planned operations that succeeded in a counterexample. With them, later runs tell a fixed bug from one that was not triggered. */
+export function succeededIn(plan: Plan, violation: Violation): Pick<SavedFailure, "operations"> {
+  const planned = new Set(plan.trials === undefined ? plan.operations.map(({ id }) => id) : []);
+  const succeeded = violation.operations.filter(({ result }) => result === "ok");
+  const operations = [...new Set(succeeded.map(plannedIdOf))].filter((id) => planned.has(id));
+  return operations.length > 0 ? { operations } : {};
 }
 
 /** The run adds `~2`, `~3` and so on to the id of an operation that it repeats. */

@@ -3,8 +3,9 @@ import { without } from "../kernel/collections.ts";
 import { AbortedError } from "../kernel/kernel.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { RunOptions } from "../run/run-options.ts";
-import type { Plan } from "../contract/plan.ts";
+import type { Plan, SavedFailure } from "../contract/plan.ts";
 import {
+  type Failure,
   isSameFailure,
   type JudgedRun,
   judgeRun,
@@ -23,6 +24,7 @@ import { pinTargets, pinTimes } from "./pin.ts";
 import { partCount } from "./plan-size.ts";
 import { shortenQuorumPhase } from "./quorum-phase.ts";
 import { quickSearch } from "./quick-search.ts";
+import { reloaded } from "./reloaded.ts";
 import { removeFaults } from "./remove-faults.ts";
 import { removeMachines } from "./remove-machines.ts";
 import { removeOperations, removePairs, simplifyInputs } from "./remove-operations.ts";
@@ -112,7 +114,7 @@ export async function shrink(
   options: ShrinkOptions,
   runner: CandidateRunner = (trial, { isAborted }) => runCandidate(options.registry, trial, isAborted),
 ): Promise<Shrinking> {
-  const { registry, isMeant = () => true, preferred = () => true, timeMsMax, signal } = options;
+  const { registry, timeMsMax, signal } = options;
   const { candidatesMax = CANDIDATES_MAX } = options;
   const isThorough = options.isThorough === true || systemOf(registry, plan).host === undefined;
   const startedMs = performance.now();
@@ -123,11 +125,7 @@ export async function shrink(
   const first = await runChecked(given, options);
   if (first.kind !== "ran") return first;
   const { outcome, error, failures } = first.judged;
-  const meant = failures.filter(({ violation }) => isMeant(violation));
-  const failure =
-    meant.find((each) => saved !== undefined && isSameFailure(each, saved)) ??
-    meant.find(({ kind, violation }) => kind !== "violation" || preferred(violation)) ??
-    meant[0];
+  const failure = failureToKeep(failures, saved, options);
   if (failure === undefined) {
     if (error) return { kind: "unfinished", error };
     return { kind: "passes", broken: [...new Set(failures.map(({ violation }) => violation.invariant))] };
@@ -177,13 +175,13 @@ export async function shrink(
   if (plan.trials === undefined && ended !== "interrupted")
     await anchorToEvents(result, registry, ended !== "time");
 
-  // Run the shrunk plan once more, this time decoding the calls between programs. This run's violation gets printed, and decoding
-  // finds the secrets that must be hidden in it.
+  // Run the shrunk plan once more, as it will be read from its file, and this time decoding the calls between programs. This run's
+  // violation gets printed, and decoding finds the secrets that must be hidden in it.
   const { checksDeterminism } = options;
   const last =
     checksDeterminism === false && result.plan.choices === undefined
       ? null
-      : await runChecked(result.plan, { registry, checksDeterminism }, { warns: true });
+      : await runChecked(reloaded(registry, result.plan), { registry, checksDeterminism }, { warns: true });
   if (last !== null && last.kind !== "ran") return last;
   const proof =
     last === null
@@ -193,10 +191,12 @@ export async function shrink(
     const summary = `the shrunk plan had failed with "${result.violation.summary}", and no longer does`;
     return { kind: "nondeterministic", mismatch: { summary, divergence: null } };
   }
-  const small = last?.judged.outcome ? withAppliedChoices(last.judged.outcome) : result.plan;
+  const small = last?.judged.outcome
+    ? withAppliedChoices({ ...last.judged.outcome, plan: result.plan })
+    : result.plan;
   return {
     kind: "shrunk",
-    plan: withFailure(small, { kind, fingerprint, violation: proof }, saved?.seeds),
+    plan: withFailure(small, { kind, fingerprint, violation: proof }, saved?.origin),
     fingerprint,
     violation: proof,
     original,
@@ -205,6 +205,20 @@ export async function shrink(
     ...(!isThorough && plan.trials === undefined && { isQuick: true }),
     elapsedMs: elapsed(),
   };
+}
+
+/** Chooses the failure to preserve: the one that the plan records if the run still shows it, and otherwise a preferred one. */
+function failureToKeep(
+  failures: readonly Failure[],
+  saved: SavedFailure | undefined,
+  { isMeant = () => true, preferred = () => true }: ShrinkOptions,
+): Failure | undefined {
+  const meant = failures.filter(({ violation }) => isMeant(violation));
+  return (
+    meant.find((each) => saved !== undefined && isSameFailure(each, saved)) ??
+    meant.find(({ kind, violation }) => kind !== "violation" || preferred(violation)) ??
+    meant[0]
+  );
 }
 
 /**

@@ -18,6 +18,7 @@ import { pairPlan, searchPlan, trialPlan } from "./trial-plan.ts";
 import { systemOf } from "../../engine/registry/registry.ts";
 import { gapsIn } from "../../engine/regressions/gaps.ts";
 import type { Conclusion, VerificationRuns } from "../../engine/regressions/verification.ts";
+import { failuresOf } from "../../engine/shrink/failure.ts";
 import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
 import type { PairResult } from "./results.ts";
 import { ownNameOf } from "./settings.ts";
@@ -53,7 +54,7 @@ interface Search {
 
 export async function verifyTrials(runs: VerificationRuns): Promise<Conclusion> {
   const { saved } = runs;
-  const outcome = await runs.run(saved);
+  const { outcome } = await runs.run(saved);
   const { pairs = [] } = outcome.record;
   const gaps = gapsIn(outcome);
   const own = scenarioOfTrials(saved);
@@ -65,9 +66,10 @@ export async function verifyTrials(runs: VerificationRuns): Promise<Conclusion> 
       : `the saved plan: ${counted(orderCount, UNITS[own].trial)}`,
   );
   if (pairs.some(({ isSuspect }) => isSuspect)) {
-    const found = [...outcome.violations, ...warningsOf(outcome.record)];
-    const violation = found.findLast(({ invariant }) => isTrialCheck(invariant));
-    if (violation !== undefined) return runs.failed(saved, violation, outcome);
+    const violations = [...outcome.violations, ...warningsOf(outcome.record)];
+    const found = failuresOf(runs.options.registry, saved, { outcome: { ...outcome, violations } });
+    const failure = found.findLast(({ violation }) => isTrialCheck(violation.invariant));
+    if (failure !== undefined) return { verdict: "still-fails", plan: saved, failure };
   }
   if (pairs.some(({ isAccepted }) => isAccepted)) return ACCEPTED;
   for (const { warning } of pairs) if (warning !== undefined) runs.notes.add(`Warning: ${warning}`);
@@ -170,15 +172,17 @@ async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<
   ): Promise<Conclusion | null> => {
     if (!result.isSuspect) return null;
     const plan = pairPlan(subject, catalog, seed, result.suspectTrial);
-    const outcome = await runs.run(plan);
-    const [violation] = gapsIn(outcome).isUntested ? [] : runs.failuresIn(outcome).filter(counts);
-    return violation === undefined ? null : runs.failed(plan, violation, outcome);
+    const { outcome, failures } = await runs.run(plan);
+    const failure = gapsIn(outcome).isUntested
+      ? undefined
+      : failures.find(({ violation }) => counts(violation));
+    return failure === undefined ? null : { verdict: "still-fails", plan, failure };
   };
 
   while (waiting.length > 0 && end === null) {
     const pairs = waiting.slice(0, PAIRS_PER_RUN).flatMap((seed) => catalog.pairs[seed - 1] ?? []);
     const plan = searchPlan(subject, { ...catalog, pairs }, 1, pairs.length);
-    const { record } = await runs.run(plan, ({ isSuspect }) => !isSuspect);
+    const { record } = (await runs.run(plan, { afterPair: ({ isSuspect }) => !isSuspect })).outcome;
     if (record.pairs?.[0] === undefined) throw new Error("a search has tried none of its request pairs");
     for (const result of record.pairs) end ??= await judge(waiting.shift() as number, result);
   }

@@ -1,0 +1,57 @@
+/** Saves one plan for each finding of a campaign, whatever its kind and its system, in the folder that `verify` reads. */
+import type { CampaignDocument } from "../../campaign/search/document/document.ts";
+import { groupFindings } from "../../campaign/search/finding-groups.ts";
+import type { Finding } from "../../campaign/search/findings.ts";
+import { findingStore, keepPage } from "../../campaign/search/plan-store.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { GUIDED } from "../../engine/plan/strategy.ts";
+import { type Job, originOf, seedsOfShard } from "../../engine/registry/job.ts";
+import { asRegression } from "../../engine/regressions/regressions.ts";
+import { errorKindOf, type FailingPlan, otherFailure, withFailure } from "../../engine/shrink/failure.ts";
+import { writeProblem } from "../write-problem.ts";
+
+/** Draws the plan of a finding, and records the finding in it. Returns null if no plan can show the finding. */
+export type FailingPlanOf = (finding: Finding) => FailingPlan | null;
+
+/** The settings of a campaign on which some of its findings depend. */
+export interface CampaignSettings extends Partial<Pick<CampaignDocument["campaign"], "seeds" | "shard">> {
+  readonly runLimitMs?: number | undefined;
+}
+
+/** Records a campaign's finding in the plan that shows it. */
+export function withFinding(
+  plan: Plan,
+  { kind: found, name, shape, summary, violation, seedsRun }: Finding,
+  job: Job & { readonly file: string },
+  { seeds, shard, runLimitMs }: CampaignSettings,
+): FailingPlan | null {
+  if (found === "untested") return null;
+  const kind = found === "error" ? errorKindOf(name) : found;
+  const other = otherFailure(plan.policy, kind, name, summary, shape?.[0] ?? name);
+  const fingerprint = { ...other.fingerprint, ...(shape && { shape }) };
+  // A guided search derives its plans from earlier runs, so running its seeds again would not measure the same plans.
+  const { first } = (seeds && shard ? seedsOfShard(seeds, shard) : seeds) ?? {};
+  const hasSeeds = kind === "bound" && first !== undefined && job.scenario.strategy !== GUIDED;
+  const origin = {
+    ...originOf(job),
+    ...(hasSeeds && { seeds: { first, last: first + seedsRun - 1 } }),
+    ...(name === "RunTooLong" && runLimitMs !== undefined && { runLimitMs }),
+  };
+  // Leave out the counterexample's operations. In a plan that is not shrunk, any change of the code may make them fail by chance.
+  const shown = violation === null ? other.violation : { ...violation, operations: [] };
+  return withFailure(plan, { kind, fingerprint, violation: shown }, origin);
+}
+
+/** Writes `ID.plan.json` for each finding that fails the campaign. Returns an error message if a file cannot be written. */
+export function keepFindings(reports: string, findings: readonly Finding[], planOf: FailingPlanOf): string[] {
+  const store = findingStore(reports);
+  try {
+    for (const { id, finding } of groupFindings(findings.filter(({ isExpected }) => !isExpected))) {
+      const plan = planOf(finding);
+      if (plan !== null) keepPage(store.keep(`${id}.plan.json`, asRegression(plan, "passes", 0)), null);
+    }
+    return [];
+  } catch (error) {
+    return [writeProblem(store.folder, error)];
+  }
+}

@@ -1,0 +1,41 @@
+/**
+ * Draws a plan for a policy file, whose declarations decide which faults the plan may have. A module can only be imported
+ * asynchronously, and `drawPlan` returns at once. So another thread imports the file and draws the plan, while this one waits.
+ */
+import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { builtModule } from "../../engine/files/package-files.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+
+export interface DrawRequest extends Pick<Plan, "seed" | "system" | "policy"> {
+  readonly scenario: Scenario;
+  readonly invariants: readonly string[];
+}
+
+const WAIT_MS_MAX = 120_000;
+
+let thread: { readonly port: MessagePort; readonly isDone: Int32Array } | undefined;
+
+/** Returns null if the file cannot be loaded. @throws RangeError if the plan cannot be drawn */
+export function drawInThread(request: DrawRequest): Plan | null {
+  if (thread === undefined) {
+    const { port1, port2: port } = new MessageChannel();
+    const isDone = new Int32Array(new SharedArrayBuffer(4));
+    new Worker(builtModule("draw-thread"), {
+      workerData: { port, isDone },
+      transferList: [port],
+      execArgv: [],
+    }).unref();
+    thread = { port: port1, isDone };
+  }
+  const { port, isDone } = thread;
+  Atomics.store(isDone, 0, 0);
+  port.postMessage(request);
+  if (Atomics.wait(isDone, 0, 0, WAIT_MS_MAX) === "timed-out") {
+    thread = undefined;
+    throw new RangeError(`${request.policy}: it did not finish loading within ${WAIT_MS_MAX / 1000} s`);
+  }
+  const result = receiveMessageOnPort(port)?.message as Plan | string | null;
+  if (typeof result === "string") throw new RangeError(result);
+  return result;
+}

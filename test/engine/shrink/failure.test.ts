@@ -1,0 +1,89 @@
+import { describe, expect, test } from "vitest";
+import { invariants, systems } from "../../../sim/cli/library/systems.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import { RunawayError } from "../../../sim/engine/kernel/kernel.ts";
+import { NondeterminismError } from "../../../sim/engine/kernel/tripwire.ts";
+import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
+import { loadScenario } from "../../../sim/engine/plan/load/load-scenario.ts";
+import { valueOf } from "../../../sim/engine/plan/load/load-problem.ts";
+import { planText } from "../../../sim/engine/plan/plan-text.ts";
+import { namesOf, planOf } from "../../../sim/engine/registry/registry.ts";
+import { asRegression, replayRegression } from "../../../sim/engine/regressions/regressions.ts";
+import { failuresOf, isSameFailure, judgeRun, withFailure } from "../../../sim/engine/shrink/failure.ts";
+import { defined } from "../../support/defined.ts";
+
+const registry = { systems, invariants };
+const known = namesOf(registry);
+const fields = {
+  name: "cut-off",
+  story: "Each of two nodes is cut off from the other.",
+  cluster: { machines: 2, replication: 2 },
+  workload: { clients: 1, operations: 4, gap: "100ms", keys: 1 },
+  swarm: false,
+  faults: [{ kind: "partition", shape: "isolate-one", at: "0s", lasts: "6s" }],
+  expect: ["availability >= 99%", "availability >= 0%", "availability = 100% for naive"],
+};
+const scenario = valueOf(loadScenario(JSON.stringify(fields), "cut-off.json", known));
+const plan = planOf(registry, { scenario, policy: "abd" }, 1);
+const judged = await judgeRun(registry, plan);
+const failuresWith = (error: Error) => failuresOf(registry, plan, { outcome: null, error });
+
+describe("bounds", () => {
+  test("a plan carries the bounds of its own policy, and its run fails by the one that it crosses", () => {
+    expect(plan.expect).toEqual(["availability >= 99%", "availability >= 0%"]);
+    expect(judged.failures).toMatchObject([
+      { kind: "bound", violation: { invariant: "availability >= 99%" }, whyExpected: null },
+    ]);
+  });
+
+  test("bounds and a recorded failure do not change the run", async () => {
+    const bare = await judgeRun(registry, { ...plan, expect: undefined });
+    const saved = await judgeRun(registry, withFailure(plan, defined(judged.failures[0])));
+    expect(bare.failures).toEqual([]);
+    expect(defined(saved.outcome).digest).toBe(defined(bare.outcome).digest);
+  });
+
+  test("a regression of a bound survives its file, fails while the bound is crossed, and passes without the fault", async () => {
+    const saved = asRegression(withFailure(plan, defined(judged.failures[0])), "passes");
+    expect(valueOf(loadPlan(planText(saved), "saved", known))).toEqual(saved);
+    expect((await replayRegression(saved, registry)).summary).toBe("breaks availability >= 99% again");
+    expect((await replayRegression({ ...saved, faults: [] }, registry)).isAsExpected).toBe(true);
+  });
+
+  test("a plan with a misspelled bound is rejected when it is loaded", () => {
+    const edited: Plan = { ...plan, expect: ["availabilty >= 99%"] };
+    expect(loadPlan(planText(edited), "edited", known)).toMatchObject({
+      problems: [{ path: "expect[0]", message: expect.stringContaining("availability") }],
+    });
+  });
+});
+
+describe("a run that does not reach its end", () => {
+  test.each([
+    [new TypeError("x is not a function"), "error"],
+    [new RunawayError("the run did not end"), "runaway"],
+    [new NondeterminismError([]), "nondeterminism"],
+  ])("%s is a failure of the kind %s", (error, kind) => {
+    expect(failuresWith(error)).toMatchObject([{ kind, violation: { invariant: error.name } }]);
+  });
+
+  test("two errors are the same failure if they differ only in names and numbers", () => {
+    const isSame = (one: string, other: string): boolean =>
+      isSameFailure(
+        defined(failuresWith(new TypeError(one))[0]),
+        defined(failuresWith(new TypeError(other))[0]).fingerprint,
+      );
+    expect(isSame("n1 has no slot 7", "n3 has no slot 12")).toBe(true);
+    expect(isSame("n1 has no slot 7", "n1 has no leader")).toBe(false);
+  });
+});
+
+test("two runs that differ are a failure, unless an installed server caused the difference", () => {
+  const outcome = defined(judged.outcome);
+  const kindsWith = (extra: { isOutside?: true }): string[] =>
+    failuresOf(registry, plan, { outcome, mismatch: { summary: "differs", divergence: null, ...extra } }).map(
+      ({ kind }) => kind,
+    );
+  expect(kindsWith({})).toEqual(["nondeterminism", "bound"]);
+  expect(kindsWith({ isOutside: true })).toEqual(["bound"]);
+});
