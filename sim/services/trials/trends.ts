@@ -6,7 +6,7 @@ import { numberOf, numbersIn, roundedAmount, stepOf } from "./amounts.ts";
 import { answersOf, type Observation } from "./observation.ts";
 import { touches } from "./orders.ts";
 import { isTime, valuesIn } from "./outcome.ts";
-import { changesIn } from "./updates.ts";
+import { changesIn, type RowUpdate } from "./updates.ts";
 
 interface Movement {
   /** The path of a stored field, or a query with the position of the number in its result. */
@@ -27,10 +27,18 @@ const isQuery = ({ request }: LiveCall): boolean => request.access?.writes.lengt
 const resultOf = (call: LiveCall | undefined): number[] => numbersIn(call?.answer?.summary ?? "");
 const sentIn = ({ request }: LiveCall): number[] => numbersIn(request.body ?? request.summary);
 
-export const storedMovementsIn = ({ effects }: Observation): (Movement & { readonly table: string })[] =>
+export type StoredMovement = Movement & Pick<RowUpdate, "table" | "key">;
+
+export const storedMovementsIn = ({ effects }: Observation): StoredMovement[] =>
   changesIn(effects)
-    .updates.flatMap(({ table, fields }) =>
-      fields.map((field) => ({ table, id: field.path, start: numberOf(field.from[0]), step: stepOf(field) })),
+    .updates.flatMap(({ table, key, fields }) =>
+      fields.map((field) => ({
+        table,
+        key,
+        id: field.path,
+        start: numberOf(field.from[0]),
+        step: stepOf(field),
+      })),
     )
     .filter(({ start, step }) => Math.abs(step) > 0 && !isTime(start + step));
 

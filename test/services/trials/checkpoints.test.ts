@@ -13,11 +13,13 @@ import { createRecordedRequests } from "../../../sim/services/workloads/recorded
 import type { Service } from "../../../sim/services/workloads/recorded/replay/user.ts";
 import type { RecordedStep } from "../../../sim/services/workloads/recorded/script/script.ts";
 import {
+  LOAD_STATE,
   LOG_IN,
   referenceTo,
   type Repeat,
   type RequestSource,
 } from "../../../sim/services/workloads/request-source.ts";
+import { stateBefore } from "../../../sim/services/workloads/recorded-tests/choose.ts";
 import { defined } from "../../support/defined.ts";
 import { catalogOf, EXPIRING, listing, type Routes, scriptedSite, search } from "./scripted-site.ts";
 
@@ -347,6 +349,38 @@ test("without a recording, a missing second order is named", async () => {
   expect(obligations).toMatchObject([
     { request: "ship", why: "no request for a second order was accepted and touched the same row" },
   ]);
+});
+
+test.each([
+  ["books the same event", 1, undefined],
+  [
+    "books another event",
+    2,
+    "no other request of the tests was accepted in its state and touched the same row",
+  ],
+])("the rival of a test's booking, if a second test %s", async (_, id, why) => {
+  const bookings = new Map([
+    ["book", { id: 1 }],
+    ["book2", { id }],
+  ]);
+  const source: RequestSource = {
+    operations: ["book"],
+    repeats: new Map([["book2", { first: "book", isRead: false }]]),
+    styleCount: 1,
+    prepare: () => Promise.resolve(1),
+    request: (f, { recorded = f }) => ({
+      f,
+      key: "k1",
+      input: { body: defined(bookings.get(recorded)), key: recorded },
+    }),
+    checkpointsOf: () => [[stateBefore("book")]],
+    ofTests: { pairs: [], readsAfter: () => [] },
+  };
+  const load: Routes[string] = async ({ write }) => {
+    for (const each of [1, 2]) await write({ events: { id: each, left: 400 } });
+  };
+  const { obligations } = await catalogOf("races", { [LOAD_STATE]: load, book, book2: book }, { source });
+  expect(obligations).toMatchObject([{ request: "book", table: "events", why }]);
 });
 
 test("a link that was equal by chance gives way to the recorded value", async () => {

@@ -222,6 +222,13 @@ describe("the requests of trials", () => {
     expect(bodyOf("post-orders", { style })).toMatchObject(expected);
   });
 
+  test("keep a shared resource, although they ask for the second one", async () => {
+    const table = { "GET /products": null, "POST /orders": { productId: "string" } } as const;
+    const bodyOf = await prepared(table, { "get-products": seeds });
+    expect(bodyOf("post-orders", { resource: 1 })).toEqual({ productId: "p2" });
+    expect(bodyOf("post-orders", { resource: 1, shares: ["get-products-0"] })).toEqual({ productId: "p1" });
+  });
+
   test("take ids from the sources that are given", async () => {
     const bodyOf = await prepared(
       {

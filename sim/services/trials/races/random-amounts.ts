@@ -3,10 +3,10 @@
  * compared. But two requests in sequence tend to move it further than one does, and a race that loses an update does not.
  */
 import { sumOf } from "../../../engine/kernel/collections.ts";
-import { numberOf, roundedAmount, stepOf } from "../amounts.ts";
+import { roundedAmount } from "../amounts.ts";
 import { inSequence, type Observation, type Order } from "../observation.ts";
-import { isTime, type Outcome } from "../outcome.ts";
-import { changesIn } from "../updates.ts";
+import type { Outcome } from "../outcome.ts";
+import { type StoredMovement, storedMovementsIn } from "../trends.ts";
 import type { Difference } from "./differences.ts";
 import type { PairRuns } from "./pair-runs.ts";
 
@@ -17,30 +17,14 @@ import type { PairRuns } from "./pair-runs.ts";
 const SCORE = { win: 1, loss: -3, enough: 20, hopeless: -8 };
 const ROUNDS_MAX = 120;
 
-function movementsIn({ effects }: Observation) {
-  return changesIn(effects).updates.flatMap(({ table, key, fields }) =>
-    fields
-      .map((field) => ({
-        place: {
-          table,
-          key: key.map((each) => JSON.stringify(each)).join(),
-          field: field.path.slice(table.length + 1),
-        },
-        start: numberOf(field.from[0]),
-        step: stepOf(field),
-      }))
-      .filter(({ start, step }) => Math.abs(step) > 0 && !isTime(start + step)),
-  );
-}
+const nameOf = ({ id, key }: StoredMovement): string => JSON.stringify([id, key]);
 
-type Place = ReturnType<typeof movementsIn>[number]["place"];
-
-const stepIn = (seen: Observation, place: Place): number =>
-  movementsIn(seen).find((each) => JSON.stringify(each.place) === JSON.stringify(place))?.step ?? 0;
+const stepIn = (seen: Observation, name: string): number =>
+  storedMovementsIn(seen).find((each) => nameOf(each) === name)?.step ?? 0;
 
 export class RandomAmounts {
   private readonly runs: PairRuns;
-  /** By place, whether a second request moves the number further. A random code or colour is only replaced. */
+  /** By `nameOf`, whether a second request moves the number further. A random code or colour is only replaced. */
   private readonly addsUp = new Map<string, boolean>();
 
   constructor(runs: PairRuns) {
@@ -53,35 +37,36 @@ export class RandomAmounts {
     orders: readonly Observation[],
   ): Promise<Difference | undefined> {
     const [both, reversed] = [inSequence(0, 1), inSequence(1, 0)];
-    for (const { place, start, step } of movementsIn(observation)) {
-      const row = rows.find(({ table, key }) => table === place.table && key === place.key);
-      if (row?.after?.has(place.field) !== true || orders.some((each) => stepIn(each, place) === step))
-        continue;
-      const name = JSON.stringify(place);
+    for (const movement of storedMovementsIn(observation)) {
+      const { table, id, start, step } = movement;
+      const [name, field] = [nameOf(movement), id.slice(table.length + 1)];
+      const key = movement.key.map((each) => JSON.stringify(each)).join();
+      const isCompared = rows.some((row) => row.table === table && row.key === key && row.after?.has(field));
+      if (!isCompared || orders.some((each) => stepIn(each, name) === step)) continue;
       if (!this.addsUp.has(name))
-        this.addsUp.set(name, (await this.movesLess(inSequence(0), both, place)) !== null);
+        this.addsUp.set(name, (await this.movesLess(inSequence(0), both, name)) !== null);
       const means =
-        this.addsUp.get(name) === true ? await this.movesLess(observation.order, both, place) : null;
+        this.addsUp.get(name) === true ? await this.movesLess(observation.order, both, name) : null;
       if (means === null) continue;
-      if (!this.runs.isSymmetric && (await this.movesLess(observation.order, reversed, place)) === null)
+      if (!this.runs.isSymmetric && (await this.movesLess(observation.order, reversed, name)) === null)
         continue;
       const [got, expected] = means.map(
         (mean) => `${roundedAmount(start + Number(mean.toPrecision(2)))} on average`,
       );
-      return { ...place, got: got as string, expected: [expected as string] };
+      return { table, key, field, got: got as string, expected: [expected as string] };
     }
     return undefined;
   }
 
   /** @returns the mean step of each order, or null unless the first is significantly smaller */
-  private async movesLess(first: Order, second: Order, place: Place): Promise<number[] | null> {
+  private async movesLess(first: Order, second: Order, name: string): Promise<number[] | null> {
     const steps: [number[], number[]] = [[], []];
     for (let [round, score] = [0, 0]; round < ROUNDS_MAX && score > SCORE.hopeless; round++) {
       // The orders take turns to begin, because a number may also drift with time.
       for (const at of round % 2 === 0 ? [0, 1] : [1, 0]) {
         const seen = await this.runs.observe(at === 0 ? first : second);
         if (seen.answers.some((answer) => answer?.isAccepted === false)) return null;
-        steps[at]?.push(stepIn(seen, place));
+        steps[at]?.push(stepIn(seen, name));
       }
       const [a, b] = steps.map((each) => Math.abs(each[round] as number)) as [number, number];
       score += a < b ? SCORE.win : a > b ? SCORE.loss : 0;
