@@ -11,6 +11,13 @@ import { createStatusLine, showWhile } from "../status-line.ts";
 
 const SURVEY_MS_MAX = 60_000;
 
+/** A whole search for races was measured at 5 to 12 times the cost of this survey, and other searches need time too. */
+const BUDGET_PER_SURVEY = 15;
+
+/** The `--time-budget` for a first search, of at least two minutes. @param surveyCpuMs the CPU time of `countSearchedWrites` */
+export const suggestedBudget = (surveyCpuMs: number): string =>
+  `${Math.max(2, Math.ceil((BUDGET_PER_SURVEY * surveyCpuMs) / 60_000))}m`;
+
 /**
  * Counts the write requests that a bug search can cover in each variant of the system, and returns the smallest count. Returns 0
  * if counting fails or takes too long.

@@ -26,7 +26,7 @@ import { selectPolicyJobs } from "./policy-jobs.ts";
 import { skippingUnchanged } from "./skip-unchanged.ts";
 import type { TimeBudget } from "./time-budget.ts";
 import type { ReportOutput } from "../parse/parse-campaign-flags.ts";
-import { SCALE_OUT, TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
+import { RACES, SCALE_OUT, TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
 
 export interface JobFlags extends ScenarioOverrides {
   /** The user's system file. Its variants are selected with `variant`, or equivalently with `policy`. */
@@ -56,6 +56,8 @@ export interface UsualJobs {
    * skipped to save time.
    */
   readonly needsAllPairs?: boolean;
+  /** Whether to search the likeliest races before the others are listed. */
+  readonly triesFirstPairs?: boolean;
 }
 
 type CampaignFlags = JobFlags &
@@ -67,6 +69,8 @@ export interface PreparedCampaign {
   readonly invariantFiles: readonly string[];
   /** Messages that list the scenarios that each policy skips. */
   readonly skipped: readonly string[];
+  /** Set if `jobs` has only the likeliest races. Prepares the whole campaign, which begins with the same pairs. */
+  readonly whole?: () => Promise<PreparedCampaign>;
 }
 
 /** Loads everything that the command line names. Throws a UsageError that lists all the problems found. */
@@ -117,49 +121,59 @@ export async function prepareCampaign(
       `--invariant: ${searches[0]} restores stored state between requests, so it cannot check an invariant. Add a scenario such as crash-restart`,
     );
 
-  const trialJobs: FileJob[] = [];
-  for (const subject of subjects) {
-    const { system: tested } = findSubject(registry.systems, subject) ?? {};
-    if (tested !== undefined && "firstStart" in tested) await preparer?.start(subject);
+  for (const subject of subjects)
+    if ("firstStart" in (findSubject(registry.systems, subject)?.system ?? {}))
+      await preparer?.start(subject);
+  // All searches use the same analysis of the service's requests, so print each of its notes only once.
+  const printed = new Set<string>();
+  async function trialJobsOf(subject: string, onlyFirstPairs = false): Promise<FileJob[]> {
+    const tested = findSubject(registry.systems, subject)?.system;
     const hasReplicas = tested?.machines?.addedInstance === undefined;
     const own = searches.filter((name) => name !== SCALE_OUT || hasReplicas || words.includes(name));
-    const limits = { isBesideOthers: isBySystemAlone, mayCut: usual.needsAllPairs !== true };
+    const options = { isBesideOthers: isBySystemAlone, tracksCode, onlyFirstPairs };
+    const limits = { ...options, mayCut: usual.needsAllPairs !== true };
     const { failed, unchanged } =
       (searches.length > 0 ? await preparer?.survey(subject, own, limits) : undefined) ?? {};
-    // All searches use the same analysis of the service's requests, so print each of its notes only once.
-    const printed = new Set<string>();
-    for (const name of own) {
+    const trialJobs: FileJob[] = [];
+    for (const name of onlyFirstPairs ? own.slice(0, 1) : own) {
       const { trialJobOf } = await import("../../services/trials/trial-job.ts");
       const path = subjectPath(subject, cwd);
-      const job = await trialJobOf(registry, path, name, {
-        failed,
-        isBesideOthers: isBySystemAlone,
-        tracksCode,
-      });
-      const shortfall = failed ? undefined : await tested?.trials?.searchShortfall(path, { tracksCode });
+      const job = await trialJobOf(registry, path, name, { failed, ...options });
+      const shortfall = failed ? undefined : await tested?.trials?.searchShortfall(path, options);
       if (shortfall !== undefined) throw new UsageError(shortfall);
+      if (onlyFirstPairs && (typeof job === "string" || job.trials?.isCut !== true)) break;
       if (typeof job === "string" && !isBySystemAlone)
         throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
       const notes = typeof job === "string" ? [`not searched: ${job}`] : (job.trials?.notes ?? []);
-      for (const note of notes.filter((each) => !printed.has(each)))
+      for (const note of notes.filter((each) => !printed.has(subject + each)))
         printLines(stderr, [visible(`${subject}: ${name}: ${note}`)]);
       if (typeof job === "string") continue;
-      for (const note of notes) printed.add(note);
+      for (const note of notes) printed.add(subject + note);
       trialJobs.push({
         ...skippingUnchanged(context, job, unchanged?.get(name)),
         file: name,
         ...(selection.reportsCode && { reportsCode: true }),
       });
     }
+    return trialJobs;
   }
-  if (trialJobs.length + jobs.length === 0)
-    throw new UsageError(
-      trialsOnly !== undefined
-        ? `${trialsOnly.policy}: nothing was searched, and ${whyTrialsOnly(registry, trialsOnly)}`
-        : "there is no scenario to run: name one, or install cache-sim again if its folder scenarios/ is missing",
-    );
-  return { jobs: [...trialJobs, ...scheduleBuiltInJobs(jobs)], registry, invariantFiles, skipped };
+  async function whole(): Promise<PreparedCampaign> {
+    const trialJobs: FileJob[] = [];
+    for (const subject of subjects) trialJobs.push(...(await trialJobsOf(subject)));
+    if (trialJobs.length + jobs.length === 0) throw nothingToRun(registry, trialsOnly);
+    return { jobs: [...trialJobs, ...scheduleBuiltInJobs(jobs)], registry, invariantFiles, skipped };
+  }
+  const triesFirstPairs = usual.triesFirstPairs === true && searches[0] === RACES;
+  const first = triesFirstPairs ? await trialJobsOf(subjects[0] as string, true) : [];
+  return first.length === 0 ? whole() : { jobs: first, registry, invariantFiles, skipped, whole };
 }
+
+const nothingToRun = (registry: Registry, trialsOnly: FileJob | undefined): UsageError =>
+  new UsageError(
+    trialsOnly !== undefined
+      ? `${trialsOnly.policy}: nothing was searched, and ${whyTrialsOnly(registry, trialsOnly)}`
+      : "there is no scenario to run: name one, or install cache-sim again if its folder scenarios/ is missing",
+  );
 
 /** Decides which scenarios and trials a command line selects, and rejects the combinations that cannot run. */
 class JobSelection {

@@ -30,6 +30,8 @@ export interface SurveyLimits {
    * of the request pairs that are tested for races.
    */
   readonly mayCut: boolean;
+  /** Whether to list only the request pairs that are the likeliest to race. They keep their numbers. */
+  readonly onlyFirstPairs?: boolean;
 }
 
 /** Prepares a system of services for a campaign. Each method throws a UsageError if the time budget runs out. */
@@ -114,7 +116,7 @@ export function createPreparer(
         ),
       ]);
     },
-    async survey(subject, scenarios, { isBesideOthers, mayCut }) {
+    async survey(subject, scenarios, { isBesideOthers, mayCut, onlyFirstPairs }) {
       const limitMs = (isBesideOthers ? SURVEY_SHARE : 1) * budget.leftMs();
       const task = {
         kind: "prepare",
@@ -123,6 +125,7 @@ export function createPreparer(
         scenarios,
         limitMs,
         mayCut,
+        onlyFirstPairs,
         tracksCode,
       } as const;
       const prepared = await perform(task);

@@ -28,6 +28,7 @@ export type PrepareTask = { readonly kind: "prepare" } & (
       /** Whether some of the service's requests may be skipped in order to finish within `limitMs`. */
       readonly mayCut?: boolean;
       readonly tracksCode?: boolean;
+      readonly onlyFirstPairs?: boolean | undefined;
     }
 );
 
@@ -73,7 +74,8 @@ async function perform(
   }
   const endMs = performance.now() + task.limitMs;
   const leftMs = (): number => endMs - performance.now();
-  const options = { tracksCode, leftMs: task.mayCut === true && endMs < Infinity ? leftMs : undefined };
+  const mayCut = task.mayCut === true && endMs < Infinity;
+  const options = { tracksCode, onlyFirstPairs: task.onlyFirstPairs, leftMs: mayCut ? leftMs : undefined };
   const unchanged = new Map<TrialScenario, Unchanged>();
   let isWhole = true;
   for (const scenario of task.scenarios) {

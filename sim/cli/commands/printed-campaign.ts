@@ -2,7 +2,7 @@ import { performance } from "node:perf_hooks";
 import { runCampaign } from "../../campaign/search/campaign.ts";
 import { span } from "../../campaign/report/text/units.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
-import type { CampaignReport, CampaignRow } from "../../campaign/search/ledger.ts";
+import type { CampaignReport, CampaignRow, StoppedBy } from "../../campaign/search/ledger.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import type { KeptPlan } from "../../campaign/search/document/document.ts";
 import { type CliContext, printLines } from "../context.ts";
@@ -20,6 +20,8 @@ export interface CampaignParts {
   /** The seeds of this shard, or null if it has none because there are more shards than seeds. */
   readonly slice: SeedRange | null;
   readonly regressions: readonly LoadedPlan[];
+  /** The results of the regressions and the corpus, if an earlier campaign of this command has replayed them. */
+  readonly replayed?: FinishedCampaign | undefined;
   readonly budget: TimeBudget;
   /**
    * Whether the campaign tests services. Their runs may outlast the time budget, and part of the budget is kept for explaining
@@ -41,9 +43,11 @@ export interface FinishedCampaign {
   /** The regressions with an unexpected result. */
   readonly wrong: readonly KeptPlan[];
   /** Warnings about regression plans that still pass, but exercise less than when they were saved. */
-  readonly remarks?: readonly string[];
+  readonly remarks?: readonly string[] | undefined;
   /** The plans of the corpus that still fail. */
   readonly corpus: readonly CorpusFailure[];
+  /** Whether a seed has failed in a way that counts towards `--max-failures`. */
+  readonly hasFailedSeed?: boolean;
 }
 
 /** Once a campaign has run this long, it also prints each failure as soon as it is found. */
@@ -56,17 +60,20 @@ export async function printedCampaign(
   parts: CampaignParts,
 ): Promise<FinishedCampaign> {
   const { process, takeOver } = context;
-  const { jobs, slice, regressions, known, executor, failureOf, keep, budget, hasServices } = parts;
+  const { jobs, slice, regressions, known, executor, failureOf, keep, budget, hasServices, replayed } = parts;
   const { seeds, corpus } = flags;
   const progress = createStatusLine(process.stderr, "when slow");
   const interrupt = catchInterrupt(process, takeOver);
   const replay = { workers: executor, limitMs: flags.runLimit, signal: interrupt.signal };
   let rowsDone = 0;
   let reservedMs = 0;
+  let hasFailedSeed = false;
   try {
     if (regressions.length > 0 || corpus !== undefined) budget.begin("the saved plans");
-    const { wrong, remarks } = await runRegressions(context, regressions, replay);
-    const failing = corpus === undefined ? [] : await runCorpus(context, corpus, replay, flags.strict);
+    const { wrong, remarks } = replayed ?? (await runRegressions(context, regressions, replay));
+    const failing =
+      replayed?.corpus ??
+      (corpus === undefined ? [] : await runCorpus(context, corpus, replay, flags.strict));
     budget.begin("the search");
     const timeBudgetMs = searchBudgetMs(context, flags.timeBudget, parts);
     const report =
@@ -81,7 +88,8 @@ export async function printedCampaign(
             known,
             timeBudgetMs,
             mustEnd: () => hasServices && budget.leftMs() <= reservedMs,
-            onResults(jobIndex, { tally: { violations, warnings = [] } }) {
+            onResults(jobIndex, { tally: { violations, warnings = [] }, failedSeeds }) {
+              hasFailedSeed ||= failedSeeds.length > 0;
               // Reserve time for diagnosis, except for trials, whose findings already include an explanation.
               if (
                 jobs[jobIndex]?.trials === undefined &&
@@ -107,8 +115,12 @@ export async function printedCampaign(
               printLines(process.stderr, failureOf(row));
             },
           });
+    const cutBy = flags.timeBudget === undefined ? "failures" : "time";
     return {
-      report: sinceStart(withCutSurveys(flags.fillsBudget === true ? withSeedsRun(report) : report, jobs)),
+      report: sinceStart(
+        withCutSurveys(flags.fillsBudget === true ? withSeedsRun(report) : report, jobs, cutBy),
+      ),
+      hasFailedSeed,
       exitCode: interrupt.exitCode,
       wrong,
       remarks,
@@ -151,7 +163,7 @@ function withSeedsRun(report: CampaignReport): CampaignReport {
 }
 
 /** Marks a row as incomplete if some of the service's requests were left untried to save time. */
-function withCutSurveys(report: CampaignReport, jobs: readonly FileJob[]): CampaignReport {
+function withCutSurveys(report: CampaignReport, jobs: readonly FileJob[], cutBy: StoppedBy): CampaignReport {
   const cut = jobs.filter(({ trials }) => trials?.isCut === true);
   if (cut.length === 0) return report;
   const rows = report.rows.map((row) =>
@@ -159,7 +171,7 @@ function withCutSurveys(report: CampaignReport, jobs: readonly FileJob[]): Campa
       ? { ...row, isComplete: false }
       : row,
   );
-  return { ...report, rows, isComplete: false, stoppedBy: report.stoppedBy ?? "time" };
+  return { ...report, rows, isComplete: false, stoppedBy: report.stoppedBy ?? cutBy };
 }
 
 /** Measures the elapsed time from process start, because the user also waited for loading and for the regression plans. */

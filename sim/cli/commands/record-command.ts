@@ -25,7 +25,7 @@ import { onSignals } from "../record/watch-command.ts";
 import type { RecordFlags } from "../routes/record.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
-import { countSearchedWrites } from "./count-searched-writes.ts";
+import { countSearchedWrites, suggestedBudget } from "./count-searched-writes.ts";
 import { changeLines, items, shownLine, trialLines } from "./init-text.ts";
 import { replayTests } from "../record/replay-tests.ts";
 import { withEntry } from "../../services/record/tests/test-recording.ts";
@@ -163,7 +163,10 @@ async function writeAndReplay(
     print(["In the simulator:", ...items(proof.lines), "", ...advice.lines]);
     return advice.code;
   }
+  const usageBefore = process.cpuUsage();
   const searchedWrites = isBlocked ? 0 : await countSearchedWrites(stderr, path);
+  const { user, system } = process.cpuUsage(usageBefore);
+  const budget = suggestedBudget((user + system) / 1000);
   const text = readUserText(join(root, file), file);
   if (!isBlocked)
     rewrite(
@@ -192,7 +195,7 @@ async function writeAndReplay(
         ]
       : [
           "Next, look for bugs. This searches for races and partial failures, then injects random faults:",
-          `  ${commandLine(["npx", "cache-sim", "run", "--system", path, "--time-budget", "2m"])}`,
+          `  ${commandLine(["npx", "cache-sim", "run", "--system", path, "--time-budget", budget])}`,
         ]),
   ]);
   return isBlocked ? EXIT.violation : EXIT.ok;

@@ -21,7 +21,7 @@ import { oneSeedRemark, RANDOM_SEEDS } from "../parse/parse-seeds.ts";
 import { UsageError } from "../usage-error.ts";
 import { documentIn } from "./document-file.ts";
 import type { FileJob } from "./campaign-jobs.ts";
-import { prepareCampaign, type PreparedCampaign, requireFolder } from "./prepare-campaign.ts";
+import { prepareCampaign, type PreparedCampaign, requireFolder, type UsualJobs } from "./prepare-campaign.ts";
 import { printedCampaign, type FinishedCampaign } from "./printed-campaign.ts";
 import type { RunFlags } from "../routes/run.ts";
 import { keepFindings } from "./keep-findings.ts";
@@ -43,21 +43,16 @@ export async function runScenarios(
   const { process } = context;
   const { stdout, stderr } = process;
   const hasSeeds = process.argv.some((word) => /^--seeds?(?:=|$)/.test(word));
-  const prepared = await prepareCampaign(context, flags, words, {
-    hasTrials: true,
-    workers: executor,
-    budget,
-    needsAllPairs: flags.shard !== undefined || (hasSeeds && words.length > 0),
-  });
-  const { jobs, registry, invariantFiles } = prepared;
+  const usual = { hasTrials: true, workers: executor, budget, ...pairListing(flags, words, hasSeeds) };
+  let prepared = await prepareCampaign(context, flags, words, usual);
+  const { registry, invariantFiles } = prepared;
   const hasServices = registry.systems.some(({ machines }) => machines !== undefined);
   prepareFolders(flags);
   const baseline = flags.baseline === undefined ? null : documentIn(flags.baseline);
   const slice = flags.shard === undefined ? flags.seeds : seedsOfShard(flags.seeds, flags.shard);
   const page = pageFor(stdout, process.env);
   const isExpected = expectedViolations(registry, flags.strict);
-  printSeeds(context, flags, jobs, slice);
-  const regressions = await regressionsFor(jobs, flags, words, process.cwd());
+  const regressions = await regressionsFor(prepared.jobs, flags, words, process.cwd());
 
   const documentOfCampaign = (ran: Omit<FinishedCampaign, "exitCode">): CampaignDocument =>
     campaignDocument(ran, prepared, flags, regressions.length);
@@ -67,24 +62,33 @@ export async function runScenarios(
     return { document, comparison: compareWith(document, baseline), pageFolders: [] };
   });
 
-  const ofShard = jobsOfShard(jobs, flags, slice, hasSeeds);
-  const ran = await printedCampaign(context, flags, {
-    jobs: ofShard,
-    slice: ofShard.length === 0 ? null : (slice ?? flags.seeds),
-    regressions,
-    budget,
-    hasServices,
-    known: knownIn(baseline),
-    executor,
-    failureOf: (row) => failureLines(row, prepared, isExpected),
-    keep: (soFar) => checkpoints.write(soFar),
-  });
+  function campaign(replayed?: FinishedCampaign): Promise<FinishedCampaign> {
+    printSeeds(context, flags, prepared.jobs, slice);
+    const ofShard = jobsOfShard(prepared.jobs, flags, slice, hasSeeds);
+    return printedCampaign(context, flags, {
+      jobs: ofShard,
+      slice: ofShard.length === 0 ? null : (slice ?? flags.seeds),
+      regressions,
+      replayed,
+      budget,
+      hasServices,
+      known: knownIn(baseline),
+      executor,
+      failureOf: (row) => failureLines(row, prepared, isExpected),
+      keep: (soFar) => checkpoints.write(soFar),
+    });
+  }
+  let ran = await campaign();
+  if (prepared.whole !== undefined && ran.hasFailedSeed !== true && ran.exitCode === null) {
+    prepared = await prepared.whole();
+    ran = await campaign(ran);
+  }
 
   const outOfTime = isOutOfTime(ran.report) ? budget.usedUpLines() : null;
   await checkpoints.end();
   const searched = documentOfCampaign(ran);
   const settings = { ...searched.campaign, runLimitMs: flags.runLimit };
-  const plans = findingPlans(registry, jobs, documentFindings(searched), settings);
+  const plans = findingPlans(registry, prepared.jobs, documentFindings(searched), settings);
   printLines(stderr, keepFindings(flags.reports, plans.findings, plans.failingPlanOf));
   if (flags.corpus !== undefined) addToCorpus(context, plans, ran.corpus, flags.corpus, flags.strict);
   // Save the report now, because rendering pages and shrinking can take minutes, and CI may kill the process meanwhile.
@@ -127,6 +131,17 @@ export async function runScenarios(
   if (ran.exitCode !== null) return ran.exitCode;
   if (isFailure(document, comparison)) return EXIT.violation;
   return isWritten && outOfTime === null ? EXIT.ok : EXIT.usage;
+}
+
+/** A command that names several scenarios selects other regression plans than the first pairs would, so it lists all pairs at once. */
+function pairListing(
+  { shard, failFast, changed, timeBudget }: RunFlags,
+  words: readonly string[],
+  hasSeeds: boolean,
+): UsualJobs {
+  const needsAllPairs = shard !== undefined || (hasSeeds && words.length > 0);
+  const endsAtFirstFailure = failFast && !changed && timeBudget === undefined;
+  return { needsAllPairs, triesFirstPairs: endsAtFirstFailure && !needsAllPairs && words.length <= 1 };
 }
 
 function prepareFolders({ reports, corpus }: RunFlags): void {

@@ -35,7 +35,8 @@ export async function surveyed(
   }
 
   const { found, tracked } = await cachedRuns<TrackedSurvey>(deployment, key, survey, {
-    isTemporary: (result) => hasCatalogs(result.found) && result.found.some(({ isCut }) => isCut),
+    isTemporary: (result) =>
+      leftMs !== undefined && hasCatalogs(result.found) && result.found.some(({ isCut }) => isCut),
     renew: tracksCode
       ? async (earlier, paths) =>
           (await import("./changes/tracked-survey.ts")).renewSurvey(run, earlier, paths)

@@ -5,6 +5,8 @@ import type { Surveyor } from "./surveyor.ts";
 
 /** Of the time that is left after the setup. Finding the pairs of these operations takes longer than that, and the search needs time too. */
 const SHARE = 0.3;
+/** The listing of races ends when only this share of the time is left, so that the search can try the pairs that are known by then. */
+const SEARCH_SHARE = 0.25;
 /** With so many times the time, the whole survey is tried again. */
 const MORE_TIME = 1.5;
 
@@ -28,6 +30,7 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
     let wasLate = false;
     const catalogs = await surveyor(site, {
       ...options,
+      isOutOfTime: () => leftMs() < SEARCH_SHARE * limitMs,
       *choose(operations, survey) {
         // This stays if the time ends all the same.
         writeEntry(key, { done, share: share / 2, limitMs } satisfies Progress);
@@ -41,10 +44,12 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
         }
       },
     });
-    writeEntry(
-      key,
-      leftOut.length === 0 ? null : { done: wasLate ? [...done, ...writes] : [], share, limitMs },
-    );
+    // If the listing was cut short, the next command takes fewer operations, so that it can list all of their pairs.
+    if (!catalogs.some(({ isCut }) => isCut))
+      writeEntry(
+        key,
+        leftOut.length === 0 ? null : { done: wasLate ? [...done, ...writes] : [], share, limitMs },
+      );
     if (leftOut.length === 0) return catalogs;
     const labels = leftOut.map(options.labelOf);
     const why = "left out to stay within --time-budget";

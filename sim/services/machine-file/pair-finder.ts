@@ -99,7 +99,8 @@ export function withPairFinder(
     isAborted?: () => boolean,
     options?: SurveyOptions,
   ): Promise<Catalogs> {
-    const name = JSON.stringify([subject, options?.tracksCode === true]);
+    const { tracksCode = false, onlyFirstPairs = false } = options ?? {};
+    const name = JSON.stringify([subject, tracksCode, onlyFirstPairs]);
     let latest = known.get(name);
     if (latest === undefined || (listsRaces && !latest.listsRaces)) {
       const keyOf = (withRaces: boolean): EntryKey => ["survey", name, withRaces, generated?.key];
@@ -110,7 +111,13 @@ export function withPairFinder(
           deployment,
           key: keyOf(withRaces),
           workloadKey: generated?.key,
-          run: (surveyor) => survey(subject, withRaces, surveyor, isAborted),
+          run: (surveyor) =>
+            survey(
+              subject,
+              withRaces,
+              (site, given) => surveyor(site, { ...given, onlyFirstPairs }),
+              isAborted,
+            ),
           codeOfFirstStart: async () => (await system.firstStart?.(subject, isAborted, true))?.code ?? [],
         },
         options,

@@ -12,7 +12,8 @@ import { listColdStarts } from "./faults/cold-start.ts";
 import { listJobs } from "./jobs/list-jobs.ts";
 import { findSchedule } from "./jobs/schedule.ts";
 import { findLeftOut, leftOutOf } from "./left-out.ts";
-import { idsOf, latestFirst, type ListedPair } from "./listed-pair.ts";
+import { type ListingLimits, listRaces } from "./list-races.ts";
+import { idsOf, type ListedPair } from "./listed-pair.ts";
 import {
   type Candidate,
   hasEffect,
@@ -23,9 +24,7 @@ import {
 } from "./surveyed.ts";
 import { TrialRunner, NotReadyError } from "./trial-runner.ts";
 import type { TrialResponse } from "./observation.ts";
-import { likelyFirst } from "./races/likelihood.ts";
 import type { Obligation } from "./races/obligations.ts";
-import { PairList } from "./races/pairs.ts";
 import { listSimultaneous } from "./races/simultaneous.ts";
 import { chooseRepeats, REPEATED_MAX } from "./repeated-requests.ts";
 import { listDependents } from "./scale-out/dependents.ts";
@@ -47,7 +46,7 @@ const OPERATIONS_MAX = 100;
 /** The work of the setup has ended after the first time. What is stored during the second is background work. */
 const [SETTLE_MS, IDLE_MS] = [6000, 12_000];
 
-export interface CatalogOptions {
+export interface CatalogOptions extends ListingLimits {
   readonly sources: readonly RequestSource[];
   readonly readyMs: number;
   readonly labelOf: (f: string) => string;
@@ -65,7 +64,7 @@ type Operation = readonly [source: RequestSource, f: string];
 /** @throws NotReadyError */
 export async function findPairs(
   site: Site,
-  { sources, readyMs, labelOf, settings, listsRaces, watch, choose }: CatalogOptions,
+  { sources, readyMs, labelOf, settings, listsRaces, watch, choose, ...limits }: CatalogOptions,
 ): Promise<TrialCatalog[]> {
   const { races = {}, partialFailures = {} } = settings;
   const { setup = [] } = races;
@@ -140,14 +139,11 @@ export async function findPairs(
     critical,
   });
   const jobs = await listJobs(runner, survey, schedule, isIgnored);
-  const { pairs, obligations } = listsRaces
-    ? await new PairList(survey, {
-        isIgnored: stateFilter(leftOut[RACES].ignoredTables).isIgnored,
-        userCount,
-        labelOf,
-        bookkeeping: leftOut[RACES].bookkeeping,
-      }).addRest()
-    : { pairs: [], obligations: [] };
+  const { ignoredTables, bookkeeping } = leftOut[RACES];
+  const ofRaces = { isIgnored: stateFilter(ignoredTables).isIgnored, userCount, labelOf, bookkeeping };
+  const { pairs, firstCount, obligations, unfinished } = listsRaces
+    ? await listRaces(survey, ofRaces, limits)
+    : { pairs: [], firstCount: 0, obligations: [], unfinished: [] };
   const uncaptured = await runner.effects.uncaptured();
 
   /** Logins, what the requests refer to, and what has filled the tables that they use. */
@@ -201,9 +197,14 @@ export async function findPairs(
     const tried = new Set(listed.flatMap(({ requests }) => requests.map(({ f }) => f)));
     const untried = new Map([...refused].filter(([f]) => !tried.has(f)));
     const untestedLimits = scenario === RACES ? survey.untestedLimits(labelOf) : [];
+    const cut = scenario === RACES ? unfinished : [];
+    const isCut = cut.length > 0;
+    // A whole listing numbers the later pairs differently.
+    const searched = isCut && limits.onlyFirstPairs === true ? listed.slice(0, firstCount) : listed;
     return {
       scenario,
       readyMs,
+      ...(isCut && { isCut }),
       ...ignored,
       ...(uncaptured.length > 0 && { uncaptured }),
       ...(untestedLimits.length > 0 && { untestedLimits }),
@@ -223,7 +224,7 @@ export async function findPairs(
           ]),
         ).values(),
       ],
-      pairs: listed.map(({ pair, candidates, requests, orderCount }) => ({
+      pairs: searched.map(({ pair, candidates, requests, orderCount }) => ({
         pair,
         orderCount,
         routes: ownNameOf(pair) === undefined ? labelsOf({ pair, requests }) : [],
@@ -243,6 +244,7 @@ export async function findPairs(
         effective: labelsWhere((each) => isPlainWrite(each) && changesState(each)),
       },
       skipped: [
+        ...cut.map(({ f, why }) => ({ request: labelOf(f), why })),
         ...[...untried].map(([f, answer]) => ({
           request: labelOf(f),
           why: `never accepted${answer ? ` (${refusalText(answer)})` : ""}`,
@@ -257,6 +259,10 @@ export async function findPairs(
         })),
       ],
       notes: [
+        ...noteOf(
+          "the time budget ended before all pairs of these requests were listed",
+          limits.onlyFirstPairs === true ? [] : [...new Set(cut.map(({ f }) => labelOf(f)))],
+        ),
         ...noteOf("never accepted, so not tried", refusalsOf(untried, labelOf)),
         ...noteOf(
           "never accepted, but tried, since the service stores something when it rejects them",
@@ -313,7 +319,7 @@ export async function findPairs(
         ),
         ...noteOf(
           `in ${field}.accept, but nothing that the search tests has this name`,
-          accept.filter((entry) => !isKnown(entry) && !isCauseText(entry)),
+          accept.filter((entry) => !isCut && !isKnown(entry) && !isCauseText(entry)),
         ),
         ...noteOf(
           "in partialFailures.webhooks, but no accepted operation has this name",
@@ -330,13 +336,7 @@ export async function findPairs(
       ...(places.length > 0 ? coldStarts : []),
     ]),
     ...(listsRaces
-      ? [
-          catalogOf(RACES, [
-            ...likelyFirst(latestFirst(pairs)),
-            ...jobs.overlaps,
-            ...listSimultaneous(survey, pairs),
-          ]),
-        ]
+      ? [catalogOf(RACES, [...pairs, ...jobs.overlaps, ...listSimultaneous(survey, pairs)])]
       : []),
     catalogOf(SCALE_OUT, [
       ...listSequences(survey, sources, runner.setup),

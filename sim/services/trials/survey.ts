@@ -38,6 +38,10 @@ export class Survey {
   readonly composite: string[] = [];
   /** Only if the requests are those of a recorded test suite. */
   ofTests: RequestSource["ofTests"];
+  /** While this is true, the survey sends no further variants, and treats them as requests that do not exist. */
+  isStopped = (): boolean => false;
+  /** The operations that have lost a variant in that way. */
+  readonly unfinished = new Set<string>();
   private readonly runner: TrialRunner;
   private readonly isIgnored: (table: string) => boolean;
   private readonly requests = new Map<string, PlanOperation>();
@@ -223,7 +227,14 @@ export class Survey {
     change: Partial<RequestChoice>,
     before = of.before,
   ): Promise<Candidate | Rejection | null> {
+    if (this.skips(of)) return Promise.resolve(null);
     return this.attempt(of.source, of.request.f, { ...of.choice, ...change }, before);
+  }
+
+  private skips({ request }: Surveyed): boolean {
+    const isStopped = this.isStopped();
+    if (isStopped) this.unfinished.add(request.f);
+    return isStopped;
   }
 
   /** Two operations of a recorded session at the checkpoint of one of them: if possible the earlier, where neither has happened. */
@@ -242,6 +253,7 @@ export class Survey {
 
   /** For each limit that the operation can reach, the last request that is accepted and the next one. */
   async limitsOf(of: Surveyed, isIgnored = this.isIgnored): Promise<Limits["reached"]> {
+    if (this.skips(of)) return [];
     const { reached, hasUntested } = await findLimits(this, of, isIgnored);
     this.limitResults.push({ f: of.request.f, isReached: reached.length > 0, hasUntested });
     return reached;

@@ -54,7 +54,7 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly obligations?: readonly CatalogObligation[];
   /** Why the search could not start. It has no pairs then, and its first seed is an error. */
   readonly failure?: string;
-  /** Its survey has left out operations for want of time. */
+  /** Its survey has left out operations or pairs, for want of time or because of `onlyFirstPairs`. */
   readonly isCut?: boolean;
   /** With it, a search keeps the pairs that hold, each with the code that it ran. */
   readonly code?: CatalogCode;
@@ -97,6 +97,8 @@ export interface SurveyOptions {
   readonly tracksCode?: boolean | undefined;
   /** The real time until the survey is given up. With it, the survey may leave out operations. */
   readonly leftMs?: (() => number) | undefined;
+  /** Lists only the likeliest races, which have the same seeds as in a whole catalog. */
+  readonly onlyFirstPairs?: boolean | undefined;
 }
 
 /** The system had something to search, but did not come up, or accepted no request. */

@@ -1,6 +1,6 @@
 /** Scenarios of trials have no file: their plans come from the requests that a system accepts. */
 import { TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
-import type { FailedSurvey, TrialCatalog, TrialSearch } from "./trial-catalog.ts";
+import type { FailedSurvey, SurveyOptions, TrialCatalog, TrialSearch } from "./trial-catalog.ts";
 import { valueOf } from "../../engine/plan/load/load-problem.ts";
 import { loadScenario } from "../../engine/plan/load/load-scenario.ts";
 import type { Job } from "../../engine/registry/job.ts";
@@ -9,12 +9,11 @@ import { run } from "../../engine/run/run.ts";
 import { searchPlan } from "./trial-plan.ts";
 import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
 
-export interface SearchOptions {
+export interface SearchOptions extends Pick<SurveyOptions, "tracksCode" | "onlyFirstPairs"> {
   /** Takes the place of the survey. */
   readonly failed?: FailedSurvey | undefined;
   /** Other scenarios run too. If a check is set to fail and its search cannot start, that gives a job that reports it as an error. */
   readonly isBesideOthers?: boolean;
-  readonly tracksCode?: boolean | undefined;
 }
 
 /** Starts the system to find its pairs of requests. @returns why it cannot be searched, if so */
@@ -22,12 +21,12 @@ export async function trialJobOf(
   registry: Registry,
   subject: string,
   name: TrialScenario,
-  { failed, isBesideOthers = false, tracksCode }: SearchOptions = {},
+  { failed, isBesideOthers = false, ...options }: SearchOptions = {},
 ): Promise<Job | string> {
   const system = findSubject(registry.systems, subject)?.system;
   const found =
     failed ??
-    (await system?.trials?.findPairs(subject, name, undefined, { tracksCode })) ??
+    (await system?.trials?.findPairs(subject, name, undefined, options)) ??
     "this scenario needs the services of a machine file: name the file with --system";
   if (typeof found === "string") return found;
   const { story, checks } = TRIAL_SCENARIOS[name];

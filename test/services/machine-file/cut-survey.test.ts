@@ -38,6 +38,51 @@ async function survey(key: string, limitMs: number) {
   return { sent: [...sent], isCut, leftOut: skipped.map(({ request }) => request) };
 }
 
+/** A service whose writes lose updates. Each write takes 1 ms of the budget. */
+async function racesOf(limits: { limitMs?: number; onlyFirstPairs?: boolean }) {
+  let sentCount = 0;
+  const routes: Routes = { "GET /all": listing(...TABLES) };
+  for (const table of TABLES)
+    routes[`POST /${table}`] = async ({ read, write }) => {
+      sentCount++;
+      await write({ [table]: { count: (await read(table)).length } });
+    };
+  const { limitMs, onlyFirstPairs } = limits;
+  const surveyor =
+    limitMs === undefined ? findPairs : cutShort(findPairs, [randomUUID()], () => limitMs - sentCount);
+  const options = {
+    sources: [sourceOf(routes)],
+    readyMs: 0,
+    labelOf: String,
+    settings: {},
+    listsRaces: true,
+  };
+  const catalogs = await surveyor(scriptedSite(routes), { ...options, onlyFirstPairs });
+  return { ...defined(catalogs.find(({ scenario }) => scenario === "races")), sentCount };
+}
+
+test("the first pairs need fewer requests, and have the same seeds as in the whole listing", async () => {
+  const [first, whole] = [await racesOf({ onlyFirstPairs: true }), await racesOf({})];
+  expect(first.pairs.map(({ routes }) => routes)).toEqual(
+    TABLES.map((table) => [`POST /${table}`, `POST /${table}`]),
+  );
+  expect(first.pairs).toEqual(whole.pairs.slice(0, 3));
+  expect(first.sentCount).toBeLessThan(whole.sentCount / 2);
+  expect([first.isCut, whole.isCut]).toEqual([true, undefined]);
+});
+
+test("a budget that ends during the listing keeps the pairs so far, and names the unfinished routes", async () => {
+  const whole = await racesOf({});
+  const cut = await racesOf({ limitMs: whole.sentCount - 1 });
+  expect(cut.sentCount).toBeLessThan(whole.sentCount);
+  expect(cut.isCut).toBe(true);
+  expect(cut.pairs.slice(0, 3)).toEqual(whole.pairs.slice(0, 3));
+  const unfinished = { request: "POST /c", why: "not all of its pairs were listed within --time-budget" };
+  expect(cut.skipped).toContainEqual(unfinished);
+  expect(cut.obligations).toContainEqual(expect.objectContaining(unfinished));
+  expect(defined(whole.obligations).map(({ why }) => why)).toEqual([undefined, undefined, undefined]);
+});
+
 test("commands with the same budget take turns over the writes, and a larger one takes all", async () => {
   const key = randomUUID();
   expect(await survey(key, 500)).toEqual({ sent: ["a", "b"], isCut: true, leftOut: ["POST /c"] });

@@ -24,9 +24,17 @@ test.each([
   expect(buggy.stdout.replaceAll(/\s+/g, " ")).toContain(finding);
   expect(buggy.code).toBe(1);
 
-  const fixed = await search(scenario, "fixed");
+  // No first pair fails here, so the whole search follows.
+  const fixed = await search(scenario, "fixed", "--fail-fast");
   expect(fixed.stdout).toMatch(complete);
   expect(fixed.stdout).toMatch(new RegExp(`^${scenario} +fixed +\\d+ +clean$`, "m"));
   expect(fixed.stdout).not.toContain("Warning");
   expect(fixed.code).toBe(0);
+});
+
+test("--fail-fast reports a first pair before the others are listed, and says so", async () => {
+  const { code, stdout } = await search("races", "buggy", "--fail-fast");
+  expect(code).toBe(1);
+  expect(stdout).toContain("--seed 1");
+  expect(stdout).toContain("PARTIAL, stopped early by --max-failures or --fail-fast");
 });

@@ -2,7 +2,7 @@
 import { isLock } from "../../calls/locks.ts";
 import type { ListedPair } from "../listed-pair.ts";
 import { conflictsWith, namesIn, type Profile } from "../orders.ts";
-import type { Candidate } from "../surveyed.ts";
+import type { Candidate, Surveyed } from "../surveyed.ts";
 
 type Steps = Pick<Profile, "calls" | "reads" | "writes">;
 
@@ -21,13 +21,26 @@ export function exposureOf({ calls }: Steps, other: Steps): number {
   return Math.max(0, ...exposures);
 }
 
-/** Nothing is seen of the reads and writes of memory and files, so those count as 2. Users who act on their own data seldom meet. */
-function likelihoodOf({ pair, candidates }: ListedPair): number {
-  const [a, b] = candidates as readonly [Candidate, Candidate];
+/** Nothing is seen of the reads and writes of memory and files, so those count as 2. */
+function likelihoodOf(a: Candidate, b: Candidate, usesMemory: boolean): number {
   const isUnseen =
-    pair.restarts === true || [a, b].some(({ calls, storesLocally }) => calls.length === 0 || storesLocally);
-  return Math.max(exposureOf(a, b), exposureOf(b, a), isUnseen ? 2 : 0) - Number(pair.isPrivate === true);
+    usesMemory || [a, b].some(({ calls, storesLocally }) => calls.length === 0 || storesLocally);
+  return Math.max(exposureOf(a, b), exposureOf(b, a), isUnseen ? 2 : 0);
 }
 
-export const likelyFirst = (pairs: readonly ListedPair[]): ListedPair[] =>
-  pairs.toSorted((a, b) => likelihoodOf(b) - likelihoodOf(a));
+/** The pairs of operations that may race without a lock, the likeliest first. Among equals, an operation with itself comes first. */
+export function likeliestRoutes(operations: readonly Surveyed[]): (readonly [Surveyed, Surveyed])[] {
+  const rankOf = ([a, b]: readonly [Surveyed, Surveyed]): number =>
+    likelihoodOf(a, b, a.isRemembered || b.isRemembered) + (a === b ? 0.5 : 0);
+  return operations
+    .flatMap((a, at) => operations.slice(at).map((b) => [a, b] as const))
+    .filter((pair) => pair.some(({ isRead }) => !isRead) && rankOf(pair) >= 2)
+    .sort((x, y) => rankOf(y) - rankOf(x) || y[0].before.length - x[0].before.length);
+}
+
+/** Users who act on their own data seldom meet. @param owed the pairs of obligations, which come first among equals because they share a row */
+export function likelyFirst(pairs: readonly ListedPair[], owed: ReadonlySet<ListedPair>): ListedPair[] {
+  const rankOf = ({ pair, candidates: [a, b] }: ListedPair): number =>
+    likelihoodOf(a as Candidate, b as Candidate, pair.restarts === true) - Number(pair.isPrivate === true);
+  return pairs.toSorted((a, b) => rankOf(b) - rankOf(a) || Number(owed.has(b)) - Number(owed.has(a)));
+}

@@ -59,7 +59,6 @@ type PairOptions = Omit<RivalOptions, "pairs" | "add"> & { readonly bookkeeping?
 export class PairList {
   private readonly pairs: ListedPair[] = [];
   private readonly names = new Set<string>();
-  private readonly withOwnPairs = new Set<Surveyed>();
   private readonly survey: Survey;
   private readonly options: PairOptions;
 
@@ -67,15 +66,22 @@ export class PairList {
     [this.survey, this.options] = [survey, options];
   }
 
-  /** Pairs an operation with itself, with other values and at its limits. This needs no other route. @returns the new pairs */
-  async addOwn(of: Surveyed): Promise<ListedPair[]> {
-    if (this.withOwnPairs.has(of) || !isRacing(of) || of.isAtomic) return [];
-    this.withOwnPairs.add(of);
-    const { survey, pairs, add } = this;
+  /** Pairs two operations, or one with itself, without variants. @returns the new pairs */
+  async addAsSurveyed(a: Surveyed, b: Surveyed): Promise<ListedPair[]> {
+    const from = this.pairs.length;
+    if (a !== b) {
+      if (this.survey.ofTests === undefined) await this.addAcross(a, b);
+    } else if (!a.isAtomic && (hasEffect(a) || a.writes.size > 0 || a.calls.length > 2))
+      this.add(a, a, { isTriedAlone: true });
+    return this.pairs.slice(from);
+  }
+
+  /** Pairs an operation with itself, with other values and at its limits. */
+  private async addOwn(of: Surveyed): Promise<void> {
+    const { survey, add } = this;
     const { isIgnored, bookkeeping = [] } = this.options;
-    const from = pairs.length;
-    if (hasEffect(of) || of.writes.size > 0 || of.calls.length > 2) add(of, of, { isTriedAlone: true });
-    if (!hasEffect(of)) return pairs.slice(from);
+    await this.addAsSurveyed(of, of);
+    if (!hasEffect(of)) return;
     const varied = await withOtherValues(survey, of, {});
     add(of, varied);
     if (!updatesSameRows(of, varied)) add(of, await withOtherNumber(survey, of));
@@ -87,10 +93,9 @@ export class PairList {
       add(half, await survey.variant(of, { half: 1, values: 1, offset: 0 }));
     for (const limit of await survey.limitsOf(of, (name) => isIgnored(name) || bookkeeping.includes(name)))
       add(...limit);
-    return pairs.slice(from);
   }
 
-  /** Call this once the survey is complete. @returns all pairs, with those that `addOwn` has returned */
+  /** Call this once the survey is complete. @returns all pairs, with those that `addAsSurveyed` has returned */
   async addRest(): Promise<{ pairs: ListedPair[]; obligations: Obligation[] }> {
     const { survey, options, pairs, add } = this;
     const racing = survey.operations.filter(isRacing);

@@ -1,0 +1,60 @@
+/**
+ * Lists the pairs for the race search in two stages. The first pairs are the likeliest to fail, and need few requests beyond the survey of
+ * each route. The variants and rivals follow, and take most of the time. A listing that is cut short has the same first pairs as a whole
+ * one, so their seeds mean the same in every command.
+ */
+import { latestFirst, type ListedPair } from "./listed-pair.ts";
+import { likeliestRoutes, likelyFirst } from "./races/likelihood.ts";
+import type { Obligation } from "./races/obligations.ts";
+import { PairList } from "./races/pairs.ts";
+import { isRepeat } from "./repeated-requests.ts";
+import type { Survey } from "./survey.ts";
+
+/** If none of the first pairs fails, `--fail-fast` searches them a second time, so they are few. */
+const FIRST_PAIRS_MAX = 8;
+
+export interface ListingLimits {
+  /** Ends the listing after the first pairs. */
+  readonly onlyFirstPairs?: boolean | undefined;
+  /** Once this is true, the listing adds only the pairs that need no further request. */
+  readonly isOutOfTime?: (() => boolean) | undefined;
+}
+
+interface ListedRaces {
+  /** In the order of the search. */
+  readonly pairs: readonly ListedPair[];
+  readonly firstCount: number;
+  readonly obligations: readonly Obligation[];
+  /** The operations that may lack pairs, because the listing was cut short. */
+  readonly unfinished: readonly { readonly f: string; readonly why: string }[];
+}
+
+export async function listRaces(
+  survey: Survey,
+  options: ConstructorParameters<typeof PairList>[1],
+  { onlyFirstPairs = false, isOutOfTime = () => false }: ListingLimits,
+): Promise<ListedRaces> {
+  const list = new PairList(survey, options);
+  const first: ListedPair[] = [];
+  for (const [a, b] of likeliestRoutes(survey.operations.filter((each) => !isRepeat(each))))
+    if (first.length < FIRST_PAIRS_MAX) first.push(...(await list.addAsSurveyed(a, b)));
+  survey.isStopped = () => onlyFirstPairs || isOutOfTime();
+  const { pairs, obligations } = await list.addRest();
+
+  const why = onlyFirstPairs
+    ? "--fail-fast ended the search before all of its pairs were listed"
+    : "not all of its pairs were listed within --time-budget";
+  const unfinished = survey.operations.filter(({ request }) => survey.unfinished.has(request.f));
+  // Any route that writes the table may be a rival.
+  const mayLackRival = ({ f, table }: Obligation): boolean =>
+    unfinished.some(
+      ({ request, seen }) => request.f === f || seen.effects.some((each) => each.table === table),
+    );
+  const rest = latestFirst(pairs.filter((pair) => !first.includes(pair)));
+  return {
+    pairs: [...first, ...likelyFirst(rest, new Set(obligations.flatMap((each) => each.pairs)))],
+    firstCount: first.length,
+    obligations: obligations.map((each) => (mayLackRival(each) ? { ...each, why } : each)),
+    unfinished: [...survey.unfinished].map((f) => ({ f, why })),
+  };
+}

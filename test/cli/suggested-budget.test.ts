@@ -1,0 +1,11 @@
+import { expect, test } from "vitest";
+import { suggestedBudget } from "../../sim/cli/commands/count-searched-writes.ts";
+
+test.each([
+  [0, "2m"],
+  [8000, "2m"],
+  [8001, "3m"],
+  [60_000, "15m"],
+])("after a survey of %i ms, record suggests a budget of %s", (surveyCpuMs, budget) => {
+  expect(suggestedBudget(surveyCpuMs)).toBe(budget);
+});
