@@ -36,6 +36,8 @@ export interface RequestChoice {
   readonly shares?: readonly string[] | undefined;
   /** Whether the copies include recorded writes that no link leads to, such as an approval. Default: if a second user needs them. */
   readonly repeatsWrites?: boolean;
+  /** Another account of a recording, which changes places with the recorded sender. */
+  readonly sender?: string;
 }
 
 /** The operation that calls `login`. Its output has what the service answered meanwhile, for later requests to refer to. */
@@ -86,6 +88,8 @@ export interface RecordedSession {
    */
   extend(send: Replay, f: string, choice: RequestChoice): Promise<readonly PlanOperation[]>;
   isWrite(f: string): boolean;
+  /** The account that sends the operation, and then the others that it names. */
+  accountsOf(f: string): string[];
   /** Whether the replay got the operation accepted. */
   hasWorked(f: string): boolean;
   /** The recorded requests that an operation stands for, including itself. None for the sign-in and the logout. */

@@ -175,6 +175,41 @@ class Rivals {
     return `${this.options.labelOf(other.request.f)} writes the same row, but no state was found in which both do`;
   }
 
+  /** A transfer changes the rows of two accounts. What the recording has done to only one of them, the other account can do too. */
+  async forOtherAccount(other: Surveyed): Promise<string | undefined> {
+    const { of, row, survey } = this;
+    const accountsOf = ({ source, request }: Surveyed): string[] =>
+      source.session?.accountsOf(request.f) ?? [];
+    const changesOtherRow = ({ rows }: Surveyed): boolean =>
+      [...rows.values()].some(
+        ({ name, effect, isNew }) =>
+          !isNew && name !== row.name && effect.table === row.effect.table && of.rows.has(name),
+      );
+    const missesRow = (each: Surveyed): boolean => changesOtherRow(each) && !each.rows.has(row.name);
+    const isOwed = other === of ? changesOtherRow(of) : missesRow(other);
+    const isRival: IsRival = (a, b) =>
+      a.request.f === of.request.f && b.request.f === other.request.f && b.choice.sender !== undefined;
+    if (row.isNew || accountsOf(of).length < 2 || !isOwed || this.isListed(isRival)) return undefined;
+    const earlier = survey.operations.filter(
+      (each) => missesRow(each) && other.before.some(({ f }) => f === each.request.f),
+    );
+    for (const sender of accountsOf(of).filter((each) => each !== accountsOf(other)[0])) {
+      // The other account gets its balance from the same deposits, or else from the transfer itself.
+      let { before } = of;
+      for (const step of earlier)
+        before = before.concat((await survey.variant(step, { sender }, before))?.request ?? []);
+      for (const state of [before, [...before, of.request]]) {
+        const rival = await survey.variant(other, { sender }, state);
+        const first = rival && (await survey.variant(of, {}, state));
+        if (rival === null || first === null || !this.meet(first, rival, isRival)) continue;
+        this.options.add(first, rival);
+        this.isListed(isRival);
+        return undefined;
+      }
+    }
+    return `${this.options.labelOf(other.request.f)} from the other account was not accepted, or touched another row`;
+  }
+
   /** The ids of the requests that a rival must not repeat. A row without an origin may belong to an account that the request names. */
   private sharesOf({ request, rows }: Candidate): string[] {
     const { origins } = rows.get(this.row.name) ?? this.row;
@@ -200,7 +235,9 @@ class Rivals {
   }
 
   private meet(a: Candidate, b: Candidate, isRival: IsRival): boolean {
-    return a.rows.has(this.row.name) && b.rows.has(this.row.name) && isRival(a, b);
+    const { labelOf } = this.options;
+    const hasRoute = [a, b].some(({ request }) => labelOf(request.f) === labelOf(this.of.request.f));
+    return hasRoute && a.rows.has(this.row.name) && b.rows.has(this.row.name) && isRival(a, b);
   }
 
   /** A service may allow each user only one parent. */
@@ -261,11 +298,33 @@ function mayGiveAccess(write: Surveyed, { origins }: TouchedRow, reads: Readonly
   );
 }
 
+/** The survey sends a login for an account that has logged in before. The first login may insert a row that later ones only update. */
+async function addFirstLogins(survey: Survey, { add, isIgnored }: RivalOptions): Promise<Surveyed[]> {
+  const found: Surveyed[] = [];
+  for (const of of survey.operations) {
+    if (!of.isOnlyForRaces || of.isRead || of.source.session === undefined || of.choice.style > 0) continue;
+    const first = await survey.variant(of, { style: 1, repeatsWrites: true });
+    if (first === null || first.before.length === of.before.length) continue;
+    const inserted = new Set([...of.rows.values()].map(({ isNew, effect }) => isNew && effect.table));
+    const rows = [...first.rows].filter(
+      ([, row]) =>
+        row.isNew &&
+        !inserted.has(row.effect.table) &&
+        !isIgnored(row.effect.table) &&
+        isReadFirst(first, row),
+    );
+    if (rows.length === 0) continue;
+    add(first, first);
+    found.push({ ...of, ...first, rows: new Map(rows) });
+  }
+  return found;
+}
+
 /** Lists the obligations, and adds a pair for each rival that `options.pairs` lacks. */
 export async function meetObligations(survey: Survey, options: RivalOptions): Promise<Obligation[]> {
   const obligations: Obligation[] = [];
   const writes = survey.operations.filter(({ isRead }) => !isRead);
-  for (const of of writes) {
+  for (const of of [...writes, ...(await addFirstLogins(survey, options))]) {
     const owed = [...of.rows.values()].filter(
       (row) => !options.isIgnored(row.effect.table) && isReadFirst(of, row),
     );
@@ -281,6 +340,7 @@ export async function meetObligations(survey: Survey, options: RivalOptions): Pr
         for (const other of writes)
           if (other.rows.has(row.name) && options.labelOf(other.request.f) !== options.labelOf(of.request.f))
             reasons.push(await rivals.forOtherRoute(other));
+        for (const other of writes) reasons.push(await rivals.forOtherAccount(other));
         pairs.push(...rivals.pairs);
       }
       obligations.push({ f: of.request.f, table, pairs, why: reasons.find(Boolean) });

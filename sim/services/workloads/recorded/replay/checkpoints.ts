@@ -15,10 +15,12 @@ import {
 import { onlyAsks } from "../http-request.ts";
 import { isMeantToFail, VISITOR } from "../script/script.ts";
 import { formOf, targetOf } from "../script/to-script.ts";
+import { accountsIn } from "./other-sender.ts";
 import { type Adjustment, isOriginal, type RequestBuilder } from "./request-builder.ts";
 import { isSessionStep } from "./setup-writes.ts";
 import { lineageOf, needsOf, sourcesOf } from "./sources.ts";
 import { hasKeys, linksOf, type Template } from "./template.ts";
+import { namesNewAccount } from "./user.ts";
 
 interface Checkpoint {
   readonly before: readonly PlanOperation[];
@@ -189,6 +191,10 @@ export class Checkpoints implements RecordedSession {
     return !this.templateOf(f).isRead;
   }
 
+  accountsOf(f: string): string[] {
+    return accountsIn(this.templateOf(f), this.builder.service);
+  }
+
   hasWorked(f: string): boolean {
     return Boolean(this.byName.get(f)?.result);
   }
@@ -198,6 +204,11 @@ export class Checkpoints implements RecordedSession {
     const template = this.templateOf(f);
     const choice: RequestChoice = builder.isReversed(template, given) ? { ...given, resource: 0 } : given;
     let { before = [] } = choice;
+    // In the second style, a login gives a new name, so a sign-up with that name must come first.
+    if (choice.style > 0 && choice.repeatsWrites === true && namesNewAccount(template)) {
+      const signUp = [...builder.service.templates.values()].find(namesNewAccount) as Template;
+      return before.concat((signUp !== template && (await this.copy(send, signUp, choice))) || []);
+    }
     if (
       (isOriginal(choice) && choice.user === 1) ||
       choice.resource === 2 ||

@@ -15,6 +15,7 @@ import type { Parts } from "../response-parts.ts";
 import { linkText } from "../script/script.ts";
 import { formattedLike, inputOf, locate, recordedNumbersOf } from "./inputs.ts";
 import { optionalFields } from "./optional-fields.ts";
+import { swappedAccount } from "./other-sender.ts";
 import { inherited, lineageOf, linksTo, type Resource, shiftOf, sourcesOf } from "./sources.ts";
 import { isToken, linksOf, type Template } from "./template.ts";
 import type { Service } from "./user.ts";
@@ -110,7 +111,9 @@ export class RequestBuilder {
         each.template.kind === source.kind && ![...chosen.values()].includes(each);
       const isExact = (each: Created): boolean => each.template === source && isFree(each);
       const parent = isMoved ? inherited(source, chosen, this.service) : undefined;
+      const account = choice.sender && swappedAccount(template, choice.sender, source.step.account);
       const found =
+        existing.find((each) => isFree(each) && each.template.step.account === account) ??
         parent ??
         shared.find(isExact) ??
         shared.find(isFree) ??
@@ -179,6 +182,12 @@ export class RequestBuilder {
     if (amountField !== undefined)
       input[amountField] = formattedLike(recordedNumbersOf(template).get(amountField), amount);
     for (const key of unlinked) input[key] = null;
+    if (choice.sender !== undefined) {
+      input["$as"] = choice.sender;
+      // The client takes these values from the sign-in of the other account.
+      for (const { key, content } of linksOf(template))
+        if (stepOf(content.step)?.isSignIn === true) Reflect.deleteProperty(input, key);
+    }
     if (unlinked.length > 0) input["$recorded"] = [...unlinked];
     // A sign-up needs a name that is not taken.
     for (const { key, content } of template.step.isSignIn && style > 0 ? template.slots : [])

@@ -53,7 +53,7 @@ export interface Template {
   readonly isRefused?: boolean;
 }
 
-/** The values of the slots by their keys. `$omit` lists fields of the body that are left out; or `$set` replaces one. */
+/** The values of the slots by their keys. `$omit` lists fields of the body that are left out; or `$set` replaces one. `$as` names another sender. */
 export type Input = Readonly<Record<string, Data>>;
 
 export const isNumeric = (value: Id): boolean => typeof value === "number" || /^-?\d+(?:\.\d+)?$/.test(value);

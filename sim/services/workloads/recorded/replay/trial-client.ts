@@ -3,6 +3,7 @@ import type { Client, WorkloadCall } from "../../generated-workload.ts";
 import { fieldsOf } from "../../openapi/json.ts";
 import { LOG_IN } from "../../request-source.ts";
 import { linkText } from "../script/script.ts";
+import { sentBy } from "./other-sender.ts";
 import { firstTrailingWrite, withShortSignIn } from "./setup-writes.ts";
 import { inRecordedOrder, linksTo } from "./sources.ts";
 import type { Input, Template } from "./template.ts";
@@ -77,7 +78,9 @@ export function createTrialClient(
     if (template === undefined) throw new Error(`the recording has no request "${f}"`);
     if (isSetup) restorers.set(id, saveSessions());
     // The stored state is put back after a trial, so the session must not move on either.
-    const sent = await user.send(template, withRecordedValues(template, fieldsOf(input) as Input), caller, {
+    const sender = fieldsOf(input)["$as"];
+    const own = typeof sender === "string" ? sentBy(template, sender, service) : template;
+    const sent = await user.send(own, withRecordedValues(template, fieldsOf(input) as Input), caller, {
       keepsSession: isSetup && !template.step.isSignIn,
       awaitsMail: isSetup,
     });

@@ -1,0 +1,35 @@
+/** Lets two accounts of a recording change places in a request, so that the receiver of a transfer deposits, or transfers back. */
+import { VISITOR } from "../script/script.ts";
+import { isToken, linksOf, type Slot, type Template } from "./template.ts";
+import type { Service } from "./user.ts";
+
+/** The account that sends a request, and then the others whose names or resources it contains. */
+export function accountsIn(template: Template, { templates }: Service): string[] {
+  const linked = linksOf(template).flatMap((slot) => {
+    const source = templates.get(slot.content.step)?.step;
+    return source === undefined || isToken(slot, source) ? [] : source.account;
+  });
+  const named = template.slots.flatMap(({ content }) => (content.kind === "user" && content.account) || []);
+  return [...new Set([template.step.account, ...linked, ...named])].filter((each) => each !== VISITOR);
+}
+
+/** The account that takes the place of `account` if `sender` sends the request. */
+export const swappedAccount = ({ step }: Template, sender: string, account: string): string =>
+  account === sender ? step.account : account === step.account ? sender : account;
+
+/** The template with the session of `sender`, and with the names and sign-in values of the two accounts exchanged. */
+export function sentBy(template: Template, sender: string, { templates }: Service): Template {
+  function swapped(slot: Slot): Slot {
+    const { content } = slot;
+    if (content.kind === "user" && content.account !== undefined)
+      return { ...slot, content: { ...content, account: swappedAccount(template, sender, content.account) } };
+    const source = content.kind === "link" ? templates.get(content.step) : undefined;
+    if (content.kind !== "link" || source?.step.isSignIn !== true) return slot;
+    const account = swappedAccount(template, sender, source.step.account);
+    const other = [...templates.values()].find(
+      ({ label, step }) => step.isSignIn && step.account === account && label === source.label,
+    );
+    return { ...slot, content: { ...content, step: (other ?? source).step.name } };
+  }
+  return { ...template, step: { ...template.step, account: sender }, slots: template.slots.map(swapped) };
+}
