@@ -21,7 +21,15 @@ import {
 } from "../../../sim/services/workloads/request-source.ts";
 import { stateBefore } from "../../../sim/services/workloads/recorded-tests/choose.ts";
 import { defined } from "../../support/defined.ts";
-import { catalogOf, EXPIRING, listing, type Routes, scriptedSite, search } from "./scripted-site.ts";
+import {
+  catalogOf,
+  EXPIRING,
+  type Handling,
+  listing,
+  type Routes,
+  scriptedSite,
+  search,
+} from "./scripted-site.ts";
 
 /** The steps `pay` and `pay2` both go to the route `pay`. */
 const routeOf = (name: string): string => name.replace(/\d$/, "");
@@ -587,4 +595,83 @@ test("only the login of a plan without checkpoints sends a write that works only
   await earlier.send("setup#1", LOG_IN, null);
   await current.send("setup#1", LOG_IN, { inOrder: true });
   expect([earlier.received.length, current.received.length]).toEqual([1, 0]);
+});
+
+test("two orders of one product are taken back, although the pair for two shipments is listed first", async () => {
+  expect(rivalsIn(await racesOf(SHOP, ...SHOPPING), "takeBack")).toContain(
+    "product, order, pay, ship, order, pay, ship: takeBack + takeBack",
+  );
+});
+
+/** Wallet 1 belongs to the main account and wallet 2 to `friend`. Only the main account has deposited, sent and withdrawn. */
+function walletsOf(friendMayWithdraw: boolean): Promise<TrialCatalog> {
+  async function move({ read, write }: Handling, id: number, amount: number): Promise<number> {
+    const balance = Number((await read("wallets")).find((row) => row["id"] === id)?.["balance"]) + amount;
+    if (balance >= 0) await write({ wallets: { id, balance } });
+    return balance >= 0 ? 200 : 402;
+  }
+  const ownOf = ({ body }: Handling): number => (body["$as"] === "friend" ? 2 : 1);
+  const routes: Routes = {
+    async open({ write }) {
+      for (const id of [1, 2]) await write({ wallets: { id, balance: 0 } });
+    },
+    deposit: (handling) => move(handling, ownOf(handling), 100),
+    send: async (handling) =>
+      (await move(handling, ownOf(handling), -10)) === 200 ? move(handling, 3 - ownOf(handling), 10) : 402,
+    withdraw: async (handling) =>
+      ownOf(handling) === 1 || friendMayWithdraw ? move(handling, ownOf(handling), -50) : 403,
+  };
+  const send = post("send", { to: "{{join.body.id}}" });
+  const join = post("join", {}, { isSignIn: true, account: "friend" });
+  const steps = [join, post("open"), post("deposit"), send, post("withdraw")];
+  return racesOf({ ...routes, join: () => Promise.resolve(409) }, ...steps);
+}
+
+test("the receiver of a transfer deposits, transfers back and withdraws", async () => {
+  const catalog = await walletsOf(true);
+  const isOfFriend = (id: string): boolean =>
+    fieldsOf(defined(catalog.operations.find((each) => each.id === id)).input)["$as"] === "friend";
+  const pairs = pairsIn(catalog).filter((_, at) => defined(catalog.pairs[at]).pair.requests.some(isOfFriend));
+  expect(pairs.map((pair) => pair.split(": ")[1]).sort()).toEqual([
+    "send + deposit",
+    "send + send",
+    "send + withdraw",
+  ]);
+  expect(defined(catalog.obligations).filter(({ why }) => why !== undefined)).toEqual([]);
+});
+
+test("a route that the receiver of a transfer may not use is named", async () => {
+  const { obligations = [] } = await walletsOf(false);
+  expect(obligations.filter(({ why }) => why !== undefined)).toMatchObject([
+    { request: "send", why: "withdraw from the other account was not accepted, or touched another row" },
+  ]);
+});
+
+test("a client that sends a request as its receiver uses that session, and names the recorded sender", async () => {
+  const signUps = ["user", "friend"].map((account, at) =>
+    post(`signup${at}`, { email: "{{user.email}}" }, { isSignIn: true, account, encoding: "json" }),
+  );
+  const transfer = post("transfer", { to: "{{signup1.sent.email}}" }, { encoding: "json" });
+  const { received, send } = clientOf(...signUps, transfer);
+  await send("setup#1", LOG_IN, { inOrder: true });
+  await send("A#2", "transfer", { $as: "friend" });
+  const [first, , request] = received;
+  expect(defined(request).headers.get("cookie")).toBe("sid=2");
+  expect(await defined(request).json()).toEqual({ to: fieldsOf(await defined(first).json())["email"] });
+});
+
+test("the first login of a new account is raced, since later logins insert no session", async () => {
+  const routes: Routes = {
+    signup: async ({ write, body }) => (body["name"] ? write({ users: { name: body["name"] } }) : 409),
+    async login({ read, write, body: { name } }) {
+      if (name === undefined) return 200;
+      if (!(await read("users")).some((row) => row["name"] === name)) return 401;
+      const session = (await read("sessions")).find((row) => row["name"] === name);
+      return write({ sessions: { ...session, name } });
+    },
+    parcel: creating("parcels"),
+  };
+  const signIn = ["signup", "login"].map((name) => post(name, { name: "{{user.name}}" }, { isSignIn: true }));
+  const catalog = await racesOf(routes, ...signIn, post("parcel"));
+  expect(rivalsIn(catalog, "login")).toEqual([expect.stringMatching(/signup: login \+ login$/)]);
 });
