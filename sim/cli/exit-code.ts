@@ -6,7 +6,7 @@ export const EXIT = {
   violation: 1,
   /** Bad arguments or files, a time budget that ran out before any test, or a passing campaign whose report was not written. */
   usage: 2,
-  /** `check` could not decide within its budget. */
+  /** `check` or `merge --base` could not decide within its budget. */
   unknown: 3,
   /** A bug in cache-sim itself. */
   internal: 70,

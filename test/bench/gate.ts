@@ -29,7 +29,7 @@ function cacheSim(checkout: string, command: string): void {
     [resolve("bin/cache-sim.js"), ...command.split(" ")],
     { cwd: join(FOLDER, checkout), encoding: "utf8" },
   );
-  if (status !== 0 && status !== 1) throw new Error(`${command}: ${stderr}`);
+  if (status !== 0 && status !== 1 && status !== 3) throw new Error(`${command}: ${stderr}`);
 }
 
 /** Writes a project in which the protocol has these bugs and edits, runs its campaign, and returns the name of its folder. */
@@ -57,7 +57,9 @@ function checkOut(protocol: string, changes: readonly string[]): string {
   return checkout;
 }
 
-function judge(known: PlantedBug, change: string, seconds: string): { hasFailed: boolean; text: string } {
+type Verdict = "fails" | "passes" | "is undecided";
+
+function judge(known: PlantedBug, change: string, seconds: string): { verdict: Verdict; text: string } {
   const base = checkOut(known.protocol, [known.name]);
   const startMs = treeCpuMs(process.pid);
   const head = checkOut(known.protocol, [known.name, change]);
@@ -65,16 +67,17 @@ function judge(known: PlantedBug, change: string, seconds: string): { hasFailed:
   cacheSim(head, `merge run.json --baseline ../${base}/run.json --output json=judged.json${experiment}`);
   const cpuSeconds = Math.round((treeCpuMs(process.pid) - startMs) / 1000);
   const { findings } = JSON.parse(readFileSync(join(FOLDER, head, "judged.json"), "utf8")) as {
-    findings: { name: string; isKnown: boolean; comparisons: string[] }[];
+    findings: { name: string; isKnown: boolean; isUndecided?: boolean; comparisons: string[] }[];
   };
-  const hasFailed = findings.some(({ isKnown }) => !isKnown);
+  const open = findings.find(({ isKnown }) => !isKnown);
+  const verdict = open === undefined ? "passes" : open.isUndecided === true ? "is undecided" : "fails";
   const lines = findings.flatMap(({ name, isKnown, comparisons }) =>
-    comparisons.map((each) => `\n    ${isKnown ? "known" : "new"} ${name} in ${each}`),
+    comparisons.map((each) => `\n    ${isKnown ? "known" : "not known"} ${name} in ${each}`),
   );
   const evidence = [...new Set(lines)].join("") || ", without any failing run";
   return {
-    hasFailed,
-    text: `${hasFailed ? "fails" : "passes"} after ${cpuSeconds} s of CPU time${evidence}`,
+    verdict,
+    text: `${verdict} after ${cpuSeconds} s of CPU time${evidence}`,
   };
 }
 
@@ -85,22 +88,25 @@ export async function gateFigures(
   if (!words.includes("--reuse")) rmSync(FOLDER, { recursive: true, force: true });
   const selected = words.filter((word) => word !== "--reuse");
   const isSelected = (name: string): boolean => selected.length === 0 || selected.includes(name);
-  const [caught, passed]: [boolean[], boolean[]] = [[], []];
+  const [caught, passed]: [Verdict[], Verdict[]] = [[], []];
   for (const bug of (await plantedBugs()).filter(({ name }) => isSelected(name))) {
     const known = KNOWN.find(
       ({ protocol, name }) => protocol === bug.protocol && name !== bug.name,
     ) as PlantedBug;
-    const { hasFailed, text } = judge(known, bug.name, seconds);
-    caught.push(hasFailed);
+    const { verdict, text } = judge(known, bug.name, seconds);
+    caught.push(verdict);
     print(`  ${known.name} plus ${bug.name}: ${text}`);
   }
   for (const edit of EDITS.filter(isSelected)) {
     for (const known of KNOWN.slice(0, 2)) {
-      const { hasFailed, text } = judge(known, edit, seconds);
-      passed.push(!hasFailed);
+      const { verdict, text } = judge(known, edit, seconds);
+      passed.push(verdict);
       print(`  ${known.name} with the edit ${edit}: ${text}`);
     }
   }
-  const share = (all: readonly boolean[]): string => `${all.filter(Boolean).length} of ${all.length}`;
-  print(`${share(caught)} second bugs fail; ${share(passed)} harmless edits pass`);
+  const share = (all: readonly Verdict[], wanted: Verdict): string =>
+    `${all.filter((each) => each === wanted).length} of ${all.length}`;
+  print(
+    `${share(caught, "fails")} second bugs fail; ${share(passed, "passes")} harmless edits pass; ${share([...caught, ...passed], "is undecided")} changes are undecided`,
+  );
 }

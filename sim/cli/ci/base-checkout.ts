@@ -23,6 +23,7 @@ export interface ComparedCheckout {
 const BIN = "bin/cache-sim.js";
 /** Extra time that a command gets beyond its time budget, for startup and shutdown. */
 const TIMEOUT_MARGIN_MS = 15_000;
+export const TIMED_OUT = "it took too long";
 
 export const ownSide = (folder: string): ComparedCheckout => ({
   folder,
@@ -142,7 +143,7 @@ export async function campaignIn(
       ["run", ...words, ...limits, "--reports", reports, "--output", `json=${report}`],
       budgetMs,
     );
-    return existsSync(report) ? readDocument(report) : stderr.trim().split("\n")[0] || "it took too long";
+    return existsSync(report) ? readDocument(report) : stderr.trim().split("\n")[0] || TIMED_OUT;
   } catch (error) {
     if (error instanceof DocumentError) return `this version cannot read its report: ${error.message}`;
     throw error;

@@ -12,7 +12,7 @@ import { nextRoundSize, unsettledFailures } from "../../campaign/search/document
 import { noExtraRuns, type ExtraRuns } from "../../campaign/search/document/samples.ts";
 import { trialCountsOf } from "../../campaign/trials/trial-tally.ts";
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
-import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
+import { countSeeds, overridesOf, type SeedRange } from "../../engine/registry/job.ts";
 import {
   baseSide,
   campaignIn,
@@ -21,15 +21,21 @@ import {
   copyMachineFileToBase,
   ownSide,
   scenarioWord,
+  TIMED_OUT,
   type ComparedCheckout,
 } from "../ci/base-checkout.ts";
+import type { CliContext } from "../context.ts";
 import { baseScenario } from "../ci/base-scenario.ts";
+import { startPlanProcess } from "../ci/plan-process.ts";
 import { sharedPackageProblem } from "../ci/shared-packages.ts";
 import { isServiceFile } from "../library/machine-file-loader.ts";
+import { drawFromFile } from "../load-replayable.ts";
 import { UsageError } from "../usage-error.ts";
+import { examineSuspect } from "./examine-suspect.ts";
 
 export interface ExperimentOptions {
   readonly cwd: string;
+  readonly process: CliContext["process"];
   /** The root folder of the base commit's checkout, which must already be installed and built. */
   readonly base: string;
   readonly baseline: CampaignDocument | null;
@@ -91,6 +97,8 @@ export async function runExperiment(
     await repeatCampaign(session, excused, COMMAND_MS_MIN);
     await replayFailingSeeds(session);
     await addSeeds(session);
+    // Allow twice the missing time, because rounds grow by doubling and are planned to leave time to spare.
+    session.experiment.decidingBudgetMs = budgetMs - Math.min(0, session.leftMs()) + 2 * lackingMs(session);
     // Without a baseline report, also run the jobs that had no failures on the base commit. That reveals dropped guarantees, lost
     // coverage and changed costs.
     if (baseline === null)
@@ -200,6 +208,7 @@ async function addSeeds(session: Session): Promise<void> {
   // The ratio of the last round's actual duration to the estimate from the campaign's timings.
   let slowdown = 1;
   for (;;) {
+    await examineSuspects(session);
     const jobs = new Set(unsettledFailures(failuresIn(session)).map(({ failure }) => jobName(failure)));
     const rows = document.rows.filter((row) => jobs.has(jobName(row)));
     const [leftMs, pairMs] = [session.leftMs(), 2 * msPerSeed(document, rows)];
@@ -217,6 +226,43 @@ async function addSeeds(session: Session): Promise<void> {
     sizes.push(count);
     first += count;
   }
+}
+
+async function examineSuspects(session: Session): Promise<void> {
+  const { base, cwd, document, experiment } = session;
+  while (session.leftMs() >= COMMAND_MS_MIN) {
+    const next = unsettledFailures(failuresIn(session)).find((each) => each.suspectSeed !== undefined);
+    if (next?.suspectSeed === undefined) return;
+    const [job, invariant, seed] = [jobName(next.failure), next.failure.name, next.suspectSeed];
+    const row = document.rows.find((each) => jobName(each) === job) as DocumentRow;
+    const flags = { ...overridesOf(row), policy: row.policy, release: Object.entries(row.releases ?? {}) };
+    const suspect = await drawFromFile(
+      scenarioWord(row, cwd),
+      { ...flags, seed, invariant },
+      session.process,
+    );
+    const done = new AbortController();
+    const timer = setTimeout(() => done.abort(), session.leftMs());
+    const sides = {
+      base: startPlanProcess(base, done.signal),
+      change: startPlanProcess(ownSide(cwd), done.signal),
+    };
+    const proof = await examineSuspect(suspect, invariant, sides, session.leftMs()).finally(() => {
+      clearTimeout(timer);
+      done.abort();
+    });
+    // An examination that the time budget cut short has not cleared its suspect.
+    if (proof !== null || session.leftMs() >= COMMAND_MS_MIN)
+      experiment.examined.push({ job, invariant, seed, proof });
+  }
+}
+
+/** Estimates how long both commits would need for the runs that an undecided comparison lacks. */
+function lackingMs(session: Session): number {
+  return sumOf([...groupBy(failuresIn(session), ({ failure }) => jobName(failure))], ([job, judged]) => {
+    const rows = session.document.rows.filter((row) => jobName(row) === job);
+    return 2 * msPerSeed(session.document, rows) * Math.max(...judged.map((each) => each.runsLacking ?? 0));
+  });
 }
 
 /** How long the campaign took to run one seed of each of these rows. */
@@ -249,6 +295,9 @@ async function runBatch(
     ...(document.timings.workers === 1 ? ["--workers", "1"] : []),
   ];
   const report = await campaignIn(side, words, budgetMs);
+  if (typeof report === "string" ? report === TIMED_OUT : !report.isComplete)
+    for (const row of batch) experiment.cutShort.add(jobName(row));
+  if (report === TIMED_OUT) return [];
   if (typeof report !== "string") return report.rows.filter(({ tally }) => tally.seedCount > 0);
   // The command failed. Find the scenarios that its error message names, because an older version may reject one scenario and
   // still be able to run the others.

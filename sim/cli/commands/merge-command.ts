@@ -27,7 +27,7 @@ const BASE_BUDGET_MS = 60_000;
 async function merge(context: CliContext, flags: MergeFlags, ...files: string[]): Promise<ExitCode> {
   const { stdout, env } = context.process;
   const { shards, remarks } = readShards(files);
-  const { document, comparison } = await compare(mergeDocuments(shards), flags, context.process.cwd());
+  const { document, comparison } = await compare(mergeDocuments(shards), flags, context.process);
   const page = pageFor(stdout, env);
   const { rows, timings, campaign } = document;
   printLines(stdout, renderKeptPlans(document.keptPlans, page));
@@ -58,6 +58,7 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
     .filter(({ file }) => file !== "-")
     .map(({ file }) => dirname(file));
   const isWritten = await writeOutputs(context, outputs, { document, comparison, pageFolders });
+  if (comparison.decidingBudgetMs !== undefined) return EXIT.unknown;
   if (isFailure(document, comparison)) return EXIT.violation;
   const isLacking = missing !== null || document.stoppedBy === "signal" || isOutOfTime(document);
   return isWritten && !isLacking ? EXIT.ok : EXIT.usage;
@@ -70,7 +71,7 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
 async function compare(
   campaign: CampaignDocument,
   flags: MergeFlags,
-  cwd: string,
+  process: CliContext["process"],
 ): Promise<{ document: CampaignDocument; comparison: BaselineComparison }> {
   const { base, timeBudget: budgetMs = BASE_BUDGET_MS } = flags;
   const { seeds, isStrict } = campaign.campaign;
@@ -86,7 +87,7 @@ async function compare(
       ? undefined
       : await (
           await import("./base-experiment.ts")
-        ).runExperiment(document, { cwd, base, baseline, seeds, budgetMs });
+        ).runExperiment(document, { cwd: process.cwd(), process, base, baseline, seeds, budgetMs });
   const comparison = compareWith(document, baseline, experiment);
   // Leave out the runs of the `--hunt` report when comparing costs, because that comparison needs the same seeds on both sides.
   const { shifts } = hunt === null ? comparison : compareWith(campaign, baseline, experiment);

@@ -17,7 +17,11 @@ is an installed and built checkout of the commit before the change. merge runs
 the same seeds there, with the cache-sim installed in DIR, and adds seeds
 on both sides while the result is unclear. A failure is known only if the base
 fails in the same scenario or route, about as often and about as badly (Fisher's
-and McNemar's exact tests). Run merge in the folder where the campaign ran.`,
+and McNemar's exact tests). To find a second bug beside a known one, merge also
+shrinks seeds that fail only with the change, and runs variations of them on
+both sides. Run merge in the folder where the campaign ran.
+
+If --time-budget is too short, the verdict is UNDECIDED and the exit code is 3.`,
   outro: `EXAMPLES
   cache-sim run --shard 1/2 --output json=one.json
   cache-sim run --shard 2/2 --output json=two.json

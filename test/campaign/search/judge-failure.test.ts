@@ -5,8 +5,9 @@ import { tapText } from "../../../sim/campaign/report/campaign/tap.ts";
 import { withHunt } from "../../../sim/campaign/search/document/merge-documents.ts";
 import { compareWith, judgeFailures } from "../../../sim/campaign/search/document/baseline.ts";
 import type { CampaignDocument, DocumentRow } from "../../../sim/campaign/search/document/document.ts";
+import { jobName } from "../../../sim/campaign/search/document/paired-rows.ts";
 import { nextRoundSize, unsettledFailures } from "../../../sim/campaign/search/document/rounds.ts";
-import { noExtraRuns } from "../../../sim/campaign/search/document/samples.ts";
+import { type ExtraRuns, noExtraRuns } from "../../../sim/campaign/search/document/samples.ts";
 import { extentOf, mergeExtents } from "../../../sim/campaign/search/failure-extent.ts";
 import { emptyTally, type JobTally, type ProblemKind } from "../../../sim/campaign/search/tally.ts";
 import type { Violation } from "../../../sim/engine/contract/invariant.ts";
@@ -103,16 +104,71 @@ test("the same rise is new if it only adds failing seeds, and known if other see
   expect(verdicts(failing(1, 13), [row(20, [lost(6)])])).toBe("known");
 });
 
-test("an experiment that ends during a likely rise does not pass", () => {
-  const experiment = { ...noExtraRuns(), repeated: [row(30, [lost(5)])] };
-  expect(judgeFailures(report(row(37, [lost(15)])), null, experiment)).toMatchObject([
-    { verdict: "worse", needsRuns: true },
+/** The verdict of the summary, after an experiment in which the base ran these rows. */
+function summaryVerdict(now: DocumentRow[], repeated: DocumentRow[], parts: Partial<ExtraRuns> = {}): string {
+  const experiment = { ...noExtraRuns(), repeated, decidingBudgetMs: 130_000, ...parts };
+  const summary = markdownSummary(report(...now), compareWith(report(...now), null, experiment));
+  return summary.slice("## cache-sim: ".length, summary.indexOf(";"));
+}
+
+const UNDECIDED = "UNDECIDED, 1 problem may be new (--time-budget 3m should decide)";
+const [FAILED, PASSED] = ["FAILED, 1 new problem", "nothing unexpected, 1 known"];
+const altered = (seedCount: number, failed: number): DocumentRow =>
+  row(seedCount, [lost(failed)], "outage", { eventCount: 1 });
+
+test.each([
+  ["1 of 12 runs against 0 of 9", row(12, [lost(1)]), row(9, []), UNDECIDED],
+  ["1 of 100 runs against 0 of 100", row(100, [lost(1)]), row(100, []), FAILED],
+  ["6 of 12 runs against 0 of 9", row(12, [lost(6)]), row(9, []), FAILED],
+  ["a likely rise", row(37, [lost(15)]), row(30, [lost(5)]), UNDECIDED],
+  ["a likely rise in many runs", row(200, [lost(35)]), row(200, [lost(20)]), UNDECIDED],
+  ["a significant rise", row(20, [lost(13)]), row(20, [lost(4)]), FAILED],
+  ["the same rate in 20 altered runs", altered(20, 4), row(20, [lost(4)]), UNDECIDED],
+  ["the same rate in 100 altered runs", altered(100, 20), row(100, [lost(20)]), PASSED],
+  ["20 runs that the change does not affect", row(20, [lost(4)]), row(20, [lost(4)]), PASSED],
+])("gives the verdict for an experiment that ends with %s", (_, now, before, verdict) => {
+  expect(summaryVerdict([now], [before])).toBe(verdict);
+});
+
+test("a clearly new failure fails the campaign although another is undecided", () => {
+  const now = [altered(20, 4), row(20, [lost(20, { name: "no-races" })], "quiet")];
+  expect(summaryVerdict(now, [row(20, [lost(4)]), row(20, [], "quiet")])).toBe(`${FAILED}, 1 known`);
+});
+
+test("a failure is new, and not undecided, if the base cannot run more of its scenario", () => {
+  const obstacles = new Map([[jobName(row(9, [])), "the base could not run it"]]);
+  expect(summaryVerdict([row(12, [lost(1)])], [row(9, [])], { obstacles })).toBe(FAILED);
+});
+
+test("a failure is undecided if the base had no time for a single run of its scenario", () => {
+  const now = row(12, [lost(12)]);
+  const results = [{ cutShort: new Set([jobName(now)]) }, {}];
+  expect(results.map((parts) => summaryVerdict([now], [], parts))).toEqual([UNDECIDED, FAILED]);
+});
+
+test("a seed that fails only with the change keeps the verdict open until its variations are compared", () => {
+  const failing = (seeds: number[]): DocumentRow => row(20, [lost(seeds.length, { seeds })]);
+  const [now, before] = [failing([1, 2, 3]), failing([1, 2, 4])];
+  const examined = (seed: number, proof: string | null): Partial<ExtraRuns> => ({
+    examined: [{ job: jobName(now), invariant: "linearizable", seed, proof }],
+  });
+  expect(judgeFailures(report(now), null, { ...noExtraRuns(), repeated: [before] })).toMatchObject([
+    { suspectSeed: 3 },
   ]);
+  const results = [{}, examined(3, null), examined(3, "seed 3 shows a new bug")];
+  expect(results.map((parts) => summaryVerdict([now], [before], parts))).toEqual([UNDECIDED, PASSED, FAILED]);
+});
+
+test("a frequent known failure gets more runs, because it hides a second bug in most of them", () => {
+  const needsRuns = (runs: number, failed: number): boolean[] =>
+    judgeFailures(report(altered(runs, failed)), report(row(runs, [lost(failed)])), noExtraRuns()).map(
+      (each) => each.needsRuns,
+    );
+  expect([needsRuns(120, 10), needsRuns(120, 84), needsRuns(400, 400)]).toEqual([[false], [true], [false]]);
 });
 
 test("a few runs that the change has altered are not enough, even if fewer of them fail", () => {
-  const altered = report(row(16, [lost(2)], "outage", { eventCount: 1 }));
-  expect(judgeFailures(altered, report(row(16, [lost(3)])), noExtraRuns())).toMatchObject([
+  expect(judgeFailures(report(altered(16, 2)), report(row(16, [lost(3)])), noExtraRuns())).toMatchObject([
     { needsRuns: true },
   ]);
 });

@@ -31,8 +31,9 @@ export function renderComparison(comparison: BaselineComparison, page: Page): st
           ]),
         ];
   };
+  const state = comparison.decidingBudgetMs === undefined ? "new or worse since the baseline" : "undecided";
   return [
-    ...listed(comparison.isCompared === true ? news : [], "new or worse since the baseline", style.bad),
+    ...listed(comparison.isCompared === true ? news : [], state, style.bad),
     ...listed(known, "of the baseline, still there", style.notable),
     ...(comparison.isKnownByRoute === true ? paragraph(BROAD_BASELINE, page) : []),
     ...listed(vanished, "of the baseline, gone", style.good),

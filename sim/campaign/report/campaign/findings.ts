@@ -15,7 +15,7 @@ import { visible, visibleAtMost } from "../text/visible.ts";
 import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
 import { groupOthers, groupNotes, groupSeeds, groupTitle } from "./group-text.ts";
 import { runCountOf } from "../../trials/trial-tally.ts";
-import { hiddenKindsText, isOutOfTime } from "./verdict.ts";
+import { hiddenKindsText, isOutOfTime, undecidedText } from "./verdict.ts";
 import { type Diagnosis, ownStoryOf } from "../../search/diagnosis.ts";
 import { causeWithNotes } from "./cause-text.ts";
 import type { ReportDetails } from "./report-details.ts";
@@ -181,7 +181,7 @@ const STOPPED: Readonly<Record<StoppedBy, string>> = {
   failures: "stopped early by --max-failures or --fail-fast",
 };
 
-export interface SummarizedProblems extends Pick<BaselineComparison, "news" | "known"> {
+export interface SummarizedProblems extends Pick<BaselineComparison, "news" | "known" | "decidingBudgetMs"> {
   readonly keptPlans: readonly KeptPlan[];
   /** A description of the shards whose reports are missing. */
   readonly missing?: string | null;
@@ -190,7 +190,7 @@ export interface SummarizedProblems extends Pick<BaselineComparison, "news" | "k
 /** Renders the closing summary. Its last line is the verdict, and for services the lines before it say what was tested. */
 export function campaignSummary(
   report: CampaignReport,
-  { news, known, keptPlans, missing = null }: SummarizedProblems,
+  { news, known, keptPlans, decidingBudgetMs, missing = null }: SummarizedProblems,
   page: Page,
   details?: ReportDetails,
 ): string {
@@ -220,7 +220,8 @@ export function campaignSummary(
       : isOutOfTime(report)
         ? style.notable("NOTHING TESTED")
         : style.good(`OK: no unexpected violation${old}${hiddenKindsText(rows)}`);
-  const verdict = failed.length > 0 ? style.bad(`FAILED: ${failed.join(", ")}${old}`) : passed;
+  const notPassed = undecidedText(newCount, decidingBudgetMs) ?? `FAILED: ${failed.join(", ")}`;
+  const verdict = failed.length > 0 ? style.bad(notPassed + old) : passed;
   const partial = why === null ? "" : style.notable(`PARTIAL, ${why}; `);
   const tested = (details?.testedLines(rows) ?? []).flatMap((line) => wrap(visible(line), page.width));
   return [...tested, `${partial}${verdict}; ${figures}`].join("\n");

@@ -103,7 +103,7 @@ function summaryOf(
     ...list("Kept plans with an unexpected result", document.keptPlans, (plan) =>
       item(keptPlanTitle(plan), plan.summary, keptPlanCommand(plan)),
     ),
-    ...list("New", news, groupItem),
+    ...list(comparison.decidingBudgetMs === undefined ? "New" : "Undecided", news, groupItem),
     ...changeSections(comparison).flatMap((section) =>
       list(section.title, section.items, (text) => [`- ${cell(cut(text, textMax))}`, ""]),
     ),

@@ -87,6 +87,7 @@ export function listedFindings(document: CampaignDocument, comparison: BaselineC
         seed,
         summary,
         isKnown,
+        ...(!isKnown && comparison.decidingBudgetMs !== undefined && { isUndecided: true }),
         ...(finding.comparison !== undefined && { comparisons: groupComparisons(group) }),
         replay,
         policies: subjects,

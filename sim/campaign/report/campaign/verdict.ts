@@ -51,7 +51,8 @@ export function verdictText(document: CampaignDocument, comparison: BaselineComp
   const old = known.length > 0 ? `, ${known.length} known` : "";
   const verdict =
     problems > 0
-      ? `FAILED, ${counted(problems, "new problem")}`
+      ? (undecidedText(problems, comparison.decidingBudgetMs) ??
+        `FAILED, ${counted(problems, "new problem")}`)
       : isOutOfTime(document)
         ? "NOTHING TESTED"
         : stoppedBy === "signal"
@@ -62,6 +63,13 @@ export function verdictText(document: CampaignDocument, comparison: BaselineComp
   const droppedCount = comparison.dropped.filter(({ kind }) => kind === "guarantee").length;
   const dropped = droppedCount === 0 ? "" : `, ${counted(droppedCount, "guarantee")} dropped`;
   return `${verdict}${old}${dropped}${partial}; ${counted(runs, "run")}, ${span(virtualUs / 1000)} of virtual time`;
+}
+
+/** The verdict of a comparison with the base commit that ran out of time. Returns null for any other campaign. */
+export function undecidedText(problemCount: number, decidingBudgetMs: number | undefined): string | null {
+  if (decidingBudgetMs === undefined) return null;
+  const advice = `--time-budget ${Math.ceil(decidingBudgetMs / 60_000)}m should decide`;
+  return `UNDECIDED, ${counted(problemCount, "problem")} may be new (${advice})`;
 }
 
 /** Describes the shards that are missing from a merged report. Returns null if it has them all. */

@@ -38,6 +38,8 @@ export interface BaselineComparison {
   readonly baseline?: CampaignDocument;
   /** Whether there was a baseline or base commit to compare with. */
   readonly isCompared?: boolean;
+  /** Set if time ran out before the comparison was decided: the budget that should decide it. `news` then has the open failures. */
+  readonly decidingBudgetMs?: number | undefined;
 }
 
 /** @param baseline the earlier report, or null. If it is null and `experiment` is not given either, all findings count as new */
@@ -57,10 +59,17 @@ export function compareWith(
       isCompared: false,
     };
   const judged = judgeFailures(document, baseline, experiment ?? noExtraRuns());
+  const isDecided = ({ runsLacking = 0 }: JudgedFailure): boolean => runsLacking === 0;
+  const hasFailed =
+    document.keptPlans.length > 0 || judged.some((each) => each.verdict !== "known" && isDecided(each));
+  const isUndecided = experiment !== undefined && !hasFailed && !judged.every(isDecided);
   const failures = (isKnown: boolean): Finding[] =>
     judged
-      .filter(({ verdict }) => (verdict === "known") === isKnown)
-      .map(({ failure, reason }) => ({ ...failure, comparison: reason }));
+      .filter((each) => (isUndecided ? isDecided(each) : each.verdict === "known") === isKnown)
+      .map(({ failure, reason }) => ({
+        ...failure,
+        comparison: isUndecided && !isKnown ? `undecided: ${reason}` : reason,
+      }));
   const earlier = baseline ?? { ...document, rows: experiment?.repeated ?? [], diagnoses: undefined };
   const known = failures(true);
   const causes = new Set(
@@ -84,6 +93,7 @@ export function compareWith(
     ...(baseline !== null && { baseline }),
     ...(isKnownByRoute && { isKnownByRoute }),
     isCompared: true,
+    ...(isUndecided && { decidingBudgetMs: experiment.decidingBudgetMs }),
   };
 }
 
@@ -122,11 +132,15 @@ export function judgeFailures(
       scenarios: subjects.get(failure.policy) ?? [],
       hasFingerprint: isKnownIn(fingerprints, failure),
     });
+    const hasNoTime =
+      samplesFor(failure).before.tally.seedCount === 0 && experiment.cutShort.has(jobName(failure));
     const obstacle = experiment.obstacles.get(jobName(failure));
     return {
       failure,
       ...judgement,
-      ...(obstacle !== undefined && { reason: `${judgement.reason}; ${obstacle}` }),
+      ...(hasNoTime && { runsLacking: failure.seedsRun }),
+      // More time does not help with a job that the base commit cannot run.
+      ...(obstacle !== undefined && { reason: `${judgement.reason}; ${obstacle}`, runsLacking: 0 }),
     };
   });
 }

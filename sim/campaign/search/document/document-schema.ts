@@ -413,6 +413,10 @@ export const documentSchema = z
           seed,
           summary: text,
           isKnown: z.boolean().describe("Whether the baseline has it."),
+          isUndecided: z
+            .boolean()
+            .optional()
+            .describe("Whether time ran out before the bug was clearly new or known."),
           comparisons: z.array(text).optional().describe("Why the bug is new or known in each scenario."),
           replay: text.describe("The command that shows it."),
           policies: z.array(name).optional(),

@@ -81,6 +81,8 @@ export interface ListedFinding extends Pick<Finding, "kind" | "name" | "policy" 
   readonly seed: number;
   readonly summary: string;
   readonly isKnown: boolean;
+  /** Set if the comparison with the base commit ran out of time before it could tell whether the finding is new. */
+  readonly isUndecided?: boolean;
   /** The reason why the finding counts as new or known, for each scenario. */
   readonly comparisons?: readonly string[];
   readonly replay: string;

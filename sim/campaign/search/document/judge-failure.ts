@@ -22,6 +22,10 @@ export interface FailureJudgement {
   readonly reason: string;
   /** Whether more seeds may change the verdict. */
   readonly needsRuns: boolean;
+  /** If the runs so far are too few to rely on the verdict: about how many more each side needs. */
+  readonly runsLacking?: number;
+  /** A seed that shows this failure only with the change, and whose variations should be compared next. */
+  readonly suspectSeed?: number;
 }
 
 export interface JudgeContext {
@@ -33,11 +37,8 @@ export interface JudgeContext {
 
 /** The significance level, which is divided among a policy's failing scenarios (Bonferroni correction). */
 const LEVEL = 0.01;
-/**
- * If the comparison runs out of time, the significance level is multiplied by this, so that a likely rise in failures is still
- * reported.
- */
-const UNFINISHED_FACTOR = 5;
+/** A rise is likely if its p-value is below the significance level times this. The comparison is then undecided. */
+const LIKELY_FACTOR = 5;
 /** The significance level for a fingerprint that the base has never shown. */
 const NEW_FINGERPRINT_LEVEL = 0.05;
 /** The smallest odds ratio that counts as a rise, however significant, because any timing change shifts failure rates a little. */
@@ -51,13 +52,28 @@ const MATCHED_RATIO_MIN = 4;
 const RUNS_MIN = 10;
 /** How many runs to compare if the change affects the runs at all, and the limit if failures seem to have become more frequent. */
 const [RUNS_USUAL, RUNS_MAX] = [100, 2000];
+/** The limit of runs while waiting for `RUNS_USUAL` runs that the base passes. Only those can reveal a second bug. */
+const MASKED_RUNS_MAX = 400;
+/** The most suspect seeds to examine for a policy, and about how many runs of each side one of them costs. */
+const [SUSPECTS_MAX, SUSPECT_RUNS] = [4, 40];
 
 export function judgeFailure(failure: Finding, samples: JobSamples, context: JudgeContext): FailureJudgement {
   if (samples.before.tally.seedCount === 0) return final("absent", "the base has no run of this scenario");
   if (trialCountsOf(samples.now.tally) !== undefined) return judgeTrial(failure, samples);
-  return (
-    (failure.kind === "bound" ? widerMiss(failure, samples) : null) ?? judgeRates(failure, samples, context)
-  );
+  if (failure.kind === "bound") return widerMiss(failure, samples) ?? judgeRates(failure, samples, context);
+  const judgement = judgeRates(failure, samples, context);
+  // Whole programs run too slowly for the many variations that a verdict needs.
+  if (failure.kind !== "violation" || samples.now.tally.tested !== undefined) return judgement;
+  const examined = samples.examined.filter(({ invariant }) => invariant === failure.name);
+  const [proof] = examined.flatMap((each) => each.proof ?? []);
+  if (proof !== undefined) return final("worse", proof);
+  const { verdict, needsRuns, runsLacking = 0 } = judgement;
+  const onlyNow = oneSidedSeeds(failure, samples.matched).now;
+  const suspectSeed = onlyNow.find((seed) => !examined.some((each) => each.seed === seed));
+  const isOver = sumOf(context.scenarios, (each) => each.examined.length) >= SUSPECTS_MAX;
+  if (suspectSeed === undefined || isOver || (verdict !== "known" && !needsRuns)) return judgement;
+  const extraRuns = verdict === "known" ? SUSPECT_RUNS : 0;
+  return { ...judgement, suspectSeed, needsRuns: true, runsLacking: runsLacking + extraRuns };
 }
 
 const final = (verdict: FailureJudgement["verdict"], reason: string): FailureJudgement => ({
@@ -84,33 +100,34 @@ function judgeRates(
   // Keep adding runs until the p-value is below a tenth of the significance level. Testing after every round would otherwise
   // inflate the false alarm rate.
   const isOpen = runs < RUNS_MAX && (rise?.p ?? 1) >= level / 10;
-  if (!isInPlaces(placesOf(samples.baseFailures), failure))
-    return { verdict: "absent", reason: overall.text, needsRuns: isOpen };
+  const toUsual = Math.max(0, RUNS_USUAL - runs);
+  const absent = ({ text, p }: RateTest): FailureJudgement => ({
+    verdict: "absent",
+    reason: text,
+    needsRuns: isOpen,
+    runsLacking: Math.min(p, rise?.p ?? 1) < NEW_FINGERPRINT_LEVEL ? 0 : toUsual,
+  });
+  if (!isInPlaces(placesOf(samples.baseFailures), failure)) return absent(overall);
   if (rise !== undefined && rise.p < level) return { verdict: "worse", reason: rise.text, needsRuns: isOpen };
+  if (!hasFingerprint && (runs < RUNS_MIN || own.p < NEW_FINGERPRINT_LEVEL)) return absent(own);
   const likely = [overall, ...matched].find(
-    ({ ratio, p }) => ratio >= RATIO_MIN && p < UNFINISHED_FACTOR * level,
+    ({ ratio, p }) => ratio >= RATIO_MIN && p < LIKELY_FACTOR * level,
   );
-  if (likely !== undefined && samples.isExperiment && isOpen)
-    return {
-      verdict: "worse",
-      reason: `${likely.text}; a larger --time-budget would confirm or clear this`,
-      needsRuns: true,
-    };
-  if (!hasFingerprint && (runs < RUNS_MIN || own.p < NEW_FINGERPRINT_LEVEL))
-    return { verdict: "absent", reason: own.text, needsRuns: isOpen };
   const isInDoubt =
     runs < RUNS_USUAL
       ? !haveSameRuns(samples) || tests.some(({ ratio }) => ratio > 1)
       : overall.ratio >= RATIO_MIN || matched.length > 0 || (rise?.p ?? 1) < 0.1;
-  const reason = samples.before.failures.some((other) => isAlike(failure, other))
-    ? overall.text
-    : `${overall.text}; the base has failed here in a run outside this sample`;
-  const needsRuns = isOpen && isInDoubt;
-  return {
-    verdict: "known",
-    reason: needsRuns ? `${reason}; too few runs to rule out a rise` : reason,
-    needsRuns,
-  };
+  const before = alikeIn(failure, samples.before);
+  const { text } = likely ?? overall;
+  const reason = before.length > 0 ? text : `${text}; the base has failed here in a run outside this sample`;
+  // Twice the runs roughly square the p-value of a real rise, which makes a likely one significant.
+  const runsLacking = Math.max(toUsual, likely === undefined ? 0 : runs);
+  const caveat = "too few runs to rule out a rise";
+  if (isOpen && (isInDoubt || likely !== undefined))
+    return { verdict: "known", reason: `${reason}; ${caveat}`, needsRuns: true, runsLacking };
+  const isMasked = samples.before.tally.seedCount - sumOf(before, ({ seedCount }) => seedCount) < RUNS_USUAL;
+  const needsRuns = isMasked && runs < MASKED_RUNS_MAX && !haveSameRuns(samples);
+  return { verdict: "known", reason, needsRuns };
 }
 
 /** Whether the change has left these runs unaffected, judging by equal totals of seeds, events and virtual time. */
@@ -132,7 +149,6 @@ interface RateTests {
 }
 
 function rateTests(failure: Finding, samples: JobSamples, scenarios: readonly JobSamples[]): RateTests {
-  const alike = ({ failures }: JobSample): Finding[] => failures.filter((other) => isAlike(failure, other));
   const test = (
     what: string,
     countOf: (each: Finding) => number,
@@ -145,7 +161,7 @@ function rateTests(failure: Finding, samples: JobSamples, scenarios: readonly Jo
         runs,
         count: Math.min(
           runs,
-          sumOf(pairs, (pair) => sumOf(alike(pair[side]), countOf)),
+          sumOf(pairs, (pair) => sumOf(alikeIn(failure, pair[side]), countOf)),
         ),
       };
     };
@@ -155,7 +171,7 @@ function rateTests(failure: Finding, samples: JobSamples, scenarios: readonly Jo
     test(`fails with "${of.shape?.join(" + ")}"`, (each) =>
       each.shape === null || findingIdentity(each) === findingIdentity(of) ? each.seedCount : 0);
   const overall = test("fails", ({ seedCount }) => seedCount);
-  const [now, before] = [alike(samples.now), alike(samples.before)];
+  const [now, before] = [alikeIn(failure, samples.now), alikeIn(failure, samples.before)];
   const hasSizes = [...now, ...before].every(({ sizeCounts, seedCount }) => sizeCounts?.[0] === seedCount);
   const length = hasSizes ? Math.max(0, ...now.map(({ sizeCounts = [] }) => sizeCounts.length - 1)) : 0;
   const matched = [
@@ -182,6 +198,9 @@ function rateTests(failure: Finding, samples: JobSamples, scenarios: readonly Jo
   return { tests, overall, own: fingerprintTest(failure), matched };
 }
 
+const alikeIn = (failure: Finding, { failures }: JobSample): Finding[] =>
+  failures.filter((other) => isAlike(failure, other));
+
 function isAlike(failure: Finding, other: Finding): boolean {
   if (other.kind !== failure.kind || other.name !== failure.name) return false;
   return !namesCause(failure) || other.shape === null || findingIdentity(other) === findingIdentity(failure);
@@ -199,16 +218,11 @@ function testRates(what: string, now: Rate, before: Rate): RateTest {
   return { ratio: oddsRatio(now, before), p, text };
 }
 
-/**
- * Compares the change and its base seed by seed. This can reveal a rare new bug next to a frequent known one, if the change
- * leaves most runs as they were. Returns an empty list unless the seeds suggest a new bug.
- */
-function testMatchedSeeds(scope: string, failure: Finding, pairs: readonly SamplePair[]): RateTest[] {
-  let [onlyNow, onlyBefore] = [0, 0];
+/** The seeds that show a failure on only one side, among those that both sides ran. */
+function oneSidedSeeds(failure: Finding, pairs: readonly SamplePair[]): Record<keyof SamplePair, number[]> {
+  const [onlyNow, onlyBefore]: [number[], number[]] = [[], []];
   for (const pair of pairs) {
-    const sides = [pair.now, pair.before].map(({ failures }) =>
-      failures.filter((other) => isAlike(failure, other)),
-    );
+    const sides = [pair.now, pair.before].map((sample) => alikeIn(failure, sample));
     // Compare only up to the last listed seed, because a truncated or missing list says nothing about later ones.
     const last = Math.min(
       ...sides
@@ -218,9 +232,19 @@ function testMatchedSeeds(scope: string, failure: Finding, pairs: readonly Sampl
     const [now = [], before = []] = sides.map((side) =>
       side.flatMap(({ seeds = [] }) => seeds.filter((seed) => seed <= last)),
     );
-    onlyNow += now.filter((seed) => !before.includes(seed)).length;
-    onlyBefore += before.filter((seed) => !now.includes(seed)).length;
+    onlyNow.push(...now.filter((seed) => !before.includes(seed)));
+    onlyBefore.push(...before.filter((seed) => !now.includes(seed)));
   }
+  return { now: onlyNow, before: onlyBefore };
+}
+
+/**
+ * Compares the change and its base seed by seed. This can reveal a rare new bug next to a frequent known one, if the change
+ * leaves most runs as they were. Returns an empty list unless the seeds suggest a new bug.
+ */
+function testMatchedSeeds(scope: string, failure: Finding, pairs: readonly SamplePair[]): RateTest[] {
+  const seeds = oneSidedSeeds(failure, pairs);
+  const [onlyNow, onlyBefore] = [seeds.now.length, seeds.before.length];
   const ratio = onlyNow / onlyBefore;
   if (onlyNow === 0 || ratio < MATCHED_RATIO_MIN) return [];
   const p = mcNemarTest(onlyNow, onlyBefore);

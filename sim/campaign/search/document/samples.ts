@@ -17,6 +17,12 @@ export interface ExtraRuns {
   readonly added: { readonly now: DocumentRow[]; readonly before: DocumentRow[] };
   /** For each job that the base commit could not run, the reason. Keyed by `jobName`. */
   readonly obstacles: Map<string, string>;
+  /** The jobs of which a command ran out of time. */
+  readonly cutShort: Set<string>;
+  /** The seeds whose variations were compared on both commits, with the evidence of a new bug if they showed one. */
+  readonly examined: { job: string; invariant: string; seed: number; proof: string | null }[];
+  /** An estimate of the time budget that would decide the comparison, if this one did not. */
+  decidingBudgetMs: number;
 }
 
 export const noExtraRuns = (): ExtraRuns => ({
@@ -24,6 +30,9 @@ export const noExtraRuns = (): ExtraRuns => ({
   replayed: [],
   added: { now: [], before: [] },
   obstacles: new Map(),
+  cutShort: new Set(),
+  examined: [],
+  decidingBudgetMs: 0,
 });
 
 export interface JobSample {
@@ -41,11 +50,7 @@ export interface JobSamples extends SamplePair {
   readonly baseFailures: readonly Finding[];
   /** Unbiased, equally sized samples of runs from the changed commit and from its base commit. They can be summed across scenarios. */
   readonly balanced: readonly SamplePair[];
-  /**
-   * Whether the base commit was actually run, rather than only read from a stored report. If so, a larger time budget would give
-   * more runs.
-   */
-  readonly isExperiment: boolean;
+  readonly examined: ExtraRuns["examined"];
   /** The parts of the samples in which the changed commit and its base commit ran exactly the same seeds. */
   readonly matched: readonly SamplePair[];
 }
@@ -111,7 +116,7 @@ export function samplesOf(
           ...ofReports.before.failures.filter((each) => !wasRepeated(each)),
           ...sampleOf(replayed(row), isStrict).failures,
         ],
-        isExperiment: repeated(row).length > 0,
+        examined: experiment.examined.filter(({ job }) => job === jobName(row)),
         matched: [
           ...(row.tally.seedCount === countSeeds(seeds)
             ? match(row, [...repeated(row), ...(hasSameSeeds ? stored(row) : [])])
