@@ -103,7 +103,7 @@ export function scenarioWord(
   return isShippedScenario(path) || file === scenario || !existsSync(path) ? scenario : path;
 }
 
-/** Runs cache-sim in the given checkout, and returns its standard error. */
+/** Runs cache-sim in the given checkout, and returns its standard error, or `TIMED_OUT` if it had to be stopped. */
 export function commandIn(
   { folder, bin }: ComparedCheckout,
   words: readonly string[],
@@ -113,7 +113,9 @@ export function commandIn(
   if (!existsSync(folder)) return Promise.resolve(`${folder} does not exist`);
   const options = { cwd: folder, timeout: Math.ceil(budgetMs + TIMEOUT_MARGIN_MS), maxBuffer: Infinity };
   return new Promise((done) =>
-    execFile(process.execPath, [bin, ...words], options, (_error, _stdout, text) => done(text)),
+    execFile(process.execPath, [bin, ...words], options, (error, _, text) =>
+      done(error?.killed ? TIMED_OUT : text),
+    ),
   );
 }
 
@@ -129,20 +131,10 @@ export async function campaignIn(
 ): Promise<CampaignDocument | string> {
   const reports = mkdtempSync(join(tmpdir(), "cache-sim-base-"));
   const report = join(reports, "campaign.json");
-  const limits = [
-    "--regressions",
-    "none",
-    "--time-budget",
-    `${Math.ceil(budgetMs)}ms`,
-    "--shrink-budget",
-    "1ms",
-  ];
+  const limits = ["--time-budget", `${Math.ceil(budgetMs)}ms`, "--shrink-budget", "1ms"];
   try {
-    const stderr = await commandIn(
-      side,
-      ["run", ...words, ...limits, "--reports", reports, "--output", `json=${report}`],
-      budgetMs,
-    );
+    const files = ["--regressions", "none", "--reports", reports, "--output", `json=${report}`];
+    const stderr = await commandIn(side, ["run", ...words, ...limits, ...files], budgetMs);
     return existsSync(report) ? readDocument(report) : stderr.trim().split("\n")[0] || TIMED_OUT;
   } catch (error) {
     if (error instanceof DocumentError) return `this version cannot read its report: ${error.message}`;
