@@ -8,11 +8,41 @@ export const isDistinctive = (value: unknown): value is string | number =>
     ? Math.abs(value) >= 100_000
     : typeof value === "string" && (value.length >= 8 || /^\d{6}/.test(value));
 
+type StoredRow = { readonly table: string; readonly row: object };
+
+/** Matching rows takes quadratic time, so longer lists are compared by position. */
+const MATCHED_ROWS_MAX = 50;
+
+const areRows = (value: unknown): value is StoredRow[] =>
+  Array.isArray(value) &&
+  value.length <= MATCHED_ROWS_MAX &&
+  value.every((each) => typeof Reflect.get(Object(each), "table") === "string" && "row" in each);
+
+/** The positions of two rows that share a text which no other row of their table has. Numbers of a sequence may have moved. */
+function findSameRow(now: readonly StoredRow[], first: readonly StoredRow[]): [number, number] | undefined {
+  for (const [at, { table, row }] of now.entries())
+    for (const [field, value] of Object.entries(row)) {
+      if (!isDistinctive(value) || /^\d+$|^\d{4}-\d\d-\d\d/.test(String(value))) continue;
+      const has = (each: StoredRow): boolean =>
+        each.table === table && Reflect.get(each.row, field) === value;
+      if (now.filter(has).length === 1 && first.filter(has).length === 1) return [at, first.findIndex(has)];
+    }
+  return undefined;
+}
+
 /** The same requests give results of the same shape. Where two of them differ, one value stands for the other. */
 export function aliasesBetween(now: unknown, first: unknown): Aliases {
   const aliases = new Map<string, string | number>();
   const [ofNow, ofFirst] = [new Set<unknown>(), new Set<unknown>()];
+  /** A table with random keys lists its rows in another order after each start, so rows are first matched by their content. */
+  function compareRows(a: StoredRow[], b: StoredRow[]): void {
+    while (a.length > 0) {
+      const [at, other] = findSameRow(renamed(a, aliases), b) ?? [0, 0];
+      compare(a.splice(at, 1)[0], b.splice(other, 1)[0]);
+    }
+  }
   function compare(a: unknown, b: unknown): void {
+    if (areRows(a) && areRows(b) && a.length === b.length) return compareRows([...a], [...b]);
     if (typeof a === "object" && typeof b === "object") {
       const [fields, others] = [Object.entries(a ?? {}), Object.entries(b ?? {})];
       for (const [at, field] of fields.length === others.length ? fields.entries() : [])

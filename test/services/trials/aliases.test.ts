@@ -47,3 +47,21 @@ test("a number stays a number if its alias is one", () => {
   ]);
   expect(renamed([100_001, 100_003, 100_004], aliases)).toEqual([100_002, "new row", 100_004]);
 });
+
+test("rows with random keys are matched by their content, whatever their order", () => {
+  const user = (id: string, email: string) => ({ table: "users", row: { id, email } });
+  const wallet = (id: string, owner: string) => ({ table: "wallets", row: { id, owner } });
+  const first = [
+    wallet("old-wallet-ann", "old-user-ann"),
+    wallet("old-wallet-bob", "old-user-bob"),
+    user("old-user-ann", "ann@example.com"),
+    user("old-user-bob", "bob@example.com"),
+  ];
+  const now = [
+    wallet("new-wallet-bob", "new-user-bob"),
+    wallet("new-wallet-ann", "new-user-ann"),
+    user("new-user-ann", "ann@example.com"),
+    user("new-user-bob", "bob@example.com"),
+  ];
+  expect(renamed(now, aliasesBetween(now, first))).toEqual([first[1], first[0], first[2], first[3]]);
+});
