@@ -9,7 +9,7 @@ export const shrink = {
 as long as the plan fails in the same way: the same invariant, the same policy,
 and the same kinds of operations and results in the counterexample. Then it
 rounds times and fault intensities. It rejects a plan whose faults even a
-correct system could not survive.
+correct system could not survive. A crossed bound or an error is shrunk too.
 
 Node.js programs are slow to run. For them, shrink rounds only a few numbers and
 does not try removing two parts at once, unless you add --thorough.

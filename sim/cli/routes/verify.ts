@@ -14,13 +14,14 @@ request pairs and faults of the affected operations again, and looks for the
 same cause on every other route. For any other plan, it tries --runs
 variations: faults at other steps or times, longer faults, and other schedules.
 It then runs at least as many seeds of the scenario that found the failure.
+A crossed bound is measured again over the seeds that crossed it.
 
   repaired      nothing failed; the output says what was tried
   STILL FAILS   a run failed, in the same way or another; its plan is saved in
                 reports/verify/
   NOT TESTED    the service rejected the requests, a fault or an operation of
-                the failure did not happen, a run could not finish, or time ran
-                out
+                the failure did not happen, the plan records no failure, or time
+                ran out
 
 --save keeps one finding in scenarios/regressions/, where cache-sim run replays
 it: the plan that still fails, or one whose faults hit the repaired code.`,

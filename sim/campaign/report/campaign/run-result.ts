@@ -48,7 +48,9 @@ export const runResultSchema = z
         ...problemSchema.shape,
         verify: text
           .nullable()
-          .describe("The command that checks a repair. Null if no plan was saved for it."),
+          .describe(
+            "The command that checks a repair of a service. Null for other findings: pass their id to verify.",
+          ),
       }),
     ),
     warnings: z
