@@ -10,7 +10,7 @@ const SEEDS = 400;
 export const COMMAND = "bin/cache-sim.js";
 
 /** Loaded before the command. The CPU time of a process includes all of its threads. */
-const METER = `
+export const METER = `
   import { writeFileSync } from "node:fs";
   import { isMainThread } from "node:worker_threads";
   if (isMainThread) process.on("exit", () => writeFileSync("cpu.json", JSON.stringify(process.cpuUsage())));
