@@ -14,6 +14,7 @@ export const commitsAgree = defineInvariant({
   summary: "All nodes commit the same entry at each log index, if the policy reports its commits.",
   isUnconditional: true,
   isPrefixClosed: true,
+  decidedBy: "commit",
   looksInside: true,
   evidence: ({ claims }, _, waivedFromUs) => countUntil(claims?.get("commit")?.comparedAtUs, waivedFromUs),
   check: ({ claims }) =>
@@ -31,6 +32,7 @@ export const oneLeaderPerTerm = defineInvariant({
   summary: "At most one node becomes the leader of each term, if the policy reports its elections.",
   isUnconditional: true,
   isPrefixClosed: true,
+  decidedBy: "leader",
   looksInside: true,
   evidence: ({ claims }, _, waivedFromUs) => countUntil(claims?.get("leader")?.firstAtUs, waivedFromUs),
   check: ({ claims }) =>

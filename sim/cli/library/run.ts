@@ -21,7 +21,15 @@ export interface RunChoice
     RunSubject,
     Omit<
       RunOptions,
-      keyof RunSubject | "required" | "stopsUs" | "warns" | "covers" | "calls" | "afterPair" | "exposePlan"
+      | keyof RunSubject
+      | "required"
+      | "stopsUs"
+      | "warns"
+      | "covers"
+      | "calls"
+      | "afterPair"
+      | "exposePlan"
+      | "endsEarly"
     > {
   /** The former name of `fingerprinter`. */
   readonly witness?: RunOptions["fingerprinter"];

@@ -1,6 +1,6 @@
 import { includesInternalChecks, type MonitorLevel } from "./monitor-level.ts";
 import type { TimeSpan } from "../kernel/time-span.ts";
-import type { ClaimsByKind } from "../world/machines/claims.ts";
+import type { ClaimKind, ClaimsByKind } from "../world/machines/claims.ts";
 import type { Gauge, IncarnationAccount } from "./accounts.ts";
 import type { IncarnationAudit } from "./audit-ledger.ts";
 import type { Call, CodeExcerpt } from "./call.ts";
@@ -370,6 +370,11 @@ export interface Invariant {
    * end. Shrinking may then end a plan early.
    */
   readonly isPrefixClosed?: boolean;
+  /**
+   * For a prefix-closed invariant: the only part of a run that the check depends on, so that a run may end once that part is
+   * final. This is the history, or the first conflict between claims of one kind.
+   */
+  readonly decidedBy?: "history" | ClaimKind;
   /** True if the invariant applies to a healed, quiescent system. A run waits until it holds, up to the plan's time limit. */
   readonly isAtRest?: boolean;
   /** The invariant that supersedes this one. Plans may still name this one, but new plans omit it by default. */

@@ -149,6 +149,18 @@ export class Calls {
     return this.finished.some(({ id }) => id === operation);
   }
 
+  /**
+   * Whether nothing can change the records of the operations that have ended. A machine may still start on an operation whose
+   * client has given up, and a `getOrLoad` may still start a refresh in the background.
+   */
+  areRecordsFinal(): boolean {
+    return this.finished.every(
+      ({ id, kind, returnUs, deadlineUs }) =>
+        kind !== "getOrLoad" &&
+        (returnUs < deadlineUs + CLIENT_PATIENCE_MS * 1000 || this.lateAnswersUs.has(id)),
+    );
+  }
+
   /** Returns the operations in the order of their calls. Those still in progress are recorded as indeterminate. */
   history(): Operation[] {
     const { open, overlapping, finished } = this;

@@ -6,6 +6,7 @@ import type { Invariant, MachineEnd } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
 import { collectRecord, type Phases } from "./collect.ts";
 import type { RunDriver } from "./driver.ts";
+import { finalVerdictTest } from "./final-verdict.ts";
 import { runQuorumPhase } from "./quorum-phase.ts";
 import { type Leftovers, lookAtMachines, runToRest, runUntilClean } from "./rest.ts";
 import { runUntil } from "./run-until.ts";
@@ -18,7 +19,7 @@ const NO_LEFTOVERS: Leftovers = new Map();
 const micros = (ms: number): number => Math.round(ms * 1000);
 
 export const planDriver: RunDriver = async (simulation, options) => {
-  const { stopsUs = [] } = options;
+  const { stopsUs = [], endsEarly, invariants } = options;
   const { plan, host, kernel } = simulation;
   if (plan.trials !== undefined)
     throw new RangeError(`${plan.system}: only simulated Node.js services have trials`);
@@ -27,10 +28,21 @@ export const planDriver: RunDriver = async (simulation, options) => {
   if (host === undefined) {
     for (const atUs of stopsUs) await kernel.run(atUs);
   }
+  const isFinal = endsEarly === true ? finalVerdictTest(simulation, invariants, haveTermsEnded) : null;
   if (plan.progress !== undefined) {
+    const tests = [isFinal, haveTermsEnded && endOfTermsTest(simulation, haveTermsEnded)].filter(
+      (test) => test !== null,
+    );
+    if (tests.length > 0)
+      await runInSteps(simulation, plan.phases.healMs, () => tests.some((test) => test()));
+    if (isFinal?.() === true) return {};
     if (haveTermsEnded === null) await kernel.run(micros(plan.phases.healMs));
-    else await runThroughTerms(simulation, haveTermsEnded);
     return runByProgress(simulation, plan.progress, options);
+  }
+  if (isFinal !== null) {
+    await runInSteps(simulation, plan.phases.endMs, isFinal);
+    if (!isFinal()) await kernel.run(micros(plan.phases.endMs));
+    return {};
   }
   if (host === undefined) return runByTimes(simulation);
   await runToEnd(simulation, 0);
@@ -65,16 +77,19 @@ function schedulePlan(simulation: Simulation): void {
   operator.start();
 }
 
-const TERMS_POLL_US = 100_000;
+const STEP_US = 100_000;
+
+/** Runs until `untilMs`, or until `isOver` returns true after a step. */
+async function runInSteps({ kernel }: Simulation, untilMs: number, isOver: () => boolean): Promise<void> {
+  while (kernel.nowUs < micros(untilMs) && !isOver())
+    await kernel.run(Math.min(micros(untilMs), kernel.nowUs + STEP_US));
+}
 
 /**
- * Runs the fault phase of a plan with `term` faults, which script a sequence of leaders. Elections vary in length, so the phase
- * ends when all terms, faults and operations have ended, or at `healMs` at the latest.
+ * Returns a test for the end of the fault phase of a plan with `term` faults, which script a sequence of leaders. Elections vary
+ * in length, so the phase ends when all terms, faults and operations have ended, or at `healMs` at the latest.
  */
-async function runThroughTerms(
-  { plan, kernel, clients }: Simulation,
-  haveEnded: () => boolean,
-): Promise<void> {
+function endOfTermsTest({ plan, kernel, clients }: Simulation, haveEnded: () => boolean): () => boolean {
   const {
     faults,
     changes = [],
@@ -86,9 +101,7 @@ async function runThroughTerms(
     ...changes.map(({ atMs }) => atMs),
     Object.keys(detours).length > 0 ? healMs : 0,
   ].reduce((a, b) => Math.max(a, b));
-  const isOver = (): boolean => haveEnded() && clients.areIdle() && kernel.nowUs >= micros(lastMs);
-  while (kernel.nowUs < micros(healMs) && !isOver())
-    await kernel.run(Math.min(micros(healMs), kernel.nowUs + TERMS_POLL_US));
+  return () => haveEnded() && clients.areIdle() && kernel.nowUs >= micros(lastMs);
 }
 
 /** Each phase after the faults lasts at least as long as the plan says, and then until its goal is met or `limitMs` has passed. */

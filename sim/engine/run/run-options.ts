@@ -43,6 +43,11 @@ export interface RunOptions extends Extras {
   readonly stopsUs?: Iterable<number> | undefined;
   /** Computes a fingerprint of what machines send and write. The digest of the run does not cover that. */
   readonly fingerprinter?: Fingerprinter | undefined;
+  /**
+   * Ends the run as soon as its rest cannot change whether the invariants hold: see `Invariant.decidedBy`. The statistics and
+   * the states of the machines are then those of the shorter run.
+   */
+  readonly endsEarly?: boolean | undefined;
   /** The run ends with a RunawayError after this many events, even if the plan's event budget allows more. */
   readonly eventsMax?: number | undefined;
   /**

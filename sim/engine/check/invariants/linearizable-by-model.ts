@@ -25,6 +25,7 @@ export function createLinearizableByModel(model: Model, initial?: Data): Invaria
   return defineInvariant({
     name: "linearizable",
     isPrefixClosed: true,
+    decidedBy: "history",
     summary: `Every key behaves as one ${model.name}, as if the operations ran one at a time.`,
     check(run) {
       const { history } = run;

@@ -38,6 +38,7 @@ export function createLinearizable({ misses = "strict" }: LinearizableOptions = 
     evidence: countingReads("ofWrittenKey"),
     dependsOnClocks: true,
     isPrefixClosed: true,
+    decidedBy: "history",
     implies: [
       "regular",
       "read-your-writes",

@@ -34,6 +34,7 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
 export const regular = defineInvariant({
   name: "regular",
   isPrefixClosed: true,
+  decidedBy: "history",
   evidence: countingReads("ofWrittenKey"),
   dependsOnClocks: true,
   implies: ["read-your-writes", "monotonic-writes", "no-thin-air", "no-resurrection"],

@@ -1,0 +1,59 @@
+/** Compares runs that end early with the whole runs of the same plans. */
+import { expect, test } from "vitest";
+import { createCacheSystem } from "../../../sim/cache/cache.ts";
+import { systems } from "../../../sim/cache/index.ts";
+import { knownInvariants } from "../../../sim/cache/invariants/index.ts";
+import { type Plan, withFixedPhases } from "../../../sim/engine/contract/plan.ts";
+import { optionsFor, planOf, type Registry } from "../../../sim/engine/registry/registry.ts";
+import { run } from "../../../sim/engine/run/run.ts";
+import type { Policy } from "../../../src/index.ts";
+import { amount, sampled } from "../../support/depth.ts";
+import { loadedScenario, scenarioNames } from "../../support/scenario-files.ts";
+
+/** Requires the same violations from both runs. Returns what the comparison has covered. */
+async function compare(registry: Registry, plan: Plan): Promise<string> {
+  const options = optionsFor(registry, plan);
+  const early = await run(plan, { ...options, endsEarly: true });
+  const whole = await run(plan, options);
+  const name = `${plan.scenario}, seed ${plan.seed}`;
+  expect(early.violations, name).toEqual(whole.violations);
+  if (plan.invariants.includes("linearizable"))
+    expect(early.record.history, name).toEqual(whole.record.history);
+  const ending = early.record.endUs < whole.record.endUs ? "early" : "whole";
+  return `${ending}, ${whole.violations.length > 0 ? "violated" : "held"}`;
+}
+
+const seeds = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
+
+test("ending early changes no history and no violation in the shipped scenarios", async () => {
+  const registry = { systems, invariants: knownInvariants };
+  const covered = new Set<string>();
+  for (const name of sampled(scenarioNames, 12)) {
+    for (const seed of seeds(amount(1, 5))) {
+      const plan = planOf(registry, { scenario: loadedScenario(name), policy: "naive" }, seed);
+      covered.add(
+        await compare(registry, { ...withFixedPhases(plan), invariants: ["linearizable", "regular"] }),
+      );
+    }
+  }
+  expect([...covered]).toEqual(expect.arrayContaining(["early, violated", "early, held"]));
+});
+
+test("ending early changes no violation in sequences of leader terms", async () => {
+  const file = "../../bench/protocols/vr.mjs";
+  const { createPolicy } = (await import(file)) as { createPolicy: (bug: string) => Policy };
+  const registry = {
+    systems: [createCacheSystem([createPolicy("longest-log-wins")])],
+    invariants: knownInvariants,
+  };
+  const covered = new Set<string>();
+  for (const seed of seeds(amount(2, 40))) {
+    const plan = planOf(registry, { scenario: loadedScenario("protocol-terms"), policy: "vr" }, seed);
+    covered.add(`commits: ${await compare(registry, { ...plan, invariants: ["commits-agree"] })}`);
+    const timed = { ...withFixedPhases(plan), invariants: ["linearizable"] };
+    const operations = plan.operations.filter(({ atMs }) => atMs < plan.phases.healMs);
+    const phases = { healMs: 40_000, settleMs: 40_000, endMs: 40_000 };
+    covered.add(`history: ${(await compare(registry, { ...timed, operations, phases })).split(",")[0]}`);
+  }
+  expect([...covered]).toEqual(expect.arrayContaining(["commits: early, violated", "history: early"]));
+});
