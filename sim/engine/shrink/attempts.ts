@@ -90,6 +90,7 @@ export class Attempts {
   /** Converts a candidate to the plan that is really run: see `withShortRuns`. */
   private toRun = whole;
   private isRetrying = false;
+  private endsEarly = false;
 
   /**
    * @param first the original failing run, whose failure every candidate must reproduce
@@ -175,15 +176,42 @@ export class Attempts {
       if (!(await this.attempt(this.plan))) this.toRun = whole;
       await work();
     } finally {
-      if (this.toRun !== whole && this.plan !== before.plan) {
-        const { runner, fingerprint, firstRunsMs } = this.options;
-        const trial = { candidate: this.plan, fingerprint, eventsMax: this.eventsMax };
-        const result = await runner(trial, { isAborted: () => false, limitMs: limitMsAfter(firstRunsMs) });
-        if (result.kind === "ran" && result.found !== null) this.seenPlans.add(planText(this.plan));
-        else this.current = before;
-      }
+      if (this.toRun !== whole) await this.confirmOrRestore(before);
       this.toRun = whole;
     }
+  }
+
+  /**
+   * Speeds up `work` by ending each run once its verdict is final. The result may still throw an error or run away after that
+   * point, which would hide its violation. In that case, `work` is repeated with whole runs.
+   */
+  async withEarlyEnds(work: () => Promise<void>): Promise<void> {
+    if (this.kind !== "violation") return work();
+    const before = this.current;
+    let isConfirmed: boolean;
+    this.endsEarly = true;
+    try {
+      await work();
+    } finally {
+      this.endsEarly = false;
+      isConfirmed = await this.confirmOrRestore(before);
+    }
+    if (isConfirmed) return;
+    this.seenPlans.clear();
+    this.seenPlans.add(planText(this.plan));
+    await work();
+  }
+
+  /** Returns whether a whole run of the current plan shows the failure. If it does not, goes back to `before`. */
+  private async confirmOrRestore(before: Pick<Attempts, "plan" | "violation">): Promise<boolean> {
+    if (this.plan === before.plan) return true;
+    const { runner, fingerprint, firstRunsMs } = this.options;
+    const trial = { candidate: this.plan, fingerprint, eventsMax: this.eventsMax };
+    const result = await runner(trial, { isAborted: () => false, limitMs: limitMsAfter(firstRunsMs) });
+    const isConfirmed = result.kind === "ran" && result.found !== null;
+    if (isConfirmed) this.seenPlans.add(planText(this.plan));
+    else this.current = before;
+    return isConfirmed;
   }
 
   /**
@@ -230,7 +258,10 @@ export class Attempts {
     const { runner, fingerprint, firstRunsMs, isOver } = this.options;
     const limits = { isAborted: () => isOver() !== null, limitMs: limitMsAfter(firstRunsMs) };
     try {
-      return await runner({ candidate, fingerprint, eventsMax: this.eventsMax }, limits);
+      return await runner(
+        { candidate, fingerprint, eventsMax: this.eventsMax, endsEarly: this.endsEarly },
+        limits,
+      );
     } catch (error) {
       throw error instanceof AbortedError ? new AttemptsOver(isOver() ?? "interrupted") : error;
     }

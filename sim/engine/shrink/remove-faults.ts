@@ -1,5 +1,6 @@
 import type { Plan } from "../contract/plan.ts";
 import { without } from "../kernel/collections.ts";
+import { isTerm } from "../world/faults/term.ts";
 import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
 
@@ -25,6 +26,20 @@ export async function removeFaults(attempts: Attempts): Promise<void> {
     await attempts.attempt(withFaults(attempts.plan, others));
   }
   await minimize(attempts.plan.faults, (kept) => attempts.attempt(withFaults(attempts.plan, kept)));
+}
+
+/**
+ * Removes `term` faults together with the operations that they send. There are far fewer terms than operations, and each term that
+ * is removed makes all later runs shorter.
+ */
+export async function removeTerms(attempts: Attempts): Promise<void> {
+  const { plan } = attempts;
+  await minimize(plan.faults.filter(isTerm), (kept) => {
+    const ids = new Set(kept.map(({ id }) => id));
+    const faults = plan.faults.filter((fault) => !isTerm(fault) || ids.has(fault.id));
+    const operations = plan.operations.filter(({ during }) => during === undefined || ids.has(during.term));
+    return attempts.attempt({ ...withFaults(plan, faults), operations });
+  });
 }
 
 export type PlanChange = NonNullable<Plan["changes"]>[number];

@@ -13,6 +13,8 @@ export async function removeIdleClients(attempts: Attempts): Promise<void> {
 /** Removes idle clients and unneeded machines, and lowers the replication factor. */
 export async function removeMachines(attempts: Attempts): Promise<void> {
   await removeIdleClients(attempts);
+  // A bound is meant for the cluster of its scenario. With fewer machines or replicas, even a repaired system could cross it.
+  if (attempts.kind === "bound") return;
   for (const machine of attempts.plan.cluster.machines.toReversed()) {
     const plan = withoutMachine(attempts.plan, machine);
     if (plan !== null) await attempts.attempt(plan);

@@ -17,7 +17,9 @@ export async function removeOperations(attempts: Attempts): Promise<void> {
   if (counterexample.size > 0) await keep(({ atMs }) => atMs * 1000 <= lastReturnUs);
 
   const clients = new Set(attempts.plan.operations.map(({ client }) => client));
-  for (const client of clients) await keep((operation) => operation.client !== client);
+  // If most clients have a single operation, this would remove operations one by one while the plan is still large.
+  if (2 * clients.size <= attempts.plan.operations.length)
+    for (const client of clients) await keep((operation) => operation.client !== client);
   await minimize(attempts.plan.operations, (kept) => attempts.attempt(withOperations(attempts.plan, kept)));
 }
 

@@ -25,7 +25,7 @@ import { partCount } from "./plan-size.ts";
 import { shortenQuorumPhase } from "./quorum-phase.ts";
 import { quickSearch } from "./quick-search.ts";
 import { reloaded } from "./reloaded.ts";
-import { removeFaults } from "./remove-faults.ts";
+import { removeFaults, removeTerms } from "./remove-faults.ts";
 import { removeMachines } from "./remove-machines.ts";
 import { removeOperations, removePairs, simplifyInputs } from "./remove-operations.ts";
 import { simplifyWorld, usualSettings } from "./simplify-world.ts";
@@ -161,7 +161,8 @@ export async function shrink(
         await pinTargets(attempts, outcome);
         await pinTimes(attempts, outcome);
       }
-      await (isThorough ? search : quickSearch)(attempts, registry);
+      if (isThorough) await attempts.withEarlyEnds(() => search(attempts, registry));
+      else await quickSearch(attempts, registry);
       await simplifyInputs(attempts, registry);
     }
   } catch (error) {
@@ -234,11 +235,12 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
     await removeMachines(attempts);
     await simplifyWorld(attempts);
     await usualSettings(attempts);
-    await removePairs(attempts);
     await endEarly(attempts, registry);
     await milderChoices(attempts, registry);
     await weakenFaults(attempts);
     await earlierTimes(attempts);
+    // Pairs take the most runs and can seldom be removed, so they wait until nothing else changes the plan.
+    if (attempts.plan === plan) await removePairs(attempts);
     if (attempts.plan === plan) return;
   }
 }
@@ -249,6 +251,7 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
  * tends to hide the failure.
  */
 async function removeParts(attempts: Attempts, registry: Registry): Promise<void> {
+  await removeTerms(attempts);
   const { plan, violation } = attempts;
   await removeOperations(attempts);
   await removeFaults(attempts);

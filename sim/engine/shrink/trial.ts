@@ -2,6 +2,7 @@ import { RunawayError } from "../kernel/kernel.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { Registry } from "../registry/registry.ts";
+import type { Outcome } from "../run/outcome.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import { isSameFailure, judgeRun } from "./failure.ts";
 import type { Fingerprint } from "./signature.ts";
@@ -12,6 +13,8 @@ export interface CandidateTask {
   readonly fingerprint: Fingerprint;
   /** Default: the plan's own limit, which a candidate must reach to count as the same runaway. */
   readonly eventsMax: number | undefined;
+  /** Whether the run may end once its verdict is final. An error that the rest of the run would throw then goes unseen. */
+  readonly endsEarly?: boolean;
 }
 
 export type CandidateResult =
@@ -44,13 +47,26 @@ export type CandidateRunner = (trial: CandidateTask, limits: CandidateLimits) =>
  */
 export async function runCandidate(
   registry: Registry,
-  { candidate, fingerprint, eventsMax }: CandidateTask,
+  task: CandidateTask,
   isAborted: () => boolean = () => false,
   chooser?: RunOptions["chooser"],
 ): Promise<CandidateResult> {
+  const { candidate, fingerprint, eventsMax, endsEarly } = task;
   const limit = eventsMax === undefined ? {} : { eventsMax };
-  const { error, failures } = await judgeRun(registry, candidate, { ...limit, isAborted, chooser });
+  const { outcome, error, failures } = await judgeRun(registry, candidate, {
+    ...limit,
+    endsEarly,
+    isAborted,
+    chooser,
+  });
   const found = failures.find((each) => isSameFailure(each, fingerprint))?.violation ?? null;
+  // The run may have ended at a conflict in one consensus group, before the wanted conflict in another.
+  if (endsEarly === true && found === null && endsAtConflict(outcome))
+    return runCandidate(registry, { ...task, endsEarly: false }, isAborted, chooser);
   if (found !== null || !error) return { kind: "ran", found, hasPassed: failures.length === 0 };
   return error instanceof RunawayError ? { kind: "unfinished" } : { kind: "broken", message: error.message };
+}
+
+function endsAtConflict(outcome: Outcome | null): boolean {
+  return [...(outcome?.record.claims?.values() ?? [])].some(({ conflicts }) => conflicts.length > 0);
 }

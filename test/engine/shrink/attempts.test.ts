@@ -43,3 +43,26 @@ test.each([
   expect(progress).toEqual(reported);
   expect(attempts.plan.operations).toHaveLength(defined(reported.at(-1)));
 });
+
+test("a search that ends its runs early is repeated with whole runs if its result throws after the violation", async () => {
+  const attempts = new Attempts(
+    { plan, violation, outcome, kind: "violation" },
+    {
+      registry,
+      fingerprint: fingerprintOf(plan.policy, violation, outcome.record.history),
+      candidatesMax: 10,
+      runner: async ({ candidate, endsEarly }) =>
+        candidate.operations.length < 5 && endsEarly !== true
+          ? { kind: "broken", message: "thrown after the violation" }
+          : { kind: "ran", found: violation, hasPassed: false },
+      firstRunsMs: 0,
+      isOver: () => null,
+      onKept() {},
+    },
+  );
+  await attempts.withEarlyEnds(async () => {
+    for (const count of [5, 3])
+      await attempts.attempt({ ...plan, operations: plan.operations.slice(0, count) });
+  });
+  expect(attempts.plan.operations).toHaveLength(5);
+});
