@@ -72,7 +72,7 @@ test("Ctrl-C ends explain while a changed plan loops for ever", async () => {
       if (printed.includes("looping")) isSent ||= child.kill("SIGINT");
     },
   });
-  expect({ code, stderr }).toEqual({ code: 130, stderr: "interrupted before there was a result\n" });
+  expect({ code, stderr }).toEqual({ code: 130, stderr: "interrupted before the reruns ended\n" });
 });
 
 test("the other thread draws choices anew as this one does for a policy of the package", async () => {

@@ -19,6 +19,8 @@ export interface StoryStep extends Omit<TraceEvent, "index" | "cause"> {
   readonly changes?: readonly ReplicaChange[];
   /** The step's priority for the short explanation, where lower numbers are shown first. Absent if the step was not ranked. */
   readonly priority?: number;
+  /** True if the short explanation always shows the step: a necessary fault, or the origin of the value that was read. */
+  readonly isRequired?: boolean;
   /** Why the step matters, such as "wrong result" or "data lost". */
   readonly label?: string;
   /** The protocol milestone that the node reported at this step, such as becoming leader. */
@@ -69,10 +71,15 @@ export function causalPast(
 function withPriority(step: StoryStep, decisive: readonly DecisiveEvent[]): StoryStep {
   const isOfStep = ({ event, isSilent = false }: DecisiveEvent): boolean =>
     event === step.event && isSilent === (step.kind === "state.change");
-  const priority = decisive.findIndex(isOfStep);
-  if (priority < 0) return step;
+  const priority = decisive.findIndex((each) => isOfStep(each) && each.isRequired !== true);
   const { label, claim } = decisive.find((each) => isOfStep(each) && each.label !== undefined) ?? {};
-  return { ...step, priority, ...(label !== undefined && { label }), ...(claim !== undefined && { claim }) };
+  return {
+    ...step,
+    ...(priority >= 0 && { priority }),
+    ...(decisive.some((each) => isOfStep(each) && each.isRequired === true) && { isRequired: true }),
+    ...(label !== undefined && { label }),
+    ...(claim !== undefined && { claim }),
+  };
 }
 
 function withChanges(

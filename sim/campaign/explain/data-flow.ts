@@ -131,7 +131,8 @@ function replyType({ data }: TraceEvent): string | undefined {
   return valueAt(data, ["message", "type"]) === "policy-reply" ? "policy-reply" : undefined;
 }
 
-function originOf(
+/** The event that made a change and its chain of causes, latest first. */
+export function originOf(
   events: readonly TraceEvent[],
   { event, isSilent, machine, activity, timeUs }: ReplicaChange,
 ): TraceEvent[] {

@@ -3,12 +3,15 @@
  * and a read that misses it. The cause is usually in the messages that either outcome depended on, or in what happened to the
  * data and the leadership between them.
  */
+import { isDeepStrictEqual } from "node:util";
 import type { Operation } from "../../engine/contract/history.ts";
+import type { Plan } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
+import { valueAt } from "../../engine/plan/load/load-issues.ts";
 import { ownerOf } from "../../engine/trace/causality.ts";
 import type { Claim, ClaimKind, ClaimsByKind } from "../../engine/world/machines/claims.ts";
-import { lastInputs, nearestCauses } from "./data-flow.ts";
+import { lastInputs, nearestCauses, originOf } from "./data-flow.ts";
 import type { ReplicaChange } from "./replica-changes.ts";
 
 export interface DecisiveEvent {
@@ -19,6 +22,8 @@ export interface DecisiveEvent {
   readonly label?: string;
   /** The protocol milestone that the node reported at this event, such as becoming leader. */
   readonly claim?: string;
+  /** True if the short explanation must show the event, however many others there are. Such an entry has no rank. */
+  readonly isRequired?: boolean;
 }
 
 export interface FailedRun {
@@ -30,16 +35,22 @@ export interface FailedRun {
   readonly wrong: Operation | null;
   /** The operations without which the plan passes. */
   readonly necessary: readonly Operation[];
+  /** The faults without which the plan passes. */
+  readonly faults?: Plan["faults"];
 }
 
 const OUTCOMES_MAX = 4;
 
-/** Returns the decisive events, most important first. An event may appear more than once. */
+/** Returns the decisive events: the ranked ones, most important first, and then the required ones. An event may appear more than once. */
 export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
-  const { events, changes } = run;
+  const { events, changes, operations, faults = [] } = run;
   const outcomes = outcomesOf(run).slice(0, OUTCOMES_MAX);
+  // A violation such as diverged replicas shows only at the end of the run, so faults after the last outcome count too.
+  const isProven = operations.length > 0 || outcomes[0]?.label === "conflict";
+  const relevant = isProven ? events.slice(0, Math.max(0, ...outcomes.map(({ event }) => event))) : events;
+  const ofFaults = faults.flatMap((fault) => faultEvents(relevant, fault)).map(required);
   const last = events[outcomes[0]?.event ?? -1];
-  if (last === undefined) return [];
+  if (last === undefined) return ofFaults;
   const { earlier, start } = contradicted(run, outcomes, last);
   const between = events.slice((start ?? earlier).index, last.index);
   const ofKind = (kinds: RegExp, label?: string): DecisiveEvent[] =>
@@ -83,7 +94,37 @@ export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
       .filter(({ kind, activity }) => kind === "disk.append" && activity === ownerOf(earlier))
       .slice(0, losses.length)
       .map((event) => selected(event)),
+    ...ofFaults,
+    ...lastChangeOfValue(events, atSources, last).map(required),
   ];
+}
+
+/** A fault that crashes machines again and again is shown with only this many of its last crashes. */
+const CRASHES_MAX = 2;
+
+/** The events that show a fault: its start, its later crashes, and the restarts that follow its crashes. */
+function faultEvents(events: readonly TraceEvent[], fault: Plan["faults"][number]): TraceEvent[] {
+  // The trace has the fault as it happened: a term with its real times, and a fault at the leader with the leader's name.
+  const fields =
+    fault.kind === "term" ? ["kind", "id"] : ["kind", "startMs", "endMs", "effect", "target", "number"];
+  const starts = events.filter(
+    ({ kind, data }) =>
+      kind === "fault.start" && fields.every((field) => valueAt(data, [field]) === valueAt(fault, [field])),
+  );
+  const start = starts.find(({ data }) => isDeepStrictEqual(data, fault));
+  return (start === undefined ? starts.slice(-CRASHES_MAX) : [start]).flatMap((begin) => {
+    const owner = (event: TraceEvent): string => event.activity.replace(/\/(start|step-\d+)$/, "");
+    const crashes = events
+      .filter(
+        (each) => each.kind === "machine.crash" && each.index > begin.index && owner(each) === owner(begin),
+      )
+      .slice(-CRASHES_MAX);
+    const restarts = crashes.flatMap(
+      ({ index, machine }) =>
+        events.slice(index).find((each) => each.kind === "machine.boot" && each.machine === machine) ?? [],
+    );
+    return [begin, ...crashes.filter(({ timeUs }) => timeUs > begin.timeUs), ...restarts];
+  });
 }
 
 /**
@@ -110,6 +151,10 @@ function callOf(events: readonly TraceEvent[], id: string): TraceEvent | undefin
 
 function selected({ index }: TraceEvent, label?: string): DecisiveEvent {
   return { event: index, ...(label !== undefined && { label }) };
+}
+
+function required({ index }: TraceEvent): DecisiveEvent {
+  return { event: index, isRequired: true };
 }
 
 /** The results that contradict each other: the wrong one first, and then the others from the latest to the earliest. */
@@ -185,6 +230,22 @@ function lastCopyChanges(changes: readonly ReplicaChange[]): DecisiveEvent[] {
   return [...last.values()]
     .sort((a, b) => b.event - a.event)
     .map(({ event, isSilent }) => ({ event, isSilent }));
+}
+
+/**
+ * The last change of the value that an outcome returned, the message that brought it, and the call, timer or restart that started
+ * the exchange. The change is the one on the machine that responded, or else the latest on a machine that it asked.
+ */
+function lastChangeOfValue(
+  events: readonly TraceEvent[],
+  changes: readonly ReplicaChange[],
+  outcome: TraceEvent,
+): TraceEvent[] {
+  const ofValue = changes.filter(({ copy }) => copy !== undefined);
+  const change = ofValue.findLast(({ machine }) => machine === outcome.machine) ?? ofValue.at(-1);
+  const chain = change === undefined ? [] : originOf(events, change);
+  const message = chain.find(({ kind }) => kind === "net.deliver");
+  return chain.filter((event) => event === chain[0] || event === message || event === chain.at(-1));
 }
 
 /** Ranks changes by how rarely their variables change. A new view number says more than a counter that changes with every write. */

@@ -1,9 +1,11 @@
 import { performance } from "node:perf_hooks";
-import type { Call } from "../../engine/contract/call.ts";
+import type { Call, RecordedCalls } from "../../engine/contract/call.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
-import type { RunRecord, Violation } from "../../engine/contract/invariant.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
+import type { Violation } from "../../engine/contract/invariant.ts";
+import type { FailureKind, Plan } from "../../engine/contract/plan.ts";
+import type { System } from "../../engine/contract/system.ts";
+import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { CallRecording, createRecording, reporterFor, teeSinks } from "../../engine/trace/recording.ts";
 import { causalPast, type StoryStep } from "./causal-past.ts";
@@ -14,11 +16,19 @@ import { incarnationNames } from "./incarnation-names.ts";
 import type { ReplicaChange } from "./replica-changes.ts";
 import { type Experiment, type ExperimentRunner, runExperiment } from "./experiment.ts";
 import { type PlanPart, necessaryParts } from "./necessary-parts.ts";
-import { type NoReturn, noReturn } from "./no-return.ts";
+import { type NoReturn, noReturn, type Probing } from "./no-return.ts";
 import { notingChoices, type TakenChoice } from "./taken-choices.ts";
-import { type Fingerprint, fingerprintOf } from "../../engine/shrink/signature.ts";
+import {
+  type Failure,
+  isSameFailure,
+  judgeRun,
+  savedFailureOf,
+  withOwnBound,
+} from "../../engine/shrink/failure.ts";
+import type { Fingerprint } from "../../engine/shrink/signature.ts";
 import { type Registry, optionsFor, systemOf } from "../../engine/registry/registry.ts";
 import { isExcusedUnlike } from "../../engine/shrink/attempts.ts";
+import { partCount } from "../../engine/shrink/plan-size.ts";
 import { limitMsAfter } from "../../engine/shrink/trial.ts";
 import type { CallAnalysis, CallStory } from "./story-of-calls.ts";
 import { decisiveEvents } from "./decisive-events.ts";
@@ -31,6 +41,8 @@ import { wrongOperation } from "../../engine/check/wrong-operation.ts";
  */
 export interface FailureExplanation {
   readonly plan: Plan;
+  /** Set if the failure is a crossed bound or an error. `violation` then describes that, and has no operations. */
+  readonly kind?: FailureKind;
   readonly violation: Violation;
   readonly fingerprint: Fingerprint;
   /** The events that led to the violation, in time order. */
@@ -55,21 +67,27 @@ export interface FailureExplanation {
   readonly parts: readonly PlanPart[];
 }
 
+/** The part of an explanation that the failing run alone provides. */
+export type FailureSteps = Omit<FailureExplanation, "noReturn" | "jumpEffect" | "parts">;
+
 export interface ExplainOptions {
   readonly registry: Registry;
   /** Which violations to consider. Default: all. The first of them is explained. */
   readonly isMeant?: (violation: Violation) => boolean;
   /**
-   * How often to rerun the plan from each moment that is examined. Default: 50. Node.js programs are slower, and get 8 reruns at
-   * the moment that decides the failure, and 3 at a few others.
+   * How often to rerun the plan from each moment that is examined. By default, the moment that decides the failure gets 50 reruns,
+   * and the others 10. Node.js programs are slower, and get 8 reruns at that moment, and 3 at a few others.
    */
   readonly runs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** Called with the violation and the steps that led to it, before the first rerun. */
+  readonly onSteps?: ((steps: FailureSteps) => void) | undefined;
   /** Called before each run with the number of runs so far. */
   readonly onProgress?: ((runsDone: number) => void) | undefined;
 }
 
 const RUNS = 50;
+const PROBES = 10;
 /**
  * How many reruns test each point in time when the system consists of Node.js programs, whose runs take about 100 times as long.
  * A few suffice, because all points are tested with the same seeds.
@@ -78,12 +96,13 @@ const RUNS_OF_PROGRAMS = 8;
 const PROBES_OF_PROGRAMS = 3;
 const EVENTS_FACTOR = 4;
 const EVENTS_MIN = 10_000;
+const SMALL_PARTS_MAX = 20;
 
 /**
  * Explains why a plan fails. Returns null if it does not fail.
  *
  * @param runner runs the modified plans; by default in this thread, with no wall-clock limit
- * @throws AbortedError if it is stopped
+ * @throws AbortedError if it is stopped; the RunawayError or NondeterminismError of the plan's own run
  */
 export async function explain(
   given: Plan,
@@ -91,61 +110,53 @@ export async function explain(
   runner: ExperimentRunner = (experiment, { isAborted }) =>
     runExperiment(options.registry, experiment, isAborted),
 ): Promise<FailureExplanation | null> {
-  const { registry, isMeant = () => true, signal } = options;
-  const usual = systemOf(registry, given).host === undefined ? RUNS : RUNS_OF_PROGRAMS;
-  const { runs = usual } = options;
+  const { registry, signal } = options;
   const isAborted = (): boolean => signal?.aborted === true;
-  const taken: TakenChoice[] = [];
-  const { events, ...recording } = createRecording();
-  const callRecording = new CallRecording(events);
-  const stateRecording = createStateRecording(given.cluster.machines);
   const startedMs = performance.now();
-  const outcome = await run(given, {
-    ...optionsFor(registry, given),
-    isAborted,
-    trace: teeSinks(recording, stateRecording),
-    states: stateRecording.watch,
-    calls: callRecording,
-    chooser: notingChoices(taken, () => events.length),
-  });
-  stateRecording.finish();
-  const { plan } = outcome;
+  const traced = await runTraced(given, options, isAborted);
+  if (traced === null) return null;
   const limitMs = limitMsAfter(performance.now() - startedMs);
-  const violation = outcome.violations.find(isMeant);
-  if (violation === undefined) return null;
-  const fingerprint = fingerprintOf(plan.policy, violation, outcome.record.history);
-  const eventsMax = outcome.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
+  const { plan, outcome, kind, violation, fingerprint, events, taken } = traced;
+  if (options.onSteps !== undefined) {
+    // No experiment has shown yet which parts the failure needs. A small plan has usually been shrunk, and needs all of them.
+    const needed = partCount(plan) <= SMALL_PARTS_MAX ? plan : { operations: [], faults: [] };
+    options.onSteps(await stepsOf(traced, needed, null));
+  }
 
+  const eventsMax = outcome === null ? undefined : outcome.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
   let runsDone = 0;
   const fails = async (candidate: Plan, redraw?: Experiment["redraw"]): Promise<boolean> => {
     if (isAborted()) throw new AbortedError("stopped");
     options.onProgress?.(runsDone++);
-    const result = await runner({ candidate, fingerprint, eventsMax, redraw }, { isAborted, limitMs });
+    const experiment = {
+      candidate: withOwnBound(candidate, { kind, ...fingerprint }),
+      fingerprint,
+      eventsMax,
+      redraw,
+      endsEarly: kind === "violation",
+    };
+    const result = await runner(experiment, { isAborted, limitMs });
     return result.kind === "ran" && result.found !== null && !isExcusedUnlike(result.found, violation);
   };
 
-  const isSuspect = ({ identity }: TakenChoice): boolean => plan.choices?.[identity] !== undefined;
-  const probing =
-    usual === RUNS || options.runs !== undefined ? undefined : { runs: PROBES_OF_PROGRAMS, isSuspect };
+  const { runs, probing } = effortOf(traced, options.runs);
   const found = await noReturn(
-    taken,
+    await openChoices(traced, registry, isAborted),
     runs,
     (choiceCount, seed) => fails(plan, { choiceCount, seed }),
     probing,
   );
   const parts = await necessaryParts(plan, (candidate) => fails(candidate));
-  const necessary = parts.flatMap(({ part, index, isNecessary }) =>
-    part === "operation" && isNecessary ? (plan.operations[index]?.id ?? []) : [],
-  );
+  const isNeeded = (wanted: PlanPart["part"]) => (_: unknown, place: number) =>
+    parts.some(({ part, index, isNecessary }) => part === wanted && index === place && isNecessary);
+  const needed = {
+    operations: plan.operations.filter(isNeeded("operation")),
+    faults: plan.faults.filter(isNeeded("fault")),
+  };
   const identities = Object.keys(plan.choices ?? {});
-  const explanation: FailureExplanation = {
-    plan,
-    violation,
-    fingerprint,
-    ...storyOf(events, stateRecording.states, outcome.record, violation, necessary),
-    incarnations: incarnationNames(events),
+  return {
+    ...(await stepsOf(traced, needed, jumpEventOf(events, found))),
     noReturn: found,
-    jumpEvent: jumpEventOf(events, found),
     ...(found.jump?.decisive && { jumpEffect: choiceEffect(events, found.jump.decisive) }),
     parts: parts.map((part) => {
       if (part.part !== "choice" || !part.isNecessary) return part;
@@ -153,26 +164,115 @@ export async function explain(
       return choice === undefined ? part : { ...part, effect: choiceEffect(events, choice) };
     }),
   };
-  const { calls, lostWrites = [], uncaught = [], hideSecrets } = callRecording.result;
-  if (hideSecrets === undefined) return explanation;
+}
+
+/** The failing run, with everything that was recorded about it. */
+interface TracedRun extends Pick<Failure, "kind" | "violation" | "fingerprint"> {
+  readonly system: System;
+  readonly plan: Plan;
+  /** Null if the failure is an error that ended the run. */
+  readonly outcome: Outcome | null;
+  readonly events: readonly TraceEvent[];
+  readonly states: States;
+  readonly recordedCalls: RecordedCalls;
+  readonly taken: readonly TakenChoice[];
+}
+
+/** Returns null if the plan does not fail. Prefers the failure that the plan showed when it was saved. */
+async function runTraced(
+  plan: Plan,
+  { registry, isMeant = () => true }: ExplainOptions,
+  isAborted: () => boolean,
+): Promise<TracedRun | null> {
+  const taken: TakenChoice[] = [];
+  const { events, ...recording } = createRecording();
+  const callRecording = new CallRecording(events);
+  const stateRecording = createStateRecording(plan.cluster.machines);
+  const { outcome, error, failures } = await judgeRun(registry, plan, {
+    isRepeated: false,
+    isAborted,
+    trace: teeSinks(recording, stateRecording),
+    states: stateRecording.watch,
+    calls: callRecording,
+    chooser: notingChoices(taken, () => events.length),
+  });
+  stateRecording.finish();
+  const saved = savedFailureOf(plan);
+  const meant = failures.filter(({ violation }) => isMeant(violation));
+  const failure = meant.find((each) => saved !== undefined && isSameFailure(each, saved)) ?? meant[0];
+  // Reruns cannot explain nondeterminism, and each rerun of a runaway would use up its whole event budget.
+  if (error && failure?.kind !== "error") throw error;
+  if (failure === undefined) return null;
+  return {
+    system: systemOf(registry, plan),
+    plan: outcome?.plan ?? plan,
+    outcome,
+    ...failure,
+    events,
+    states: stateRecording.states,
+    recordedCalls: callRecording.result,
+    taken,
+  };
+}
+
+/** How many reruns each moment gets. If the user names a number, every moment gets that many. */
+function effortOf(
+  { system, plan }: TracedRun,
+  runs: number | undefined,
+): { runs: number; probing?: Probing } {
+  if (runs !== undefined) return { runs };
+  if (system.host === undefined) return { runs: RUNS, probing: { runs: PROBES } };
+  const isSuspect = ({ identity }: TakenChoice): boolean => plan.choices?.[identity] !== undefined;
+  return { runs: RUNS_OF_PROGRAMS, probing: { runs: PROBES_OF_PROGRAMS, isSuspect } };
+}
+
+/** The choices that the run makes until its verdict is final. Redrawing a later one cannot undo the failure. */
+async function openChoices(
+  { system, plan, kind, taken }: TracedRun,
+  registry: Registry,
+  isAborted: () => boolean,
+): Promise<readonly TakenChoice[]> {
+  if (system.host !== undefined || kind !== "violation") return taken;
+  const { record } = await run(plan, { ...optionsFor(registry, plan), isAborted, endsEarly: true });
+  return taken.filter(({ timeUs }) => timeUs <= record.endUs);
+}
+
+/** Describes the failing run without its secrets. @param needed the parts of the plan without which it passes */
+async function stepsOf(
+  traced: TracedRun,
+  needed: Pick<Plan, "operations" | "faults">,
+  jumpEvent: StoryStep | null,
+): Promise<FailureSteps> {
+  const { system, plan, kind, violation, fingerprint, events } = traced;
+  const steps: FailureSteps = {
+    plan,
+    ...(kind !== "violation" && { kind }),
+    violation,
+    fingerprint,
+    ...storyOf(traced, needed),
+    incarnations: incarnationNames(events),
+    jumpEvent,
+  };
+  const { calls, lostWrites = [], uncaught = [], hideSecrets } = traced.recordedCalls;
+  if (hideSecrets === undefined) return steps;
   const shown = hideSecrets({
     events,
     calls,
     lostWrites,
     uncaught,
     violation,
-    story: explanation.story,
-    jumpEvent: explanation.jumpEvent,
+    story: steps.story,
+    jumpEvent,
   });
-  const reporter = await reporterFor<CallAnalysis>(systemOf(registry, given));
+  const reporter = await reporterFor<CallAnalysis>(system);
   if (calls.length === 0 || reporter === undefined)
     return {
-      ...explanation,
+      ...steps,
       story: shown.story.map((step) => ({ ...step, reached: null })),
       jumpEvent: shown.jumpEvent,
     };
   return {
-    ...explanation,
+    ...steps,
     violation: shown.violation,
     story: shown.story.map((step) => asServed(step, calls)),
     callStory: reporter.storyOf(shown, shown.violation),
@@ -181,23 +281,24 @@ export async function explain(
 }
 
 function storyOf(
-  events: readonly TraceEvent[],
-  states: States,
-  record: RunRecord,
-  violation: Violation,
-  necessaryIds: readonly string[],
+  { events, states, outcome, violation }: TracedRun,
+  { operations, faults }: Pick<Plan, "operations" | "faults">,
 ): Pick<FailureExplanation, "story" | "replicaChanges" | "followedKey"> {
-  const necessary = record.history.filter(({ id }) => necessaryIds.includes(id));
+  const record = outcome?.record;
+  const history = record?.history ?? [];
+  const necessaryIds = operations.map(({ id }) => id);
+  const necessary = history.filter(({ id }) => necessaryIds.includes(id));
   const [firstKey = null, ...otherKeys] = new Set(necessary.map(({ key }) => key));
   const key = violation.key ?? (otherKeys.length === 0 ? firstKey : null);
   const flow = dataFlow(events, states, { ...violation, key }, necessaryIds);
   const decisive = decisiveEvents({
     events,
     changes: flow.changes,
-    claims: record.claims,
+    claims: record?.claims,
+    faults,
     operations: violation.operations,
-    wrong: wrongOperation(violation, expiryAllowanceUs(record)),
-    necessary: necessary.length > 0 ? necessary : record.history.filter((each) => each.key === key),
+    wrong: record === undefined ? null : wrongOperation(violation, expiryAllowanceUs(record)),
+    necessary: necessary.length > 0 ? necessary : history.filter((each) => each.key === key),
   });
   return {
     story: causalPast(events, violation, necessaryIds, flow, decisive),

@@ -31,14 +31,14 @@ export interface NoReturn {
 export type Redraw = (choiceCount: number, seed: number) => Promise<boolean>;
 
 /**
- * Options for a cheaper search for the moment that decides a failure. The search does not sample the whole run, and uses the full
- * number of reruns only just before and after that moment.
+ * Options for a cheaper search for the moment that decides a failure. It uses the full number of reruns only at the start of the
+ * run, and just before and after that moment.
  */
 export interface Probing {
-  /** The number of runs at each intermediate position of the binary search. */
+  /** The number of runs at all other positions. */
   readonly runs: number;
-  /** Selects the choices to probe first. */
-  readonly isSuspect: (choice: TakenChoice) => boolean;
+  /** Selects the choices to probe first. If it is given, the search does not sample the whole run. */
+  readonly isSuspect?: (choice: TakenChoice) => boolean;
 }
 
 const POINTS = 12;
@@ -62,11 +62,12 @@ export async function noReturn(
   probing?: Probing,
 ): Promise<NoReturn> {
   const known: OddsByChoice = new Map();
+  let probes = probing?.runs ?? runs;
   /** The index of the first choice at each distinct time, followed by the end of the list. */
   const moments = taken.flatMap(({ timeUs }, place) => (taken[place - 1]?.timeUs === timeUs ? [] : [place]));
   moments.push(taken.length);
 
-  const suspects = taken.flatMap((choice, place) => (probing?.isSuspect(choice) === true ? [place] : []));
+  const suspects = taken.flatMap((choice, place) => (probing?.isSuspect?.(choice) === true ? [place] : []));
 
   async function oddsAt(place: number, wanted = runs): Promise<void> {
     let { failures, runs: done } = known.get(place) ?? { failures: 0, runs: 0 };
@@ -83,24 +84,29 @@ export async function noReturn(
       const jump = largestJump(places, known, changeMin);
       if (jump === null) return null;
       const [from, to] = jump.map((place) => places.indexOf(place)) as [number, number];
-      if (to - from > 1) await oddsAt(pivotOf(places.slice(from, to + 1), suspects), probing?.runs);
+      if (to - from > 1) await oddsAt(pivotOf(places.slice(from, to + 1), suspects), probes);
       else if (jump.every((place) => known.get(place)?.runs === runs)) return jump;
       else for (const place of jump) await oddsAt(place);
     }
   }
 
   const last = moments.length - 1;
-  if (probing === undefined) {
-    for (let point = 0; point <= POINTS; point++)
-      await oddsAt(moments[Math.round((last * point) / POINTS)] ?? 0);
-  } else {
-    // If all choices are kept, every seed repeats the failing run. So record a 100% failure rate for the last position without
-    // running it.
-    known.set(taken.length, { fromUs: Number.POSITIVE_INFINITY, failures: runs, runs });
-    await oddsAt(0, probing.runs);
-    if (shareOf(known.get(0)) > 0) await oddsAt(0);
+  const samples = Array.from(
+    { length: probing?.isSuspect === undefined ? POINTS : 1 },
+    (_, point) => moments[Math.round((last * point) / POINTS)] ?? 0,
+  );
+  // If all choices are kept, every seed repeats the failing run. So record a 100% failure rate for the last position without
+  // running it.
+  known.set(taken.length, { fromUs: Number.POSITIVE_INFINITY, failures: runs, runs });
+  for (const place of samples) await oddsAt(place, probes);
+  if (shareOf(known.get(0)) > 0) await oddsAt(0);
+  let jump = await narrow(moments, JUMP_MIN);
+  if (jump === null && probing?.isSuspect === undefined && shareOf(known.get(0)) < 1) {
+    // The failure rate changes, but the probes show no jump. They are too few to rule out a small one.
+    probes = runs;
+    for (const place of known.keys()) await oddsAt(place);
+    jump = await narrow(moments, JUMP_MIN);
   }
-  const jump = await narrow(moments, JUMP_MIN);
   const odds = moments.flatMap((place) => known.get(place) ?? []);
   if (jump === null) return { odds, jump: null };
   const [first, end] = jump;

@@ -35,9 +35,11 @@ export function notingChoices(taken: TakenChoice[], eventCount: () => number): W
 
 /** Keeps a run's first `choiceCount` choices, and takes all later ones from another chooser. */
 export function redrawnAfter(choiceCount: number, others: Chooser): WrapChooser {
-  let taken = 0;
-  return (usual) => ({
-    quantile: (site, cause, ordinal) =>
-      (taken++ < choiceCount ? usual : others).quantile(site, cause, ordinal),
-  });
+  return (usual) => {
+    let taken = 0;
+    return {
+      quantile: (site, cause, ordinal) =>
+        (taken++ < choiceCount ? usual : others).quantile(site, cause, ordinal),
+    };
+  };
 }

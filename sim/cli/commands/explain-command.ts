@@ -3,10 +3,10 @@ import type { CallReporter } from "../../campaign/report/calls/call-reporter.ts"
 import { reporterFor } from "../../engine/trace/recording.ts";
 import { knownSecrets } from "../../engine/text/secrets.ts";
 import { replayLine } from "../../campaign/report/text/command-line.ts";
-import { explainProgressText, renderExplanation } from "../../campaign/report/run/explain-report.ts";
+import { explainProgressText, renderReruns, renderSteps } from "../../campaign/report/run/explain-report.ts";
 import { renderFailedReplay } from "../../campaign/report/run/replay-report.ts";
-import type { FailureExplanation } from "../../campaign/explain/explain.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
+import type { FailureExplanation, FailureSteps } from "../../campaign/explain/explain.ts";
+import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { optionsFor } from "../../engine/registry/registry.ts";
 import { explainWatched } from "../../campaign/search/watched-trials.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
@@ -27,6 +27,20 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   const replayable = await loadReplayable(word, flags, process);
   const { plan, registry } = replayable;
   const wanted = requireInvariant(flags.invariant, process.cwd(), replayable);
+  const { system } = optionsFor(registry, plan);
+  const reporter = await reporterFor<CallReporter>(system);
+  const describe = describerOf(system);
+  const page = pageFor(stdout, process.env);
+  const withoutSecrets = <Steps extends FailureSteps>(steps: Steps): Steps =>
+    steps.callStory === undefined
+      ? steps
+      : { ...steps, plan: { ...plan, operations: knownSecrets.hideIn(plan.operations) } };
+  let printed: FailureSteps | undefined;
+  function printSteps(steps: FailureSteps): void {
+    printed = withoutSecrets(steps);
+    const why = steps.kind === undefined ? reasonOf(registry, plan, false)(steps.violation) : null;
+    printLines(stdout, renderSteps(printed, why, describe, page, { reporter, isFull: flags.full }));
+  }
   const interrupt = catchInterrupt(process, takeOver);
   const status = createStatusLine(stderr, "at once");
   let explanation: FailureExplanation | null;
@@ -38,6 +52,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
         isMeant: ({ invariant }) => wanted === undefined || invariant === wanted,
         runs: flags.runs,
         signal: interrupt.signal,
+        onSteps: flags.json ? undefined : printSteps,
         onProgress: (runsDone) => status.show(explainProgressText(runsDone)),
       },
       { signal: interrupt.signal },
@@ -45,11 +60,11 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   } catch (error) {
     status.clear();
     if (error instanceof RunawayError) {
-      printLines(stdout, renderFailedReplay(plan, error, pageFor(stdout, process.env)));
+      printLines(stdout, renderFailedReplay(plan, error, page));
       return EXIT.violation;
     }
     if (!(error instanceof AbortedError)) throw error;
-    printLines(stderr, ["interrupted before there was a result"]);
+    printLines(stderr, [`interrupted before ${printed ? "the reruns ended" : "there was a result"}`]);
     return interrupt.exitCode ?? EXIT.sigint;
   } finally {
     status.clear();
@@ -60,25 +75,11 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     const next = `${replayLine(word, flags)} shows the run`;
     throw new UsageError(`${word}: nothing to explain, ${what}; ${next}`);
   }
-  const { callStory } = explanation;
-  const { system } = optionsFor(registry, plan);
-  const reporter = await reporterFor<CallReporter>(system);
-  const shown =
-    callStory === undefined
-      ? explanation
-      : { ...explanation, plan: { ...plan, operations: knownSecrets.hideIn(plan.operations) } };
-  if (flags.json)
-    stdout.write(
-      `${JSON.stringify({ ...shown, callStory: callStory && reporter?.describeCalls(callStory) }, infinityAsText, 2)}\n`,
-    );
-  else {
-    const why = reasonOf(registry, plan, false)(explanation.violation);
-    const describe = describerOf(system);
-    printLines(
-      stdout,
-      renderExplanation(shown, why, describe, pageFor(stdout, process.env), { reporter, isFull: flags.full }),
-    );
-  }
+  const shown = withoutSecrets(explanation);
+  if (flags.json) {
+    const callStory = shown.callStory && reporter?.describeCalls(shown.callStory);
+    stdout.write(`${JSON.stringify({ ...shown, callStory }, infinityAsText, 2)}\n`);
+  } else printLines(stdout, renderReruns(shown, printed ?? shown, describe, page, flags.full));
   if (flags.html === undefined) return EXIT.ok;
   const command = replayLine(word, flags);
   const options = { registry, command, nodeVersion: process.version };

@@ -38,6 +38,7 @@ export async function explain(
     isMeant: true,
     runs: true,
     signal: true,
+    onSteps: true,
     onProgress: true,
   });
   const found = await readyPlan(plan, {}, registryGiven(choice.harness));

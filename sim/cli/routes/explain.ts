@@ -7,7 +7,8 @@ export const explain = {
   usage: RUN_USAGE,
   intro: `Explains why a plan fails, in three parts:
 
-  what led to it       at most ten decisive steps, beside a sequence diagram
+  what led to it       the decisive steps, beside a sequence diagram; they are
+                       printed before the reruns for the other parts begin
   when it was decided  how often the plan still fails if all random choices
                        after a given moment are redrawn
   what it needs        the parts of the plan without which it passes
@@ -26,7 +27,7 @@ ${EXIT_CODES}`,
   flags: {
     ...whichRun,
     invariant: whichFailure,
-    runs: parsed(parseRuns, "N", "Runs for each moment (50; fewer for Node programs)"),
+    runs: parsed(parseRuns, "N", "Runs for each moment (10 to 50; fewer for Node programs)"),
     full: toggle("Also print the less important steps"),
     html: text("FILE.html", "Also write an HTML report"),
     json,

@@ -3,14 +3,15 @@ import { describeCacheEvent } from "../../../sim/cache/adapter/cache-words.ts";
 import { createCacheSystem } from "../../../sim/cache/cache.ts";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import { decisiveEvents } from "../../../sim/campaign/explain/decisive-events.ts";
-import { explain } from "../../../sim/campaign/explain/explain.ts";
+import { explain, type FailureSteps } from "../../../sim/campaign/explain/explain.ts";
 import { pagePayload } from "../../../sim/campaign/report/html/page-payload.ts";
-import { renderExplanation } from "../../../sim/campaign/report/run/explain-report.ts";
+import { renderReruns, renderSteps } from "../../../sim/campaign/report/run/explain-report.ts";
 import { textDiagram } from "../../../sim/campaign/report/run/text-diagram.ts";
 import { plainStyle } from "../../../sim/campaign/report/text/style.ts";
 import { replay } from "../../../sim/engine/trace/replay.ts";
 import { ClaimLedger, claimsUntil } from "../../../sim/engine/world/machines/claims.ts";
 import type { Policy } from "../../../src/index.ts";
+import { defined } from "../../support/defined.ts";
 import { cachePlan } from "../../support/cache-plan.ts";
 import { openingSteps } from "../../../sim/campaign/report/page/opening-steps.ts";
 import { explainedSplitPage } from "../../support/failing-page.ts";
@@ -62,18 +63,113 @@ const plan = cachePlan({
   invariants: ["linearizable"],
 });
 
-test("operations that a timer completes keep the wrong read and its cause within ten steps", async () => {
+test("operations that a timer completes keep the wrong read and its cause among the decisive steps", async () => {
   const found = await explain(plan, { registry: { systems: [system], invariants }, runs: 1 });
   if (found === null) throw new Error("the plan passes");
   const steps = (isFull: boolean): string[] =>
-    renderExplanation(found, null, describeCacheEvent, { style: plainStyle, width: 200 }, { isFull }).filter(
+    renderSteps(found, null, describeCacheEvent, { style: plainStyle, width: 200 }, { isFull }).filter(
       (line) => /^ ?\d+\. /.test(line),
     );
-  expect(steps(false).length).toBeLessThanOrEqual(10);
+  expect(steps(false).length).toBeLessThanOrEqual(12);
   expect(steps(false).join("\n")).toMatch(
     /c1#1 is answered by n1: ok.*\[data lost\].*not synced.*\[wrong result\].*c1#2 is answered by n1: ok, a miss$/s,
   );
   expect(steps(true).length).toBeGreaterThan(20);
+});
+
+const page = { style: plainStyle, width: 200 };
+const textOf = (steps: FailureSteps): string => renderSteps(steps, null, describeCacheEvent, page).join("\n");
+
+test("the steps are reported before the first rerun, with both faults and the restart", async () => {
+  const reports: string[] = [];
+  await explain(plan, {
+    registry: { systems: [system], invariants },
+    runs: 1,
+    onSteps: (steps) => reports.push(textOf(steps)),
+    onProgress: () => reports.push("rerun"),
+  });
+  expect(reports[0]).toMatch(/fault begins: slow-disk.*fault begins: crash.*n1 restarts.*\[wrong result\]/s);
+  expect(reports[1]).toBe("rerun");
+});
+
+test("the necessary faults of a large plan follow its first steps, and the others are not shown", async () => {
+  const harmless = Array.from({ length: 20 }, (_, index) => ({
+    kind: "pause" as const,
+    machine: "n1",
+    startMs: 2 * index,
+    endMs: 2 * index + 1,
+  }));
+  const printed: FailureSteps[] = [];
+  const found = await explain(
+    { ...plan, faults: [...harmless, ...plan.faults] },
+    { registry: { systems: [system], invariants }, runs: 1, onSteps: (steps) => printed.push(steps) },
+  );
+  const [first, explanation] = [defined(printed[0]), defined(found)];
+  const text = [textOf(first), ...renderReruns(explanation, first, describeCacheEvent, page)].join("\n");
+  for (const step of ["fault begins: slow-disk", "fault begins: crash", "n1 restarts"])
+    expect(text).toContain(step);
+  expect(text).not.toContain("fault begins: pause");
+});
+
+/** Replicates each write through the journal. A second later, n1 sends its write again as if it were new. */
+const reminding: Policy = {
+  ...batching,
+  name: "reminding",
+  create({ self, incarnation, messages, store, timers, placement, keep }) {
+    function spread(kind: string, key: string, value: string, operation: number): void {
+      const version = { counter: (store.get(key)?.version.counter ?? 0) + 1, node: self, incarnation };
+      const record = { key, version, value, expireAtMs: Number.MAX_SAFE_INTEGER, operation };
+      for (const to of placement.ownersOf(key)) messages.send(to, { kind, key, record });
+    }
+    return {
+      async set({ key, number }, value) {
+        spread("put", key, value, number);
+        if (self === "n1") timers.after(1000, () => spread("reminder", key, value, number));
+      },
+      delete: async () => {},
+      async get({ key }) {
+        const value = store.get(key)?.value ?? null;
+        return value === null ? null : { value, source: "local", version: null };
+      },
+      answer(_from, request) {
+        if (request.type === "policy" && request.record !== null) keep(request.record, () => {});
+        return null;
+      },
+    };
+  },
+};
+
+test("the steps of a stale read include the timer and the message that put the old value back", async () => {
+  const stale = cachePlan({
+    policy: "reminding",
+    cluster: { machines: ["n1", "n2", "n3"], replication: 3, durability: "journal" },
+    operations: [
+      { id: "c1#1", client: "c1", atMs: 200, f: "set", key: "k", input: { value: "old" } },
+      { id: "c2#1", client: "c2", atMs: 500, f: "set", key: "k", input: { value: "new" } },
+      { id: "c3#1", client: "c3", atMs: 1500, f: "get", key: "k" },
+    ],
+    phases: { healMs: 1600, settleMs: 1600, endMs: 1600 },
+    invariants: ["linearizable"],
+  });
+  const registry = { systems: [createCacheSystem([reminding])], invariants };
+  const found = defined(await explain(stale, { registry, runs: 1 }));
+  expect(
+    found.story.filter(({ isRequired }) => isRequired).map(({ machine, kind }) => `${machine} ${kind}`),
+  ).toEqual(["n1 net.send", "n3 net.deliver", "n3 disk.sync"]);
+  expect(textOf(found)).toMatch(
+    /on a timer, n1 sends to n3 "reminder".*n3 receives from n1 "reminder".*n3 holds old/s,
+  );
+});
+
+test("a crossed bound is explained by the fault that it needs", async () => {
+  const crashing = { ...plan, invariants: [], expect: ["availability >= 99%"] };
+  const faults = [{ kind: "crash" as const, machine: "n1", keepsDisk: true, startMs: 400, endMs: 600 }];
+  const found = defined(
+    await explain({ ...crashing, faults }, { registry: { systems: [system], invariants }, runs: 1 }),
+  );
+  expect(found.kind).toBe("bound");
+  expect(found.parts[0]).toEqual({ part: "fault", index: 0, isNecessary: true });
+  expect(textOf(found)).toContain("fault begins: crash");
 });
 
 test("the page links an operation and its violation to the response that a timer sent", async () => {

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
-import { renderExplanation } from "../../../sim/campaign/report/run/explain-report.ts";
+import { renderReruns, renderSteps } from "../../../sim/campaign/report/run/explain-report.ts";
 import { explanationOf } from "../../../sim/campaign/report/run/explanation.ts";
 import { plainStyle } from "../../../sim/campaign/report/text/style.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
@@ -56,7 +56,11 @@ describe("why a plan fails", () => {
     const found = await explain(plan, { registry, runs: 4, onProgress: (runs) => (runsDone = runs) });
     if (found === null) throw new Error("the plan passes");
     explanation = found;
-    text = renderExplanation(found, null, describeCacheEvent, { style: plainStyle, width: 200 }).join("\n");
+    const page = { style: plainStyle, width: 200 };
+    text = [
+      ...renderSteps(found, null, describeCacheEvent, page),
+      ...renderReruns(found, found, describeCacheEvent, page),
+    ].join("\n");
   });
 
   test("names the choices made by hand that it cannot do without, and not the one that changes nothing", () => {
@@ -83,7 +87,8 @@ describe("why a plan fails", () => {
 
   test("counts every run that it makes", () => {
     const { odds } = explanation.noReturn;
-    const redrawn = odds.reduce((sum, { runs }) => sum + runs, 0) + explanation.parts.length;
+    // The last point is the unchanged run, which is not repeated.
+    const redrawn = odds.slice(0, -1).reduce((sum, { runs }) => sum + runs, 0) + explanation.parts.length;
     // Besides those of the curve, the ones within the moment of the jump, 4 a place.
     expect(runsDone + 1).toBeGreaterThan(redrawn);
     expect((runsDone + 1 - redrawn) % 4).toBe(0);

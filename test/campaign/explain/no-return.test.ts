@@ -86,6 +86,22 @@ describe("the point of no return", () => {
     },
   );
 
+  test("is found by sampling the whole run with a few probes, in under half the runs", async () => {
+    const run: ToyRun = { timesUs: times(200), fails: (values) => (values[99] ?? 1) < 0.1 };
+    const [probed, full] = [await found(run, { runs: 10 }), await found(run)];
+    expect(probed.jump).toEqual(full.jump);
+    expect(probed.odds.map(({ fromUs }) => fromUs)).toEqual(full.odds.map(({ fromUs }) => fromUs));
+    expect(probed.redrawn).toBeLessThan(full.redrawn / 2);
+  });
+
+  test("is found even if its jump is small, whichever choice it is", async () => {
+    for (let decisive = 1; decisive < 40; decisive++) {
+      const run: ToyRun = { timesUs: times(40), fails: (values) => (values[decisive] ?? 1) < 0.7 };
+      const [probed, full] = [await found(run, { runs: 10 }), await found(run)];
+      expect(probed.jump?.atUs, `choice ${decisive}`).toBe(full.jump?.atUs);
+    }
+  });
+
   test("is a moment, and no choice, when several choices of it have to come together", async () => {
     const together = [8, 9, 10, 11];
     const fails = (values: readonly number[]): boolean =>

@@ -1,6 +1,6 @@
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureOdds } from "../../explain/no-return.ts";
-import type { FailureExplanation } from "../../explain/explain.ts";
+import type { FailureExplanation, FailureSteps } from "../../explain/explain.ts";
 import type { CallReporter } from "../calls/call-reporter.ts";
 import { renderViolation } from "./certificate.ts";
 import { shownViolation } from "./without-keys.ts";
@@ -18,28 +18,44 @@ import { textDiagram, type TextDiagram } from "./text-diagram.ts";
 const PARTS_SHOWN_MAX = 20;
 const BAR_WIDTH = 40;
 
-/** Renders a failure's explanation for the terminal. @param describe formats the tested system's own events */
-export function renderExplanation(
-  explanation: FailureExplanation,
+interface StepOptions {
+  readonly reporter?: CallReporter | undefined;
+  readonly isFull?: boolean;
+}
+
+/** Renders the first half of an explanation: the violation, and the steps that led to it. @param describe formats the tested system's own events */
+export function renderSteps(
+  steps: FailureSteps,
   whyExpected: string | null,
   describe: DescribeEvent,
   page: Page,
-  {
-    reporter,
-    isFull = false,
-  }: { readonly reporter?: CallReporter | undefined; readonly isFull?: boolean } = {},
+  { reporter, isFull = false }: StepOptions = {},
 ): string[] {
-  const { violation, callStory } = explanation;
-  const { style } = page;
+  const { violation, callStory } = steps;
   return [
-    ...renderViolation(shownViolation(violation, explanation.plan), whyExpected, page),
+    ...renderViolation(shownViolation(violation, steps.plan), whyExpected, page),
     "",
     ...(callStory === undefined || reporter === undefined
       ? [
-          style.strong("What led to it, times in ms, with the event that shows it (replay --log all):"),
-          ...storyLines(explanation, describe, page, isFull),
+          page.style.strong("What led to it, times in ms, with the event that shows it (replay --log all):"),
+          ...storyLines(steps, describe, page, isFull),
         ]
       : reporter.renderCallStory(callStory, page, isFull)),
+  ];
+}
+
+/** Renders the second half of an explanation, which depends on reruns. @param printed the steps that `renderSteps` has shown */
+export function renderReruns(
+  explanation: FailureExplanation,
+  printed: FailureSteps,
+  describe: DescribeEvent,
+  page: Page,
+  isFull = false,
+): string[] {
+  const { violation } = explanation;
+  const { style } = page;
+  return [
+    ...furtherStepLines(explanation, printed, describe, page, isFull),
     ...renderReplicaTable(
       replicaTable(
         explanation.followedKey ?? violation.key,
@@ -62,7 +78,7 @@ export function explainProgressText(runsDone: number): string {
 }
 
 function storyLines(
-  { story, plan, incarnations }: FailureExplanation,
+  { story, plan, incarnations }: FailureSteps,
   describe: DescribeEvent,
   page: Page,
   isFull: boolean,
@@ -86,6 +102,25 @@ function storyLines(
     ),
     ...(leftOut === 0 ? [] : [style.faint(`${counted(leftOut, "less important step")} left out`)]),
   ];
+}
+
+/** The steps that were not printed at first, because only the reruns have shown which operations and faults the failure needs. */
+function furtherStepLines(
+  explanation: FailureExplanation,
+  printed: FailureSteps,
+  describe: DescribeEvent,
+  page: Page,
+  isFull: boolean,
+): string[] {
+  if (explanation.callStory !== undefined) return [];
+  const shownOf = ({ story, plan, incarnations }: FailureSteps) => {
+    const { steps, decisive } = describeStory(story, plan, describe, incarnations);
+    return isFull ? steps.map(({ step, text }) => ({ ...step, text })) : decisive;
+  };
+  const known = new Set(shownOf(printed).map(({ event }) => event));
+  const further = shownOf(explanation).filter(({ event }) => !known.has(event));
+  if (further.length === 0) return [];
+  return ["", page.style.strong("Further steps that the reruns have revealed:"), ...stepLines(further, page)];
 }
 
 function stepLines(

@@ -13,7 +13,7 @@ export interface Explanation {
   readonly key: string | null;
   /** The steps that led to the failure, in time order, each with its event or call. */
   readonly story: readonly { readonly text: string; readonly event: number; readonly call?: number }[];
-  /** The ten or fewer most important steps of `story`, which a report shows first. If absent, it shows the whole story. */
+  /** The most important steps of `story`, which a report shows first. If absent, it shows the whole story. */
   readonly decisive?: readonly DecisiveStep[] | undefined;
   /** How many less important steps the story leaves out. */
   readonly storyLeftOut: number;

@@ -49,7 +49,7 @@ export function describeStory(
 
 /**
  * Picks the steps to show first, starting with those that have a `priority`. Other steps fill the remaining places, except
- * routine steps and steps after the last one with a priority.
+ * routine steps and steps after the last one with a priority. A required step takes the place of such a filler, or else is added.
  */
 function decisiveSteps(described: readonly DescribedStep[]): DecisiveStep[] {
   const end = described.findLast(({ step }) => step.priority !== undefined)?.step.event ?? Infinity;
@@ -64,7 +64,10 @@ function decisiveSteps(described: readonly DescribedStep[]): DecisiveStep[] {
         (step.event <= end && step.kind !== "fault.stop" && rankOf(step) < ROUTINE),
     )
     .sort((a, b) => priorityOf(a) - priorityOf(b) || rankOf(a) - rankOf(b) || b.event - a.event);
-  const kept = new Set(ranked.slice(0, DECISIVE_STEPS_MAX));
+  const required = described.map(({ step }) => step).filter(({ isRequired }) => isRequired === true);
+  const best = ranked.slice(0, DECISIVE_STEPS_MAX);
+  const kept = new Set([...required, ...best.filter(({ priority }) => priority !== undefined)]);
+  for (const step of best) if (kept.size < DECISIVE_STEPS_MAX) kept.add(step);
   return described
     .filter(({ step }) => kept.has(step))
     .map(({ step, text }) => {
@@ -139,7 +142,8 @@ const ARRIVALS_SHOWN_MAX = 2;
 function withoutRepeats(described: readonly DescribedStep[]): DescribedStep[] {
   const nameOf = ({ step, text }: DescribedStep): string =>
     step.kind === "net.deliver" ? text + JSON.stringify(dataOf(step)["message"]) : text;
-  const isMessage = ({ kind, role, priority }: StoryStep): boolean =>
+  const isMessage = ({ kind, role, priority, isRequired }: StoryStep): boolean =>
+    isRequired !== true &&
     (priority === undefined || kind === "net.drop") &&
     role !== "decisive" &&
     role !== "input" &&
@@ -185,8 +189,8 @@ function mostImportant(described: readonly DescribedStep[]): DescribedStep[] {
 const ROUTINE = 7;
 
 /** A step's importance. Steps with lower ranks are kept first. */
-function rankOf({ kind, role, changes, isAfterTimer, timeUs, priority }: StoryStep): number {
-  if (priority !== undefined) return -1;
+function rankOf({ kind, role, changes, isAfterTimer, timeUs, priority, isRequired }: StoryStep): number {
+  if (priority !== undefined || isRequired === true) return -1;
   if (kind === "machine.boot" && timeUs === 0) return ROUTINE;
   if (/^disk\.(append|sync|replace)$/.test(kind) && changes === undefined && isAfterTimer !== true)
     return ROUTINE + 1;
