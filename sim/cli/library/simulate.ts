@@ -57,16 +57,19 @@ export async function simulate(
       "simulate: expected options and a script, as in simulate({ nodes: 3 }, async (sim) => { ... })",
     );
   if (isSubstituting()) throw new Error("simulate() cannot be called from inside another script");
+  const caller = {};
+  Error.captureStackTrace(caller, simulate);
   const test = runningVitestTest();
-  if (test === undefined) return setUpAndRun(options, script);
+  if (test === undefined) return setUpAndRun(options, script, caller);
   return endingWith(test, (signal) =>
-    setUpAndRun(options, throwingSoftFailures(test, script, signal), signal),
+    setUpAndRun(options, throwingSoftFailures(test, script, signal), caller, signal),
   );
 }
 
 async function setUpAndRun(
   options: SimulateOptions | SimulateSystemOptions,
   script: (sim: never) => unknown,
+  caller: object,
   testEnd?: AbortSignal,
 ): Promise<SimulationCoverage | void> {
   function run(setup: ScriptSetup): Promise<SimulationCoverage | void> {
@@ -74,7 +77,7 @@ async function setUpAndRun(
     return runSeeds({ ...setup, options: { ...setup.options, signal } }, script);
   }
   if ("system" in Object(options))
-    return inQueue(async () => run(await setUpSystem(options as SimulateSystemOptions)));
+    return inQueue(async () => run(await setUpSystem(options as SimulateSystemOptions, caller)));
   return run(await inQueue(() => setUpScript(registry, options)));
 }
 
@@ -103,9 +106,9 @@ async function runSeeds(
   if (setup.options.scenario !== undefined) return coverage;
 }
 
-async function setUpSystem(options: SimulateSystemOptions): Promise<ScriptSetup> {
+async function setUpSystem(options: SimulateSystemOptions, caller: object): Promise<ScriptSetup> {
   // Import only while no simulation is running. A simulation replaces Node's globals, and the imported modules would keep
   // references to the replacements.
   const { setUpSystemScript } = await takeTurn(() => import("../../services/script/system-setup.ts"));
-  return setUpSystemScript(registry, options);
+  return setUpSystemScript(registry, options, caller);
 }

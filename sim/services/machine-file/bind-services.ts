@@ -1,6 +1,8 @@
 /** Binds services, as they run in production, to the simulator. What all systems of a user's own have is bound by `own/`. */
 import type { System } from "../../engine/contract/system.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
+import { isData } from "../../engine/registry/custom/own-answer.ts";
+import { modelOf } from "../../engine/registry/custom/own-system-shape.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { withoutSecretsInError } from "../../engine/text/secrets.ts";
 import { WorkloadError } from "../workloads/generated-workload.ts";
@@ -10,7 +12,7 @@ import type { Deployment } from "./deployment.ts";
 import { fallbackNotes, findMissingServers, withFallbacks } from "./fallbacks.ts";
 import { noteCopiedRows, noteFileSecrets, noteSystemSecrets } from "./given-secrets.ts";
 import { forwardsOf, loadBackends, loadPrograms } from "./load-machines.ts";
-import { readDefinition } from "./service-definition.ts";
+import { type Definition, readDefinition } from "./service-definition.ts";
 import { machinesOf } from "./service-machines.ts";
 import { servicesOf } from "./service-shape.ts";
 import type { ServiceOperation, ServiceSystem } from "./service-system.ts";
@@ -31,29 +33,36 @@ export const forgetSystems = (): void => loaded.clear();
  * The system of a file that imports `cache-sim/node`, under the file's path as its name.
  *
  * @param isScripted whether a script makes the calls, so that the file needs no operations
+ * @param inline takes the place of the file's content
  * @throws SystemFileError when it, or one of its programs, cannot be loaded
  */
-export function loadServices(file: string, isScripted = false): Promise<System> {
+export function loadServices(file: string, isScripted = false, inline?: Definition): Promise<System> {
   // The path is the name of the system, so another spelling of it is another system.
-  const key = JSON.stringify([file, resolve(file), isScripted]);
-  const known = loaded.get(key);
+  const key = JSON.stringify([file, resolve(file), isScripted, inline?.module]);
+  // The key does not show functions, such as invariants.
+  const isReusable = inline === undefined || isData(inline.module);
+  const known = isReusable ? loaded.get(key) : undefined;
   if (known !== undefined) return known;
-  const system = bindServices(file, { isScripted }).catch((error: unknown) => {
+  const system = bindServices(file, { isScripted, inline }).catch((error: unknown) => {
     noteFileSecrets();
     throw withoutSecretsInError(error instanceof ProgramError ? new SystemFileError(error.message) : error);
   });
-  loaded.set(key, system);
+  if (isReusable) loaded.set(key, system);
   return system;
 }
 
 /** For the last two parameters, see the rules `recorded-time` and `other-addresses`. @throws SystemFileError, ProgramError */
 export async function bindServices(
   file: string,
-  listeners: BindListeners & { readonly ofTests?: ReplayListener; readonly isScripted?: boolean } = {},
+  listeners: BindListeners & {
+    readonly ofTests?: ReplayListener;
+    readonly isScripted?: boolean;
+    readonly inline?: Definition | undefined;
+  } = {},
   usesRecordedTime = true,
   usesOtherAddresses = true,
 ): Promise<System> {
-  const { module, program } = await readDefinition(file);
+  const { module, program } = listeners.inline ?? (await readDefinition(file));
   const declared = servicesOf(file, module);
   const missing = findMissingServers(file, declared);
   const services = withFallbacks(withWorkload(file, declared, listeners.isScripted), missing);
@@ -76,6 +85,7 @@ export async function bindServices(
   let limited: Promise<System> | undefined;
   const deployment: Deployment = {
     file,
+    isInline: listeners.inline !== undefined,
     machines,
     programs: await loadPrograms(file, machines),
     clients: program,
@@ -120,8 +130,12 @@ export const SCRIPT_FETCH: ServiceOperation = { run() {} };
 
 function withWorkload(file: string, services: ServiceSystem, isScripted = false): ServiceSystem {
   const operations = Object.values(services.operations);
-  if (isScripted && operations.every(({ weight }) => weight === 0))
-    return { ...services, operations: { fetch: SCRIPT_FETCH, ...services.operations } };
+  if (isScripted && operations.every(({ weight }) => weight === 0)) {
+    // A model accepts only its own names of operations.
+    const names = Object.keys(modelOf(file, services)?.names ?? {});
+    const name = names.find((each) => !Object.hasOwn(services.operations, each)) ?? "fetch";
+    return { ...services, operations: { [name]: SCRIPT_FETCH, ...services.operations } };
+  }
   if (operations.length > 0) return services;
   throw new SystemFileError(
     `${file}: system.operations: expected at least one operation with a weight above 0. Only simulate() can run a file without operations`,

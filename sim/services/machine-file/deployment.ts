@@ -19,6 +19,8 @@ import type { CheckLevels } from "../calls/checks/check-levels.ts";
 
 export interface Deployment {
   readonly file: string;
+  /** Whether the system was given in the options of `simulate()`, so that `file` is the test file. */
+  readonly isInline?: boolean;
   readonly machines: readonly ServiceMachine[];
   /** By the name of its service. */
   readonly programs: ReadonlyMap<string, Program>;

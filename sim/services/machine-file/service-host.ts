@@ -23,7 +23,7 @@ import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { type Deployment, variantOf } from "./deployment.ts";
 import { note, notedStep, noteEnd } from "./journal-notes.ts";
 import type { RefusalLoops } from "./refusal-loops.ts";
-import { isCache, type ServiceMachine, textsOf } from "./service-machines.ts";
+import { identityOf, isCache, type ServiceMachine, textsOf } from "./service-machines.ts";
 import type { BackendRun, KeptDatabase } from "../backends/backend-machine.ts";
 import { createEndings } from "./endings.ts";
 import { noteFileSecrets } from "./given-secrets.ts";
@@ -68,6 +68,11 @@ export interface ServiceExtras extends Extras {
   readonly isTroubled?: () => boolean;
   /** Whether to decode calls, and to let the listeners of `callTap` lose or delay their messages. */
   readonly tapsCalls?: boolean;
+  /** Is told when the program of a machine starts, and when it exits or crashes. */
+  readonly programs?: {
+    started(machine: string, instance: StartedInstance): void;
+    stopped(machine: string): void;
+  };
 }
 
 export function createServiceHost(
@@ -183,7 +188,7 @@ export function createServiceHost(
       args,
       sleepsWhenIdle,
       ...(folder !== null && { folder }),
-      env: textsOf({ HOSTNAME: env.id, ...antithesis, ...variables, ...variant?.env }),
+      env: textsOf({ ...identityOf(env.id, machines), ...antithesis, ...variables, ...variant?.env }),
       onWrite:
         machine === undefined
           ? refusals?.requested
@@ -206,6 +211,7 @@ export function createServiceHost(
       },
     });
     instances.set(env.id, instance);
+    extras.programs?.started(env.id, instance);
     return instance;
   }
 
@@ -323,6 +329,7 @@ export function createServiceHost(
     crashed(machine) {
       instances.get(machine)?.release();
       instances.delete(machine);
+      extras.programs?.stopped(machine);
       if (machine !== CLIENTS) return;
       clients?.crashed();
       clients = null;

@@ -119,6 +119,15 @@ export function addressingOf({ forward, expose }: ServiceMachine["settings"]): A
   return forward === undefined && expose !== true ? undefined : createAddressing(forward, expose);
 }
 
+/** The variables that tell a program the name of its machine, and the other machines of its service. */
+export function identityOf(name: string, machines: readonly ServiceMachine[]): Environment {
+  const own = machines.find((machine) => machine.name === name);
+  const peers = machines.flatMap((other) =>
+    other !== own && other.service === own?.service ? other.name : [],
+  );
+  return { HOSTNAME: name, ...(peers.length > 0 && { SIM_PEERS: peers.join(",") }) };
+}
+
 export function textsOf(variables: Environment): Record<string, string> {
   return Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, String(value)]));
 }

@@ -10,7 +10,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import type { InstalledServer } from "../backends/installed/installed-server.ts";
 import { findProgram } from "../backends/installed/software.ts";
 import { calledMachines, type Deployment, variantOf } from "./deployment.ts";
-import { addressingOf, foldersOf, loadSettingsOf, textsOf } from "./service-machines.ts";
+import { addressingOf, foldersOf, identityOf, loadSettingsOf, textsOf } from "./service-machines.ts";
 import type { Environment } from "./service-system.ts";
 import { resolve } from "../nodejs/host/paths.ts";
 import { parseNodeOptions } from "../nodejs/program/node-options.ts";
@@ -59,7 +59,7 @@ export function createServicePrograms(
       const chosenFolder = process.env[CACHE_VARIABLE];
       const variant = variants[variantOf({ file }, policy)];
       const { NODE_OPTIONS, ...variables }: Environment = {
-        HOSTNAME: machine,
+        ...identityOf(machine, machines),
         ...env,
         ...(machine !== CLIENTS && variant?.env),
       };

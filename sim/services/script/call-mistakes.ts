@@ -13,9 +13,13 @@ export class CallMistakes {
     try {
       return read();
     } catch (error) {
-      this.firstError ??= describeError(error);
-      throw error;
+      throw this.note(error);
     }
+  }
+
+  note(error: unknown): unknown {
+    this.firstError ??= describeError(error);
+    return error;
   }
 
   addTarget(machine: string, url: URL): void {

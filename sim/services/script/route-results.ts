@@ -18,8 +18,13 @@ export class RouteResults {
     else if (status < 500) this.addSuccess(route);
   }
 
-  gaps(): Gap[] {
-    const hasSuccess = this.working.size > 0;
+  get hasSuccess(): boolean {
+    return this.working.size > 0;
+  }
+
+  /** @param hasOtherSuccess whether a call of `sim.program` has succeeded */
+  gaps(hasOtherSuccess: boolean): Gap[] {
+    const hasSuccess = this.hasSuccess || hasOtherSuccess;
     // Tests often read an item to assert that it does not exist.
     const isMissingItem = (route: string, status: number): boolean =>
       hasSuccess && status === 404 && /^(?:GET|HEAD) /.test(route);

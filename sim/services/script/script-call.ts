@@ -67,7 +67,7 @@ export function createCall(
       send(done, { tracked }) {
         clients.send(
           simulation.clients,
-          { ...target, tracked, f, input },
+          { ...target, tracked, f, input, isJudged: true },
           ({ result, error, output = null }) => {
             const problem = result === "ok" ? whySkipped(definition, f, output) : `failed: ${error}`;
             loop.schedule(RESPONSE_MS, () =>

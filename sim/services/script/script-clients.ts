@@ -13,27 +13,30 @@ export interface ClientCall extends Pick<PlanOperation, "f" | "key" | "deadlineM
   readonly tracked: TrackedCall;
   /** @param id the operation's id, such as `c1#7` */
   readonly input: (id: string) => Data;
-  /** Performs a call that is no operation of the file. Its input must be a new object, which identifies it. */
+  /** Performs a call that is no operation of the file. */
   readonly perform?: (client: StartedInstance) => Promise<OperationAnswer>;
+  /** Whether the model and the built-in checks see the call. */
+  readonly isJudged: boolean;
 }
 
 /** The checkers treat calls that touch in time as concurrent, so a script continues a microsecond after a response. */
 export const RESPONSE_MS = 0.001;
 
 export class ScriptClients {
-  /** The ids of the calls that are no operations of the file. */
-  readonly fetchIds = new Set<string>();
+  /** The ids of the calls that the model and the built-in checks do not see. */
+  readonly unjudgedIds = new Set<string>();
   /** The keys of the other calls. */
   readonly keys = new Set<string>();
   /** All calls, by the ids of their operations. */
   readonly trackedCalls = new Map<string, TrackedCall>();
   /** A client has one open call at a time, so concurrent calls get different clients. */
   private readonly sessions: { readonly id: string; callCount: number; isBusy: boolean }[] = [];
-  private readonly performers = new Map<Data, ClientCall["perform"]>();
+  /** The `perform` of each call that has one, by the id of its operation. */
+  readonly performers = new Map<string, ClientCall["perform"]>();
 
   send(
     clients: Clients,
-    { machine, tracked, perform, ...call }: ClientCall,
+    { machine, tracked, perform, isJudged, ...call }: ClientCall,
     done: (answer: OperationAnswer) => void,
   ): void {
     let session = this.sessions.find(({ isBusy }) => !isBusy);
@@ -42,11 +45,9 @@ export class ScriptClients {
     const id = `${session.id}#${++session.callCount}`;
     this.trackedCalls.set(id, tracked);
     const input = call.input(id);
-    if (perform === undefined) this.keys.add(call.key);
-    else {
-      this.fetchIds.add(id);
-      this.performers.set(input, perform);
-    }
+    if (isJudged) this.keys.add(call.key);
+    else this.unjudgedIds.add(id);
+    if (perform !== undefined) this.performers.set(id, perform);
     session.isBusy = true;
     clients.sendAdded({ ...call, id, client: session.id, input, atMs: 0 }, machine, (answer) => {
       session.isBusy = false;
@@ -54,12 +55,12 @@ export class ScriptClients {
     });
   }
 
-  /** Replaces `host.through`, which reaches only the running machines of the first service. */
-  through(host: ServiceHost, machine: string): SystemNode | null {
+  /** Replaces `host.through`, which reaches only the running machines of the first service. @param id of the operation to send */
+  through(host: ServiceHost, machine: string, id: string): SystemNode | null {
     const client = host.clientInstance();
     if (client === undefined) return null;
     const perform: SystemNode["perform"] = async (request) => {
-      const own = this.performers.get(request.input);
+      const own = this.performers.get(id);
       if (own === undefined)
         return host.through(machine)?.perform(request) ?? { result: "fail", error: `${machine} is down` };
       host.operationBegins();

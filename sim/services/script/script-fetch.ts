@@ -104,7 +104,15 @@ class Exchange {
           client.atEnd(() => resolve(unknownOutcome(`${CLIENTS} crashed`)));
           client.enter(() => void this.relay(client, url, init).then(resolve));
         });
-      const call = { ...target, f: "fetch", key: "", deadlineMs: DURATION_MS_MAX, input, perform };
+      const call = {
+        ...target,
+        f: "fetch",
+        key: "",
+        deadlineMs: DURATION_MS_MAX,
+        input,
+        perform,
+        isJudged: false,
+      };
       clients.send(this.run.simulation.clients, call, ({ error }) => {
         // This has an effect only if the machine `clients` went down before `relay` could report a result.
         if (error !== null)

@@ -9,6 +9,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { systemFileOf } from "../../engine/contract/subject-file.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
+import { modelOf } from "../../engine/registry/custom/own-system-shape.ts";
 import { placedScenario } from "../../engine/registry/placed-scenario.ts";
 import { adaptedScenario } from "../../engine/registry/adapted-scenario.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
@@ -19,20 +20,29 @@ import type { AssembledSystem } from "../machine-file/assemble.ts";
 import { loadServices } from "../machine-file/bind-services.ts";
 import { variantOf } from "../machine-file/deployment.ts";
 import { FINAL_ID } from "../workloads/generated-workload.ts";
+import { ExportOperations } from "./export-operations.ts";
+import { inlineDefinition, testFileOf } from "./inline-system.ts";
 import { learnPortCounts } from "./readiness.ts";
 import { RouteResults } from "./route-results.ts";
-import type { SimulateSystemOptions, SystemApi } from "./system-sim.ts";
+import type { InlineSystem, SimulateSystemOptions, SystemApi } from "./system-sim.ts";
 import { type PreparedSystem, SystemUnderScript } from "./system-target.ts";
 
-/** @throws RangeError, or SubjectFileError if the file cannot be loaded */
+/**
+ * @param caller carries the stack trace of the call of `simulate()`
+ * @throws RangeError, or SubjectFileError if the system cannot be loaded
+ */
 export async function setUpSystemScript(
   builtIn: Registry,
   given: SimulateSystemOptions,
+  caller: object,
 ): Promise<ScriptSetup<SystemApi>> {
   const options = checkedOptions(given, { system: true, network: true });
   const seeds = scriptSeeds(options);
-  const subject = subjectOf(options.system);
-  const added = addInvariants(await withMachineFile(builtIn, subject), options.invariants);
+  const inline = isInline(options.system) ? options.system : undefined;
+  const subject = inline === undefined ? subjectOf(options.system) : testFileOf(caller);
+  const loaded =
+    inline === undefined ? withMachineFile(builtIn, subject) : withInlineSystem(builtIn, subject, inline);
+  const added = addInvariants(await loaded, options.invariants);
   const system = findSubject(added.registry.systems, subject)?.system as AssembledSystem;
   const base =
     options.scenario === undefined ? undefined : scenarioOf(options.scenario, added.registry, subject);
@@ -57,15 +67,21 @@ export async function setUpSystemScript(
     ],
     planFor: (seed) => scriptPlan(withInvariantNames(planOf(registry, job, seed), names)),
     instantiate: (request) => new SystemUnderScript(prepared, request),
-    gaps: () => prepared.routes.gaps(),
+    gaps: () => [
+      ...prepared.routes.gaps(prepared.operations.hasSuccess),
+      ...prepared.operations.gaps(prepared.routes.hasSuccess),
+    ],
   };
 }
 
-function subjectOf(system: string | URL): string {
+const isInline = (system: unknown): system is InlineSystem =>
+  typeof system === "object" && system !== null && !(system instanceof URL);
+
+function subjectOf(system: unknown): string {
   if (system instanceof URL) return fileURLToPath(system) + decodeURIComponent(system.hash);
   if (typeof system === "string") return system.startsWith("file:") ? subjectOf(new URL(system)) : system;
   throw new RangeError(
-    `simulate: system: expected the path of a machine file, such as "./app.sim.ts", got ${shown(system)}`,
+    `simulate: system: expected the path of a machine file, such as "./app.sim.ts", or { machines }, got ${shown(system)}`,
   );
 }
 
@@ -84,6 +100,13 @@ function withMachineFile(registry: Registry, subject: string): Promise<Registry>
     { ...registry, loaders: [{ ...loader, load: (path) => loadServices(path, true) }] },
     [subject],
   );
+}
+
+async function withInlineSystem(registry: Registry, file: string, system: InlineSystem): Promise<Registry> {
+  return {
+    ...registry,
+    systems: [...registry.systems, await loadServices(file, true, inlineDefinition(file, system))],
+  };
 }
 
 function scriptScenario(
@@ -125,6 +148,7 @@ async function prepare(
     finalCheck: operations.find(({ id }) => id === FINAL_ID),
     hasTrouble,
     routes: new RouteResults(),
+    operations: new ExportOperations(modelOf(system.name, definition.services), system.workload.isKeyed),
   };
 }
 

@@ -2,10 +2,25 @@
 import type { ScriptOptions } from "../../campaign/script/script-options.ts";
 import type { BaseSim } from "../../campaign/script/sim.ts";
 import type { ScenarioInput } from "../../engine/plan/scenario/scenario.ts";
+import type { ServiceSystem } from "../machine-file/service-system.ts";
+
+/** What a machine file exports as `system`, without the parts that need such a file. */
+export type InlineSystem = Omit<ServiceSystem, "operations" | "variants">;
+
+/** The exports of a program as a script sees them: each function returns a promise, and each value can be awaited. */
+export type ProgramExports<Module> = {
+  readonly [Name in keyof Module]: Module[Name] extends (...args: infer Args) => infer Result
+    ? (...args: Args) => Promise<Awaited<Result>>
+    : PromiseLike<Awaited<Module[Name]>> &
+        (Module[Name] extends object ? ProgramExports<Module[Name]> : unknown);
+};
 
 export interface SimulateSystemOptions extends ScriptOptions {
-  /** The machine file, as a path from the working directory or as a file URL. Append `#NAME` to choose a variant. */
-  readonly system: string | URL;
+  /**
+   * The machine file, as a path from the working directory or as a file URL. Append `#NAME` to choose a variant. Or the system
+   * itself, whose paths then start at the file that calls `simulate()`.
+   */
+  readonly system: string | URL | InlineSystem;
   /** The latency and loss of the network, written as in a scenario. */
   readonly network?: ScenarioInput["network"];
 }
@@ -35,6 +50,13 @@ export interface SystemSim extends BaseSim {
     input?: unknown,
     options?: CallOptions,
   ) => Promise<Output>;
+  /**
+   * The exports of the program on a machine, such as `sim.program<typeof import("./peer.ts")>("n-1")`. A call runs on that machine,
+   * without the network, and its arguments and result are cloned. It waits while the program is starting or paused, and rejects if
+   * the program is down or stops.
+   */
+  // oxlint-disable-next-line typescript/no-explicit-any
+  readonly program: <Module = any>(machine: string) => 0 extends 1 & Module ? Module : ProgramExports<Module>;
 }
 
 export type SystemApi = Omit<SystemSim, keyof BaseSim>;

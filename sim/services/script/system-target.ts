@@ -20,12 +20,15 @@ import { calledMachines } from "../machine-file/deployment.ts";
 import type { ServiceExtras, ServiceHost } from "../machine-file/service-host.ts";
 import { STARTUP_MS } from "../workloads/listening.ts";
 import { CallMistakes } from "./call-mistakes.ts";
+import type { ExportOperations } from "./export-operations.ts";
 import { ProgramCalls } from "./program-calls.ts";
 import { portCountOf, type PortCounts } from "./readiness.ts";
 import type { RouteResults } from "./route-results.ts";
+import { RunningPrograms } from "./running-programs.ts";
 import { createCall, DEFAULT_KEY } from "./script-call.ts";
 import { ScriptClients } from "./script-clients.ts";
 import { createFetch } from "./script-fetch.ts";
+import { createProgram } from "./script-program.ts";
 import { createScriptTurns, type ScriptTurns } from "./script-turns.ts";
 import type { SystemApi } from "./system-sim.ts";
 
@@ -42,6 +45,7 @@ export interface PreparedSystem {
   readonly hasTrouble: boolean;
   /** Shared by all seeds. */
   readonly routes: RouteResults;
+  readonly operations: ExportOperations;
 }
 
 /** Stands for a time that has not come yet. It is short enough for a timer of Node.js. */
@@ -60,6 +64,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
   /** The host reads these while it runs. They are filled in as the phases end. */
   private readonly phases = { healMs: LATER_MS, settleMs: LATER_MS, endMs: LATER_MS };
   private readonly mistakes = new CallMistakes();
+  private readonly programs: RunningPrograms;
   private scriptStartUs = Infinity;
   private turns: ScriptTurns | undefined;
   private simulation: Simulation | undefined;
@@ -71,6 +76,10 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
   constructor(prepared: PreparedSystem, request: RunRequest) {
     const { system } = (this.prepared = prepared);
     const { faults } = (this.request = request);
+    const programs = (this.programs = new RunningPrograms(
+      system.definition.deployment,
+      () => this.simulation as Simulation,
+    ));
     const hasProviders = Object.values(system.definition.services.machines).some(
       (machine) => "http" in machine || "s3" in machine || "smtp" in machine,
     );
@@ -83,11 +92,18 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
           ...given,
           isTroubled: () => this.isTroubled(),
           tapsCalls: faults !== undefined,
+          programs,
         };
         const host = system.host?.({ ...plan, phases: this.phases }, calls, extras) as ServiceHost;
         this.host = host;
         const { tripwire, quiescence } = (this.turns = createScriptTurns(host));
-        return { ...host, tripwire, quiescence, through: (machine) => this.clients.through(host, machine) };
+        return {
+          ...host,
+          tripwire,
+          quiescence,
+          through: (machine) =>
+            this.clients.through(host, machine, this.simulation?.kernel.cause.label ?? ""),
+        };
       },
       checkRun: (record, ...rest) => checkRun(this.completed(record), ...rest),
     };
@@ -96,7 +112,8 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
   attach(run: ScriptRun): ScriptTarget<SystemApi> {
     const { simulation, loop } = run;
     const { kernel, world } = (this.simulation = simulation);
-    const { system, portCounts, startupMs, routes } = this.prepared;
+    const { system, portCounts, startupMs, routes, operations } = this.prepared;
+    const { clients, mistakes, programs } = this;
     loop.beginTurn = this.turns?.beginTurn;
     const nodes = [...portCounts.keys()];
     const backends = system.definition.deployment.machines.flatMap(({ name, file }) =>
@@ -107,12 +124,16 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
       await runUntil(kernel, () => nodes.every(isReady), kernel.nowUs + limitUs);
       return nodes.filter((name) => !isReady(name));
     }
-    const fetch = createFetch(run, this.clients, this.mistakes, routes);
+    const fetch = createFetch(run, clients, mistakes, routes);
     let programCalls: ProgramCalls | undefined;
     return {
       nodes,
       fetch,
-      api: { fetch, call: createCall(run, system.definition, this.clients, this.mistakes) },
+      api: {
+        fetch,
+        call: createCall(run, system.definition, clients, mistakes),
+        program: createProgram({ ...run, programs, clients, mistakes, operations }, system.definition),
+      },
       boot: async () => {
         await kernel.run(1000 * startupMs[hasRule(simulation.plan, "after-first-start") ? "later" : "first"]);
         const [late] = await waitForMachines(STARTUP_MS * 1000);
@@ -128,7 +149,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
         waitedMs * 1000 >= RECOVERY_US,
       recover: async () => {
         for (const { id, f, result } of simulation.clients.history())
-          if (result === "ok" && !this.clients.fetchIds.has(id)) routes.addSuccess(f ?? id);
+          if (result === "ok" && !clients.performers.has(id)) routes.addSuccess(f ?? id);
         this.isTroubled = () => false;
         this.phases.healMs = kernel.nowUs / 1000;
         await kernel.run(kernel.nowUs + this.prepared.settleMs * 1000);
@@ -165,7 +186,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
       if (isOwn) return this.isAudited ? invariant.check(record) : [];
       return invariant.check({
         ...record,
-        history: record.history.filter(({ id }) => !this.clients.fetchIds.has(id)),
+        history: record.history.filter(({ id }) => !this.clients.unjudgedIds.has(id)),
       });
     };
     return { ...invariant, check };
@@ -180,7 +201,8 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
         `${name} was not listening a minute after all faults had ended${this.lastWordsOf(name)}`,
       ),
     }));
-    if ((model ?? isolation ?? finalCheck) !== undefined && this.clients.fetchIds.size > 0)
+    const hasFetched = record.history.some(({ id, f }) => f === "fetch" && this.clients.unjudgedIds.has(id));
+    if ((model ?? isolation ?? finalCheck) !== undefined && hasFetched)
       gaps.push({
         unchecked: `the results of sim.fetch against the model or the generated checks of ${record.plan.system}, which cover only sim.call`,
       });

@@ -96,7 +96,7 @@ export function ownSystemOf(file: string, module: { readonly system: unknown }):
  *
  * @throws SystemFileError if there is no model of that name
  */
-export function modelOf(file: string, { model }: OwnSystem): Model | null {
+export function modelOf(file: string, { model }: Pick<OwnSystem, "model">): Model | null {
   if (typeof model !== "string") return model ?? null;
   const found = modelByName(model);
   if (found !== undefined) return found;

@@ -1,0 +1,107 @@
+/** Turns the calls of `sim.program` into operations of the history, and reports what those calls have left untested. */
+import { inspect } from "node:util";
+import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
+import type { Model } from "../../engine/check/models/model.ts";
+import type { Data } from "../../engine/contract/history.ts";
+import type { OperationAnswer } from "../../engine/contract/workload.ts";
+import { shown } from "../../engine/plan/load/load-problem.ts";
+import { isData } from "../../engine/registry/custom/own-answer.ts";
+import { DEFAULT_KEY } from "./script-call.ts";
+
+export interface ExportOperation {
+  readonly f: string;
+  readonly key: string;
+  readonly input: Data;
+  /** Whether the model has this operation. */
+  readonly isJudged: boolean;
+  readonly isRead: boolean;
+  answerOf(value: unknown): OperationAnswer;
+}
+
+/** The models expect these operations to fail where a function returns `false`. */
+const CONDITIONAL = new Set(["cas", "acquire", "release"]);
+
+/** Shared by all runs of a script. */
+export class ExportOperations {
+  private readonly model: Model | null;
+  private readonly isKeyed: boolean;
+  private readonly succeeded = new Map<string, ExportOperation>();
+  /** The first error of each export that has failed. */
+  private readonly errors = new Map<string, string | null>();
+
+  constructor(model: Model | null, isKeyed: boolean) {
+    this.model = model;
+    this.isKeyed = isKeyed;
+  }
+
+  /** @param args undefined if the export is read instead of called @throws RangeError if the model needs a key that is missing */
+  of(path: readonly string[], args: readonly unknown[] | undefined): ExportOperation {
+    const { names = {}, queries = [] } = this.model ?? {};
+    const last = path.at(-1) ?? "";
+    const kind = args !== undefined && Object.hasOwn(names, last) ? names[last] : undefined;
+    const hasKey = kind !== undefined && this.isKeyed;
+    const [key, ...values] = hasKey ? (args ?? []) : [DEFAULT_KEY, ...(args ?? [])];
+    if (typeof key !== "string" && typeof key !== "number")
+      throw new RangeError(
+        `sim.program: the model takes the first argument of ${last} as its key, got ${shown(key)}. If there are no keys, add isKeyed: false to the system`,
+      );
+    return {
+      f: kind === undefined ? path.join(".") : last,
+      key: String(key),
+      input: dataOf(values.length > 1 ? values : values[0]),
+      isJudged: kind !== undefined,
+      isRead: args === undefined || queries.includes(kind ?? ""),
+      answerOf: (value) =>
+        value === false && CONDITIONAL.has(kind ?? "")
+          ? { result: "fail", error: "returned false" }
+          : { result: "ok", error: null, output: dataOf(value) },
+    };
+  }
+
+  ended(operation: ExportOperation, { result, error }: OperationAnswer): void {
+    if (result === "ok") this.succeeded.set(operation.f, operation);
+    else if (!this.errors.has(operation.f)) this.errors.set(operation.f, error);
+  }
+
+  get hasSuccess(): boolean {
+    return this.succeeded.size > 0;
+  }
+
+  /** @param hasOtherSuccess whether a request or an operation of the machine file has succeeded */
+  gaps(hasOtherSuccess: boolean): Gap[] {
+    const { model, succeeded, errors } = this;
+    const gaps: Gap[] = [...errors]
+      .filter(([f]) => !succeeded.has(f))
+      .map(([f, error]) => ({
+        unchecked: `a successful call of ${f}, which worked in no seed (${error})`,
+        ...(succeeded.size === 0 &&
+          !hasOtherSuccess && { failure: untested(`no call succeeded in any seed. ${f} failed: ${error}`) }),
+      }));
+    const judged = [...succeeded.values()].filter(({ isJudged }) => isJudged);
+    if (model === null || succeeded.size === 0) return gaps;
+    const known = `the model ${model.name}, whose operations are ${Object.keys(model.names).join(", ")}`;
+    const others = [...succeeded.values()].flatMap(({ f, isJudged }) => (isJudged ? [] : f));
+    if (others.length > 0) gaps.push({ unchecked: `the calls of ${others.join(", ")} against ${known}` });
+    const hasResult = judged.some(({ isRead }) => isRead || model.queries?.length === 0);
+    if (!hasResult && !hasOtherSuccess)
+      gaps.push({
+        unchecked: `any result against ${known}`,
+        failure: untested(`no call returned a result to check against ${known}`),
+      });
+    return gaps;
+  }
+}
+
+/** JSON would make all maps equal, so other values become their text. */
+function dataOf(value: unknown): Data {
+  if (isData(value)) return value;
+  if (value === undefined) return null;
+  if (Array.isArray(value) || value instanceof Set) return [...(value as Iterable<unknown>)].map(dataOf);
+  return inspect(value, {
+    depth: null,
+    maxArrayLength: null,
+    maxStringLength: null,
+    breakLength: Infinity,
+    sorted: true,
+  });
+}

@@ -1,0 +1,31 @@
+/** A system that is given in the options of `simulate()`. The test file takes the place of the machine file. */
+import { userLines } from "../../campaign/script/timeline.ts";
+import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
+import type { Definition } from "../machine-file/service-definition.ts";
+import type { ServiceSystem } from "../machine-file/service-system.ts";
+import { resolve } from "../nodejs/host/paths.ts";
+
+/** Code without a file, as in `node --eval`, counts as being in the working directory. */
+export function testFileOf(caller: object): string {
+  const path = userLines(caller)[0]?.replace(/:\d+$/, "").replaceAll("\\", "/") ?? "script";
+  return /^(?:\.\.|[a-z]:)\//i.test(path) ? path : `./${path}`;
+}
+
+/** @throws SystemFileError for a function that a simulated machine would have to run */
+export function inlineDefinition(file: string, given: Partial<ServiceSystem>): Definition {
+  const { machines, operations = {}, variants = {} } = given;
+  const hasRoutes = (machine: unknown): boolean => Object(Object(machine).http).routes !== undefined;
+  const [unsupported] = [
+    ...Object.entries(machines ?? {}).flatMap(([name, machine]) =>
+      hasRoutes(machine) ? `machines.${name}` : [],
+    ),
+    ...Object.keys(operations).map(() => "operations"),
+    ...Object.keys(variants).map(() => "variants"),
+  ];
+  if (unsupported !== undefined)
+    throw new SystemFileError(
+      `${file}: system.${unsupported}: an inline system cannot have operations, variants or the routes of http(). Move the system to a machine file, and pass its path`,
+    );
+  const module = { system: { ...given, operations } };
+  return { module, program: { file: resolve(file), start: () => Promise.resolve(module) } };
+}

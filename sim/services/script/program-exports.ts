@@ -1,0 +1,100 @@
+/** Finds and calls the exports of a program. Values pass between a script and a program as bytes, so they share no object. */
+import { deserialize, serialize } from "node:v8";
+import { didYouMean } from "../../engine/text/suggest.ts";
+
+/** A `mistake` could not have worked in any run. */
+export type ExportResult =
+  | { readonly value: Buffer }
+  | { readonly thrown: Buffer }
+  | { readonly mistake: string };
+
+type Members = Record<string, unknown>;
+
+/** The objects that hold what a module exports: its namespace and its default export, or `module.exports`. */
+function holdersOf(exports: object): Members[] {
+  // The loader wraps `module.exports` in an object that hides its `then`.
+  const holders = [Object.getPrototypeOf(exports) ?? exports, (exports as Members)["default"]];
+  return holders.filter((each) => Object(each) === each) as Members[];
+}
+
+/** Includes the methods of classes. */
+function memberNames(holder: object | null): string[] {
+  if (holder === null || holder === Object.prototype || holder === Function.prototype) return [];
+  const names = Object.getOwnPropertyNames(holder).filter((name) => !/^(?:constructor$|_)/.test(name));
+  return [...names, ...memberNames(Object.getPrototypeOf(holder) as object | null)];
+}
+
+export const exportNames = (exports: object): string[] => [
+  ...new Set(holdersOf(exports).flatMap(memberNames)),
+];
+
+function missing(problem: string, name: string, names: readonly string[]): string {
+  return `${problem} "${name}". It has ${names.join(", ") || "none"}${didYouMean(name, names)}`;
+}
+
+export function whyNotExported(exports: object, name: string): string | undefined {
+  const isFound = holdersOf(exports).some((holder) => name in holder);
+  return isFound ? undefined : missing("the program has no export", name, exportNames(exports));
+}
+
+/**
+ * Runs in the program's turn.
+ * @param path an export, followed by the names of properties within it
+ * @param args the serialized arguments. Without them, the value at `path` is read instead of called.
+ */
+export async function useExport(
+  exports: object,
+  path: readonly string[],
+  args?: Buffer,
+): Promise<ExportResult> {
+  const [first = "", last = ""] = [path[0], path.at(-1)];
+  const mistake = whyNotExported(exports, first);
+  if (mistake !== undefined) return { mistake };
+  let value: unknown = holdersOf(exports).find((holder) => first in holder);
+  try {
+    let owner: unknown;
+    for (const name of path) [owner, value] = [value, (value as Members)[name]];
+    if (args !== undefined && typeof value !== "function")
+      return { mistake: missing("its owner has no method", last, memberNames(Object(owner) as object)) };
+    value = await (args === undefined
+      ? value
+      : Reflect.apply(value as () => unknown, owner, deserialize(args)));
+  } catch (error) {
+    return { thrown: serializeThrown(error) };
+  }
+  try {
+    return { value: serialize(value) };
+  } catch (error) {
+    return { mistake: `its result cannot be cloned, so return plain data: ${firstLineOf(error)}` };
+  }
+}
+
+export const firstLineOf = (error: unknown): string => (error as Error).message.replace(/\n.*/s, " ...");
+
+function canBeCloned(value: unknown): boolean {
+  try {
+    return serialize(value).length > 0;
+  } catch {
+    return false;
+  }
+}
+
+/** Cloning an error keeps its message, stack and cause, but loses a name of its own and properties such as `code`. */
+function serializeThrown(thrown: unknown): Buffer {
+  if (!(thrown instanceof Error)) return serialize([canBeCloned(thrown) ? thrown : String(thrown)]);
+  const { name, message, stack } = thrown;
+  const fields = Object.entries(thrown).filter(([, value]) => canBeCloned(value));
+  const isPlain = Object.prototype.toString.call(thrown) === "[object Error]" && canBeCloned(thrown);
+  return serialize([
+    isPlain ? thrown : new Error(message),
+    Object.fromEntries(fields),
+    { name, message, stack },
+  ]);
+}
+
+export function deserializeThrown(bytes: Buffer): unknown {
+  const [thrown, fields, hidden = {}] = deserialize(bytes) as [unknown, Members?, Members?];
+  for (const [name, value] of Object.entries(hidden))
+    Object.defineProperty(thrown, name, { value, writable: true, configurable: true });
+  return fields === undefined ? thrown : Object.assign(thrown as Error, fields);
+}

@@ -1,0 +1,101 @@
+/** Runs a script's work inside the programs of one run, and keeps those programs alive in between. */
+import { memoized } from "../../engine/kernel/collections.ts";
+import type { Simulation } from "../../engine/run/simulation.ts";
+import type { Deployment } from "../machine-file/deployment.ts";
+import type { StartedInstance } from "../nodejs/start-instance.ts";
+import { exportNames } from "./program-exports.ts";
+
+export interface ProgramTask {
+  /** Runs in the program's turn, once its modules are evaluated and its machine is not paused. */
+  run(exports: object): void;
+  /** @param exports what the program exported when it last ran */
+  stopped(exports: object | undefined): void;
+}
+
+interface ProgramState {
+  /** The tasks that have not ended, in the order of their calls. */
+  readonly tasks: Set<ProgramTask>;
+  /** Undefined while the program is down or starting. */
+  instance?: StartedInstance | undefined;
+  exports?: object;
+  isKeptAlive: boolean;
+  /** Whether the program ran out of work before the script's first call, and is about to be started again. */
+  isRestarting?: boolean;
+}
+
+export class RunningPrograms {
+  private readonly simulation: () => Simulation;
+  private readonly deployment: Deployment;
+  private readonly states = new Map<string, ProgramState>();
+
+  constructor(deployment: Deployment, simulation: () => Simulation) {
+    this.simulation = simulation;
+    this.deployment = deployment;
+  }
+
+  started(name: string, instance: StartedInstance): void {
+    const state = this.stateOf(name);
+    state.isRestarting = false;
+    const evaluated = (exports: object): void => {
+      if (instance.isOver) return;
+      Object.assign(state, { instance, exports });
+      if (this.deployment.isInline === true && exportNames(exports).length > 0) state.isKeptAlive = true;
+      if (state.isKeptAlive) keepAlive(instance);
+      for (const task of state.tasks) this.enter(name, instance, () => task.run(exports));
+    };
+    // The instance reports a failed start itself.
+    instance.exports.then(evaluated, () => {});
+  }
+
+  stopped(name: string): void {
+    const { host, kernel } = this.simulation();
+    const state = this.stateOf(name);
+    const ending = host?.endings?.().findLast(({ machine }) => machine === name);
+    const { restart = "always" } =
+      this.deployment.machines.find((each) => each.name === name)?.settings ?? {};
+    const hasFinished = ending?.atUs === kernel.nowUs && ending.how === "with code 0";
+    state.isRestarting = hasFinished && !state.isKeptAlive && restart === "always";
+    state.instance = undefined;
+    for (const task of state.tasks) task.stopped(state.exports);
+    state.tasks.clear();
+  }
+
+  /** @returns a function that ends the task */
+  add(name: string, task: ProgramTask): () => void {
+    const state = this.stateOf(name);
+    const { instance, exports, isKeptAlive, isRestarting } = state;
+    state.isKeptAlive = true;
+    if (this.simulation().world.machine(name).isUp || isRestarting === true) state.tasks.add(task);
+    else task.stopped(exports);
+    if (instance !== undefined && !isKeptAlive) keepAlive(instance);
+    if (instance !== undefined) this.enter(name, instance, () => task.run(exports as object));
+    return () => void state.tasks.delete(task);
+  }
+
+  /** Uses an event of its own, because only one program may run between two events. */
+  private enter(name: string, instance: StartedInstance, work: () => void): void {
+    const { kernel, world } = this.simulation();
+    const machine = world.machine(name);
+    kernel.schedule(kernel.nowUs, 0, machine.lane, kernel.cause, () =>
+      machine.enter(() => instance.enter(work)),
+    );
+  }
+
+  private stateOf(name: string): ProgramState {
+    return memoized(this.states, name, () => ({ tasks: new Set(), isKeptAlive: false }));
+  }
+}
+
+/** Acts like the channel to a parent process, which that parent closes when it tells the program to shut down. */
+function keepAlive(instance: StartedInstance): void {
+  const { end } = instance;
+  const deliver = end.signal.bind(end);
+  instance.hold(1, "PipeWrap");
+  end.signal = (signal) => {
+    if (signal === "SIGTERM" || signal === "SIGINT") {
+      end.signal = deliver;
+      instance.hold(-1, "PipeWrap");
+    }
+    deliver(signal);
+  };
+}

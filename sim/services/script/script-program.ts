@@ -1,0 +1,186 @@
+/** `sim.program`: calls the exports of a running program, and records each call in the history and the timeline. */
+import { deserialize, serialize } from "node:v8";
+import type { CallProgress, ScriptCall, Settled } from "../../campaign/script/script-calls.ts";
+import type { ScriptRun } from "../../campaign/script/script-target.ts";
+import { valueText } from "../../campaign/script/timeline.ts";
+import type { OperationAnswer } from "../../engine/contract/workload.ts";
+import { framesOf } from "../../engine/run/script/script-loop.ts";
+import { unknownName } from "../../engine/text/suggest.ts";
+import { DURATION_MS_MAX } from "../../engine/world/quantities/quantity-text.ts";
+import type { Definition } from "../machine-file/assemble.ts";
+import { answerOfError, unknownOutcome } from "../machine-file/service-answer.ts";
+import type { CallMistakes } from "./call-mistakes.ts";
+import type { ExportOperation, ExportOperations } from "./export-operations.ts";
+import {
+  deserializeThrown,
+  type ExportResult,
+  firstLineOf,
+  useExport,
+  whyNotExported,
+} from "./program-exports.ts";
+import type { RunningPrograms } from "./running-programs.ts";
+import { RESPONSE_MS, type ScriptClients } from "./script-clients.ts";
+import type { SystemSim } from "./system-sim.ts";
+
+interface ProgramRun extends ScriptRun {
+  readonly programs: RunningPrograms;
+  readonly clients: ScriptClients;
+  readonly mistakes: CallMistakes;
+  readonly operations: ExportOperations;
+}
+
+interface ExportCall extends Pick<ScriptCall, "machine" | "what"> {
+  readonly path: readonly string[];
+  readonly args: Buffer | undefined;
+  readonly operation: ExportOperation;
+}
+
+type Callee = (...args: never[]) => unknown;
+
+const ALL_FRAMES = /\n +at .*/s;
+const SIMULATOR_FRAMES = /\n +at (?:async )?useExport\b.*/s;
+
+export function createProgram(run: ProgramRun, { deployment }: Definition): SystemSim["program"] {
+  const { calls, mistakes, operations } = run;
+  const machines = deployment.machines.flatMap(({ name, file }) => (file === null ? [] : name));
+
+  function call(
+    machine: string,
+    path: string[],
+    given: unknown[] | undefined,
+    callee: Callee,
+  ): Promise<unknown> {
+    const name = path.join(".");
+    const what = `${name}${given === undefined ? "" : `(${given.map(valueText).join(", ")})`} on ${machine}`;
+    const args = given && mistakes.validate(() => serializeArguments(what, given));
+    const operation = mistakes.validate(() => operations.of(path, args && (deserialize(args) as unknown[])));
+    let isRejected = false;
+    const request: ScriptCall = {
+      machine,
+      what,
+      isRead: operation.isRead,
+      isSystemError: (_error): _error is Error => false,
+      isRejection: () => isRejected,
+      send: (done, progress) =>
+        send(run, { machine, what, path, args, operation }, progress, (settled, { result }) => {
+          isRejected = result === "fail";
+          done(settled);
+        }),
+    };
+    return calls.call(request, callee);
+  }
+
+  /** Calling a member calls it in the program, and awaiting it reads its value. */
+  function member(machine: string, path: string[]): unknown {
+    const invoke = (...args: unknown[]): unknown => call(machine, path, args, invoke);
+    const then: Promise<unknown>["then"] = (...handlers) =>
+      call(machine, path, undefined, then).then(...handlers);
+    return new Proxy(path.length === 0 ? {} : invoke, {
+      get(_, name) {
+        if (name === "then") return path.length === 0 ? undefined : then;
+        return typeof name === "symbol" ? undefined : member(machine, [...path, name]);
+      },
+      set() {
+        throw new TypeError(
+          "sim.program: a script cannot assign to an export. Export a function that does it",
+        );
+      },
+    });
+  }
+
+  return (machine) =>
+    mistakes.validate(() => {
+      if (machines.includes(machine)) return member(machine, []) as never;
+      throw new RangeError(`sim.program: ${unknownName("machines with a program", machine, machines)}`);
+    });
+}
+
+function serializeArguments(what: string, args: readonly unknown[]): Buffer {
+  try {
+    return serialize(args);
+  } catch (error) {
+    throw new RangeError(
+      `sim.program: ${what}: the arguments must be data that can be cloned: ${firstLineOf(error)}`,
+    );
+  }
+}
+
+function send(
+  { simulation, loop, programs, clients, mistakes, operations }: ProgramRun,
+  { machine, what, path, args, operation }: ExportCall,
+  { tracked, beforeResponse }: CallProgress,
+  done: (settled: Settled, answer: OperationAnswer) => void,
+): void {
+  const { kernel, world } = simulation;
+  let result: ExportResult | undefined;
+  let hasBegun = false;
+
+  const perform = (): Promise<OperationAnswer> =>
+    new Promise((resolve) => {
+      function respond(own: ExportResult): void {
+        result = own;
+        endTask();
+        if ("value" in own) resolve(operation.answerOf(deserialize(own.value)));
+        else
+          resolve(
+            "thrown" in own ? answerOfError(deserializeThrown(own.thrown)) : unknownOutcome(own.mistake),
+          );
+      }
+      const endTask = programs.add(machine, {
+        run(exports) {
+          hasBegun = true;
+          void useExport(exports, path, args).then((own) => {
+            if (!beforeResponse()) return respond(own);
+            // A crash that begins now cancels this event, and a pause holds it back.
+            const host = world.machine(machine);
+            kernel.schedule(kernel.nowUs, 0, host.lane, kernel.cause, () => host.enter(() => respond(own)));
+          });
+        },
+        stopped(exports) {
+          const mistake = exports && whyNotExported(exports, path[0] ?? "");
+          if (mistake !== undefined) result = { mistake };
+          resolve(
+            hasBegun
+              ? unknownOutcome(`${machine} stopped during the call`)
+              : { result: "fail", error: `${machine} is down` },
+          );
+        },
+      });
+    });
+
+  function settledOf({ error }: OperationAnswer): Settled {
+    if (result === undefined) return { error: withScriptFrames(new Error(`${what} failed: ${error}`)) };
+    if ("value" in result) return { value: deserialize(result.value) };
+    if ("thrown" in result)
+      return { error: withScriptFrames(deserializeThrown(result.thrown), SIMULATOR_FRAMES) };
+    return {
+      error: withScriptFrames(mistakes.note(new RangeError(`sim.program: ${what}: ${result.mistake}`))),
+    };
+  }
+
+  /** A failure should show both the program's line and the script's. */
+  function withScriptFrames(error: unknown, dropped = ALL_FRAMES): unknown {
+    if (!(error instanceof Error)) return error;
+    const head = (error.stack ?? String(error)).replace(dropped, "");
+    return Object.assign(error, { stack: [head, ...framesOf(tracked.at as { stack: string })].join("\n") });
+  }
+
+  const { f, key, input, isJudged } = operation;
+  const request = {
+    machine,
+    tracked,
+    f,
+    key,
+    isJudged,
+    input: () => input,
+    deadlineMs: DURATION_MS_MAX,
+    perform,
+  };
+  clients.send(simulation.clients, request, (answer) =>
+    loop.schedule(RESPONSE_MS, () => {
+      const settled = settledOf(answer);
+      operations.ended(operation, answer);
+      done(settled, answer);
+    }),
+  );
+}
