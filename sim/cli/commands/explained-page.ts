@@ -1,5 +1,5 @@
 import { explanationOf } from "../../campaign/report/run/explanation.ts";
-import { htmlPage } from "../../campaign/report/html/index.ts";
+import { errorPage, htmlPage } from "../../campaign/report/html/index.ts";
 import type { FailureExplanation } from "../../campaign/explain/explain.ts";
 import { reasonOf } from "../../campaign/search/findings.ts";
 import type { DescribeEvent, System } from "../../engine/contract/system.ts";
@@ -20,9 +20,11 @@ export interface ExplainedPageOptions {
 export async function writeExplainedPage(
   file: string,
   explanation: FailureExplanation,
-  { registry, command, nodeVersion, facts }: ExplainedPageOptions,
+  { registry, command, nodeVersion, facts = [] }: ExplainedPageOptions,
 ): Promise<string[]> {
-  const { plan, callStory } = explanation;
+  const { plan, kind, violation, callStory } = explanation;
+  const failure = kind === undefined ? [] : [[kind, violation.summary] as const];
+  if (kind !== undefined && kind !== "bound") return tryWrite(file, errorPage(plan, command, failure));
   const options = optionsFor(registry, plan);
   const replayed = await replay(plan, options);
   const story =
@@ -33,7 +35,7 @@ export async function writeExplainedPage(
     whyExpected: reasonOf(registry, plan, false),
     writer: { code: packageVersion(), node: nodeVersion },
     explanation: story ? { ...described, story, decisive: undefined, storyLeftOut: 0 } : described,
-    facts,
+    facts: [...failure, ...facts],
   });
   return tryWrite(file, page);
 }
