@@ -3,8 +3,11 @@ import { createDraw } from "../../sim/engine/kernel/draw.ts";
 import { firstSeed } from "../support/depth.ts";
 import { COMBINATIONS, followFailurePath } from "../support/failure-path.ts";
 
-// Machine files take too long to load for this file. `failure-path.full.test.ts` runs every combination.
-const cheap = COMBINATIONS.filter(({ system }) => system !== "machine file");
+// A user's file makes several commands start a thread of their own, which takes too long for this file.
+// `failure-path.full.test.ts` runs every combination.
+const cheap = COMBINATIONS.filter(
+  ({ system, failure }) => system === "built-in policy" && (failure === "bound" || failure === "runaway"),
+);
 const drawn = createDraw(firstSeed).int("combination", 0, cheap.length - 1);
 
 test.each(cheap.slice(drawn, drawn + 1))(

@@ -153,7 +153,9 @@ export async function followFailurePath(combination: Combination): Promise<void>
     const { kind = "violation" } = JSON.parse(readFileSync(join(cwd, small), "utf8")).failure;
     expect.soft(kind).toBe(failure === "leak" ? "nondeterminism" : failure);
   }
-  await step(["explain", small, "--runs", "2", "--html", "small.html"], isRepeatable ? 0 : 1);
+  // For a runaway or nondeterminism, `explain` shows the failure, but makes no experiments.
+  const isExplainable = ["violation", "bound", "error"].includes(failure);
+  await step(["explain", small, "--runs", "2", "--html", "small.html"], isExplainable ? 0 : 1);
   if (isRepeatable) expectPage("small.html");
   expect.soft(await step(["verify", "--runs", "2"], 1)).toContain("STILL FAILS");
   if (UNFIXABLE[system]?.[failure] !== undefined) return;

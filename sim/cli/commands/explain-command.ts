@@ -1,4 +1,9 @@
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
+import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
+import { judgeRun } from "../../engine/shrink/failure.ts";
+import { errorPage } from "../../campaign/report/html/index.ts";
+import { tryWrite } from "../write-problem.ts";
+import { visible } from "../../campaign/report/text/visible.ts";
 import type { CallReporter } from "../../campaign/report/calls/call-reporter.ts";
 import { reporterFor } from "../../engine/trace/recording.ts";
 import { knownSecrets } from "../../engine/text/secrets.ts";
@@ -59,8 +64,10 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     );
   } catch (error) {
     status.clear();
-    if (error instanceof RunawayError) {
+    if (error instanceof RunawayError || error instanceof NondeterminismError) {
       printLines(stdout, renderFailedReplay(plan, error, page));
+      const html = errorPage(plan, replayLine(word, flags), [["error", error.message]]);
+      if (flags.html !== undefined) printLines(stderr, await tryWrite(flags.html, html));
       return EXIT.violation;
     }
     if (!(error instanceof AbortedError)) throw error;
@@ -71,6 +78,11 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     interrupt.release();
   }
   if (explanation === null) {
+    const { mismatch } = await judgeRun(registry, plan, { isRepeated: true });
+    if (mismatch && mismatch.isOutside !== true) {
+      printLines(stdout, [page.style.bad(visible(`NOT DETERMINISTIC: ${mismatch.summary}`))]);
+      return EXIT.violation;
+    }
     const what = flags.invariant === undefined ? "it passes" : `${flags.invariant} holds`;
     const next = `${replayLine(word, flags)} shows the run`;
     throw new UsageError(`${word}: nothing to explain, ${what}; ${next}`);
