@@ -1,3 +1,4 @@
+import { packageVersion } from "../../../engine/files/package-files.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { CampaignDocument, ListedFinding } from "../../search/document/document.ts";
 import { documentText } from "../../search/document/document-text.ts";
@@ -39,7 +40,7 @@ export function renderOutput(
     case "junit":
       return junitXml(document, comparison, details);
     case "markdown":
-      return markdownSummary(document, comparison, details);
+      return `${markdownSummary(document, comparison, details)}\nWritten by cache-sim ${packageVersion()}.\n`;
     case "github":
       return githubAnnotations(placedFindings(document, comparison, options.checkout));
     case "sarif":
