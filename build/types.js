@@ -7,8 +7,8 @@ import { dirname, join, posix, relative, sep } from "node:path";
 
 const OUT = "dist/types";
 
-/** Everything in quotes that a declaration file imports, exports or names by `import("...")`. */
-const SPECIFIER = /(\b(?:from|import|declare module)\s*\(?\s*)"([^"]+)"/g;
+/** Everything in quotes that a declaration file imports, exports or names by `import("...")`. Comments match too, without groups. */
+const SPECIFIER = /\/\*\*[\s\S]*?\*\/|(\b(?:from|import|declare module)\s*\(?\s*)"([^"]+)"/g;
 
 /** Has the compiler write declarations without checking types, and collects the public ones. */
 export function writeDeclarations() {
@@ -47,7 +47,7 @@ function collectTypes(compiled) {
     // Every entry point must see the declarations that fill in `OpaqueTypes`.
     if (target.endsWith("/contract/opaque.d.ts")) text += 'import "../../cli/library/system-hooks.ts";\n';
     const rewritten = text.replace(SPECIFIER, (whole, before, specifier) => {
-      const wanted = targetOf(specifier, target);
+      const wanted = specifier && targetOf(specifier, target);
       if (wanted === undefined) return whole;
       copied.add(wanted);
       return `${before}"${relativeTo(target, wanted)}"`;
@@ -58,7 +58,9 @@ function collectTypes(compiled) {
   const forJest = texts.get(exports["./jest"].types).replaceAll("import { type ", "import type { ");
   texts.set(
     exports["./jest"].require.types,
-    forJest.replace(SPECIFIER, '$& with { "resolution-mode": "import" }'),
+    forJest.replace(SPECIFIER, (whole, before) =>
+      before ? `${whole} with { "resolution-mode": "import" }` : whole,
+    ),
   );
   texts.set(exports["./sim"].require.types, 'import sim = require("./index.js");\nexport = sim;\n');
   return texts;
