@@ -15,13 +15,14 @@ const POLL_MS_MAX = 500;
 const CALM_RESTART_MS_MAX = 60_000;
 
 type NetworkCommands = Pick<BaseSim, "partition" | "delay" | "drop" | "hold" | "release" | "heal">;
-type MachineCommands = Pick<BaseSim, "crash" | "restart" | "pause" | "resume" | "skew" | "calm">;
+type MachineCommands = Pick<BaseSim, "crash" | "kill" | "restart" | "pause" | "resume" | "skew" | "calm">;
 
 export function createSim(run: ScriptRun, target: ScriptTarget<unknown>): BaseSim {
   const { simulation, loop, calls } = run;
   const nodes = Object.freeze([...target.nodes]);
 
-  function sleep(ms: number): Promise<void> {
+  function sleep(ms: number, ...extra: unknown[]): Promise<void> {
+    rejectOptions("sim.sleep", extra);
     calls.requireOpen("sim.sleep");
     return loop.sleep(`sim.sleep(${ms})`, sleep, duration("sim.sleep", ms));
   }
@@ -42,7 +43,7 @@ export function createSim(run: ScriptRun, target: ScriptTarget<unknown>): BaseSi
     }
   };
 
-  return {
+  const base: BaseSim = {
     seed: simulation.plan.seed,
     nodes,
     now: () => simulation.kernel.nowUs / 1000,
@@ -54,6 +55,29 @@ export function createSim(run: ScriptRun, target: ScriptTarget<unknown>): BaseSi
     ...machineCommands(run, target),
     fault: (fault) => start(run, "sim.fault", fault),
   };
+  return rejectingExtraOptions(base);
+}
+
+/** Makes the commands reject options where they take no argument. Waits are not wrapped, since they must see their caller's frame. */
+function rejectingExtraOptions(sim: BaseSim): BaseSim {
+  const members = Object.entries(sim).map(([name, member]: [string, unknown]) => {
+    if (typeof member !== "function" || /^(?:sleep|eventually|wait)/.test(name)) return [name, member];
+    function command(...args: unknown[]): unknown {
+      rejectOptions(`sim.${name}`, args.slice((member as () => void).length));
+      return (member as (...all: unknown[]) => unknown)(...args);
+    }
+    return [name, command];
+  });
+  return Object.fromEntries(members) as BaseSim;
+}
+
+/** Other extra arguments are harmless, and may come from `forEach`. */
+function rejectOptions(method: string, extra: readonly unknown[]): void {
+  const options = extra.find(
+    (each) => (each as object | undefined)?.constructor === Object && Object.keys(each as object).length > 0,
+  );
+  if (options !== undefined)
+    throw new RangeError(`${method}: unknown options: ${Object.keys(options as object).join(", ")}`);
 }
 
 function start({ faults }: ScriptRun, method: string, ...given: ScriptFault[]): ActiveFault {
@@ -65,15 +89,7 @@ function networkCommands(run: ScriptRun, nodes: readonly string[]): NetworkComma
   const known = (method: string, name: string): string =>
     knownNode(simulation.plan.cluster.machines, method, name);
 
-  function links(
-    method: string,
-    a: string,
-    b: string,
-    options?: LinkOptions,
-  ): { from: string; to: string }[] {
-    if (known(method, a) === known(method, b)) throw new RangeError(`${method}: name two different nodes`);
-    return [{ from: a, to: b }, ...(isOneWay(method, options) ? [] : [{ from: b, to: a }])];
-  }
+  const links = linksBetween.bind(null, simulation.plan.cluster.machines);
 
   return {
     partition(some, others, options) {
@@ -137,20 +153,27 @@ function machineCommands(run: ScriptRun, target: ScriptTarget<unknown>): Machine
       await loop.sleep(what, waitUntil, ms);
   }
 
+  const isUp = (method: string, name: string): boolean =>
+    willBeUp.get(name) ?? world.machine(known(method, name)).isUp;
+
+  function takeDown(method: string, name: string, fields: { keepsDisk: boolean; keepsKernel?: true }): void {
+    const keepsDisk = fields.keepsDisk && plan.cluster.durability === "journal";
+    start(run, method, { kind: "crash", machine: name, ...fields, keepsDisk });
+    stopOn(name, "pause");
+    expectUp(name, false);
+  }
+
   const commands: MachineCommands = {
     crash(name, options) {
       const { disk = "kept" } = optionsGiven("sim.crash", options, { disk: true });
       if (!["kept", "lost"].includes(disk))
         throw new RangeError(`sim.crash: disk: expected "kept" or "lost", got ${shown(disk)}`);
-      if (!(willBeUp.get(name) ?? world.machine(known("sim.crash", name)).isUp)) {
-        if (disk === "lost")
-          throw new RangeError(`sim.crash: ${name} is already down, so it cannot lose its disk`);
-        return;
-      }
-      const keepsDisk = disk === "kept" && plan.cluster.durability === "journal";
-      start(run, "sim.crash", { kind: "crash", machine: name, keepsDisk });
-      stopOn(name, "pause");
-      expectUp(name, false);
+      if (isUp("sim.crash", name)) takeDown("sim.crash", name, { keepsDisk: disk === "kept" });
+      else if (disk === "lost")
+        throw new RangeError(`sim.crash: ${name} is already down, so it cannot lose its disk`);
+    },
+    kill(name) {
+      if (isUp("sim.kill", name)) takeDown("sim.kill", name, { keepsDisk: true, keepsKernel: true });
     },
     async restart(name) {
       calls.requireOpen("sim.restart");
@@ -193,8 +216,22 @@ export function knownNode(nodes: readonly string[], method: string, name: string
   throw new RangeError(`${method}: expected ${oneOf("nodes", nodes)}, got ${shown(name)}${meant}`);
 }
 
+function linksBetween(
+  nodes: readonly string[],
+  method: string,
+  a: string,
+  b: string,
+  options?: LinkOptions,
+): { from: string; to: string }[] {
+  if (knownNode(nodes, method, a) === knownNode(nodes, method, b))
+    throw new RangeError(`${method}: name two different nodes`);
+  return [{ from: a, to: b }, ...(isOneWay(method, options) ? [] : [{ from: b, to: a }])];
+}
+
 function isOneWay(method: string, options: LinkOptions | undefined): boolean {
-  return optionsGiven(method, options, { oneWay: true }).oneWay === true;
+  const { oneWay = false } = optionsGiven(method, options, { oneWay: true });
+  if (typeof oneWay === "boolean") return oneWay;
+  throw new RangeError(`${method}: oneWay: expected true or false, got ${shown(oneWay)}`);
 }
 
 function duration(method: string, ms: number): number {

@@ -38,7 +38,8 @@ export async function runScript<Api>(
   } else await runListedFaults(runner, options.faults);
 
   const missing = missingEvidence(withRequested(runner.evidence, { invariants: required, isShipped }));
-  const [gap] = runner.reportGaps(setup.gaps?.() ?? []);
+  const missedTriggers = runner.triggers.gaps(scenario.faults.length > 0);
+  const [gap] = runner.reportGaps([...(setup.gaps?.() ?? []), ...missedTriggers]);
   const reason = missing.length > 0 ? missingEvidenceText("The script", subject, missing) : gap;
   if (reason !== undefined) throw untestedError(setup, reason);
   return coverage;

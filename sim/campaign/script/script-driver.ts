@@ -52,6 +52,8 @@ export function scriptDriver<Api>(
     const calls = new ScriptCalls(loop, timeline, scenarioFaults);
     const run: ScriptRun = { simulation, loop, calls, faults, scenarioFaults };
     const target = system.attach(run);
+    notes.triggers = faults.triggers;
+    notes.failureLines = target.failureLines;
     const { atLeader } = simulation.observed;
     simulation.budget.countCrashes(() => run.faults.all.map((fault) => atLeader.get(fault) ?? fault));
 

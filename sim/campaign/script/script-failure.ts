@@ -44,7 +44,7 @@ export async function errorOfFailedRun<Api>(
   const lines = violations
     .slice(0, VIOLATIONS_SHOWN)
     .flatMap((each) => [...renderViolation(each, null, plainPage), ""]);
-  lines.push(...timelineLines(notes.timeline?.rows() ?? []));
+  lines.push(...timelineLines(notes.timeline?.rows() ?? []), ...(notes.failureLines?.() ?? []));
   if (faults !== undefined && faults !== options.faults) lines.push(regressionText(seed, faults), "");
   lines.push(rerunText(runner.setup, seed));
   let report: string | undefined;

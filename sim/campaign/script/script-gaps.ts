@@ -1,6 +1,7 @@
 /** Finds the parts of a script's run that the checks could not judge, for any system under test. */
 import type { ScenarioFaults } from "./scenario-faults.ts";
 import type { Timeline } from "./timeline.ts";
+import type { FaultTrigger } from "../../engine/run/script/script-faults.ts";
 import type { ScriptFailure } from "../../engine/run/script/script-loop.ts";
 
 export interface Gap {
@@ -21,6 +22,8 @@ export interface ScriptNotes {
   hasReturnedFalse?: boolean;
   timeline?: Timeline;
   faults?: ScenarioFaults;
+  triggers?: readonly FaultTrigger[];
+  failureLines?: (() => string[]) | undefined;
   /** Whether a fault of the scenario was active while the script ran. */
   hasMetFault?: boolean;
   /** The calls and timers that were still open when the run stopped waiting for them. */

@@ -9,6 +9,7 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { kindOfFault } from "../../engine/world/faults/index.ts";
 import { reasonOf } from "../search/findings.ts";
+import { MissedTriggers } from "./missed-triggers.ts";
 import { isTimedByUser } from "./movable-faults.ts";
 import { keepsItsTimes, LATE, placedAt, type PlacedFault, PROVIDER_TROUBLE } from "./placed-fault.ts";
 import { type Script, scriptDriver } from "./script-driver.ts";
@@ -40,6 +41,7 @@ export class ScriptRunner<Api = unknown> {
   evidence: RunEvidence | undefined;
   /** Whether a fault of the scenario was active while the script ran, in any run. */
   hasMetFault = false;
+  readonly triggers = new MissedTriggers();
   private readonly script: Script<Api>;
   private readonly unchecked: Set<string>;
   /**
@@ -71,6 +73,7 @@ export class ScriptRunner<Api = unknown> {
     if (reason !== undefined && violations.length === 0)
       notes.failure ??= { error: new Error(reason), isTooLong: false };
     this.evidence = mergeEvidence(this.evidence, outcome.evidence);
+    this.triggers.addRun(notes.triggers ?? []);
     this.hasMetFault ||= notes.hasMetFault === true;
 
     const happened = [

@@ -68,6 +68,8 @@ export interface ScriptRun {
 export interface ScriptTarget<Api> {
   readonly nodes: readonly string[];
   readonly api: Api;
+  /** What the system last printed and sent, for the message of a failure. */
+  readonly failureLines?: () => string[];
   /** Serves the global `fetch` inside the script. */
   readonly fetch?: typeof globalThis.fetch;
   boot(): Promise<void>;

@@ -49,6 +49,8 @@ export interface BaseSim {
 
   /** Stops a node at once. It loses its memory, and keeps what it has synced to disk unless `disk` is `"lost"`. */
   crash(name: string, options?: { readonly disk?: "kept" | "lost" | undefined }): void;
+  /** Kills only the process of a node, as SIGKILL does. All that it has written survives, and it stays down until `restart`. */
+  kill(name: string): void;
   /** Starts a node, after crashing it if it is up. Resolves when it has caught up, or 5 s after its start if it cannot. */
   restart(name: string): Promise<void>;
   /** Freezes a node for `ms`, or until `resume`. Its messages, timers and calls wait. */

@@ -36,7 +36,7 @@ export async function drive(simulation: Simulation, options: RunOptions, driver:
     const beginning = host?.begin(kernel, world);
     if (beginning !== undefined) await beginning;
     if ((system.machines !== undefined || hasRule(plan, "message-kinds")) && needsSteps(plan))
-      aimFaults(simulation);
+      simulation.observed.addAimed = aimFaults(simulation);
     world.start();
     if (host?.ready !== undefined) await host.ready();
     return await driver(simulation, options);

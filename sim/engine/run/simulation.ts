@@ -18,6 +18,7 @@ import { subjectBaseName } from "../contract/subject-text.ts";
 import type { Hit, StepKind } from "../contract/program-steps.ts";
 import type { Outage } from "../world/faults/fault-kind.ts";
 import type { Fault } from "../world/faults/index.ts";
+import type { AimedFault } from "../world/faults/aimed.ts";
 import type { SubjectGuarantees, System } from "../contract/system.ts";
 import type { SystemNode } from "../contract/system-node.ts";
 import { stateName, type SystemNote } from "../contract/system-note.ts";
@@ -77,6 +78,11 @@ export interface Observations {
    * scripted tests set this.
    */
   onStopScheduled?: ((stop: Scheduled) => void) | undefined;
+  /** Adds an `aimed` fault during the run. Undefined until the run follows the steps of its machines. */
+  addAimed?: (
+    fault: AimedFault,
+    onHit: (traced: AimedFault, stopping: Scheduled | undefined) => void,
+  ) => void;
   /** Collects the assertions and logs of programs. Null if the machines run no programs. */
   readonly reports: ReportCollector | null;
 }

@@ -59,6 +59,8 @@ export interface ServiceHost extends CheckingHost, DrivingHost {
   /** Undefined unless the run decodes calls. */
   readonly callTap: () => CallTap | undefined;
   readonly roleOf: (machine: string) => Role;
+  /** Sets the only listener for what programs print. @returns a function that removes it */
+  readonly listenToOutput: (listener: (text: string, machine: string, stream: string) => void) => () => void;
 }
 
 export interface ServiceExtras extends Extras {
@@ -68,6 +70,8 @@ export interface ServiceExtras extends Extras {
   readonly isTroubled?: () => boolean;
   /** Whether to decode calls, and to let the listeners of `callTap` lose or delay their messages. */
   readonly tapsCalls?: boolean;
+  /** Like `tapsCalls`, but cheaper: the calls have no bodies, rows or origins. */
+  readonly tapsMessages?: boolean;
   /** Is told when the program of a machine starts, and when it exits or crashes. */
   readonly programs?: {
     started(machine: string, instance: StartedInstance): void;
@@ -94,7 +98,11 @@ export function createServiceHost(
   const sleepsWhenIdle = hasRule(plan, "idle-sleep");
   const byName = new Map(machines.map((machine) => [machine.name, machine]));
   const instances = new Map<string, StartedInstance>();
-  let onOutput: ((text: string) => void) | undefined;
+  let onOutput: Parameters<ServiceHost["listenToOutput"]>[0] | undefined;
+  const listenToOutput: ServiceHost["listenToOutput"] = (listener) => {
+    onOutput = listener;
+    return () => void (onOutput = undefined);
+  };
   let nowUs = (): number => 0;
   const endings = createEndings(() => nowUs());
   let clients: ClientMachine | null = null;
@@ -116,6 +124,7 @@ export function createServiceHost(
   let counter: CodeCounter | undefined;
   let code: FileCoverage[] | undefined;
   let watch: CallWatch | undefined;
+  let checksCalls = false;
   let refusals: RefusalLoops | undefined;
   let trials: TrialReport | undefined;
   // They also change the names of steps, so until the end they must not depend on files, or on other runs.
@@ -199,7 +208,7 @@ export function createServiceHost(
         const printed = fromHere(text).replace(/\n$/, "");
         note(env, stream, { text: printed });
         endings.printed(env.id, stream, printed);
-        onOutput?.(printed);
+        onOutput?.(printed, env.id, stream);
       },
       workerFailed: (ending) => void noteEnd(env, ending),
       ended(ending) {
@@ -223,10 +232,7 @@ export function createServiceHost(
       coverage: () => counter?.coverage() ?? [],
       roleOf,
       endings: () => endings.all,
-      listenToOutput(listener) {
-        onOutput = listener;
-        return () => void (onOutput = undefined);
-      },
+      listenToOutput,
       watchEffects,
     };
     if (extras.survey !== undefined)
@@ -245,6 +251,7 @@ export function createServiceHost(
 
   return {
     watchEffects,
+    listenToOutput,
     roleOf,
     callTap: () => watch?.tap,
     clientInstance: () => instances.get(CLIENTS),
@@ -280,9 +287,10 @@ export function createServiceHost(
         extras.tapsCalls === true ||
         plan.trials !== undefined ||
         deployment.decodesCalls === true;
-      if (!needsContent && !needsSteps(plan)) return;
-      const step =
-        needsSteps(plan) || extras.tapsCalls === true ? world.moments.note.bind(world.moments) : undefined;
+      checksCalls = needsContent || needsSteps(plan);
+      const hasSteps = needsSteps(plan) || extras.tapsCalls === true || extras.tapsMessages === true;
+      if (!needsContent && !hasSteps) return;
+      const step = hasSteps ? world.moments.note.bind(world.moments) : undefined;
       watch = (await import("./call-watch.ts")).watchCalls(
         deployment,
         intent,
@@ -351,7 +359,8 @@ export function createServiceHost(
     contents: () => held,
     secrets: () => secrets,
     calls: () => (deployment.recordsCalls ? watch?.calls() : undefined),
-    check: (record) => trials?.findings(record.history) ?? watch?.check(record) ?? [],
+    check: (record) =>
+      trials?.findings(record.history) ?? (checksCalls ? watch?.check(record) : undefined) ?? [],
     tested: (record) => (extras.warns === true ? watch?.tested(record, variantName) : undefined),
     coverage: () => code && { code, calls: watch?.kinds() ?? [] },
     stepOf: (noted) => notedStep(noted, secrets),

@@ -22,6 +22,7 @@ import { STARTUP_MS } from "../workloads/listening.ts";
 import { CallMistakes } from "./call-mistakes.ts";
 import type { ExportOperations } from "./export-operations.ts";
 import { ProgramCalls } from "./program-calls.ts";
+import { ProgramTraffic } from "./program-traffic.ts";
 import { portCountOf, type PortCounts } from "./readiness.ts";
 import type { RouteResults } from "./route-results.ts";
 import { RunningPrograms } from "./running-programs.ts";
@@ -93,6 +94,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
           isTroubled: () => this.isTroubled(),
           tapsCalls: faults !== undefined,
           programs,
+          tapsMessages: true,
         };
         const host = system.host?.({ ...plan, phases: this.phases }, calls, extras) as ServiceHost;
         this.host = host;
@@ -126,8 +128,11 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     }
     const fetch = createFetch(run, clients, mistakes, routes);
     let programCalls: ProgramCalls | undefined;
+    const host = this.host as ServiceHost;
+    const traffic = new ProgramTraffic(run, host);
     return {
       nodes,
+      failureLines: () => [...traffic.messageLines(), ...traffic.stderrLines()],
       fetch,
       api: {
         fetch,

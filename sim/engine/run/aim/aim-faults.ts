@@ -13,7 +13,7 @@ import { hasRule } from "../../contract/plan.ts";
 import { stepNamesOf } from "../../contract/system.ts";
 import type { Outgoing } from "../../world/moments.ts";
 import { mayCrash } from "./crash-permit.ts";
-import { CRASHING, isNamed, ON_MESSAGE, SAMPLED } from "../../world/faults/aimed.ts";
+import { type AimedFault, CRASHING, isNamed, ON_MESSAGE, SAMPLED } from "../../world/faults/aimed.ts";
 import { stepOf } from "../../world/faults/when.ts";
 import { GONE } from "../../world/disks/file-tree.ts";
 import type { Simulation } from "../simulation.ts";
@@ -30,11 +30,22 @@ const KINDS_MAX = { sends: 200, reaches: 40 };
 /** The busiest machine is the one that sent the most of this many latest messages. */
 const LATEST_MESSAGES = 60;
 
-export function aimFaults(simulation: Simulation): void {
+type AddAimed = NonNullable<Simulation["observed"]["addAimed"]>;
+
+interface Aim {
+  readonly fault: AimedFault;
+  readonly sees: ReturnType<typeof createTargetMatcher>;
+  /** A fault of the plan has an index, and a fault that a script has added has a listener. */
+  readonly index?: number;
+  readonly onHit?: Parameters<AddAimed>[1];
+}
+
+/** @returns a function that adds a fault during the run */
+export function aimFaults(simulation: Simulation): AddAimed {
   const { plan, system, kernel, world, observed } = simulation;
   const { behaviour, hits, steps: kinds } = observed;
   const kindsLeft = { ...KINDS_MAX };
-  const aims = plan.faults.flatMap((fault, index) =>
+  const aims = plan.faults.flatMap((fault, index): Aim | [] =>
     fault.kind === "aimed" ? { fault, index, sees: createTargetMatcher(fault, kinds) } : [],
   );
   const named = new Set(aims.map(({ fault }) => fault.target).filter(isNamed));
@@ -53,7 +64,7 @@ export function aimFaults(simulation: Simulation): void {
   for (const name of [...named, ...awaited.flatMap(({ names }) => names)])
     if (named.has(name) || !builtIn.has(name)) behaviour.happened(watchFeature("step", name, false));
 
-  const routine = aims.some(({ fault }) => SAMPLED.includes(fault.target)) ? createRoutine() : null;
+  let routine = aims.some(({ fault }) => SAMPLED.includes(fault.target)) ? createRoutine() : null;
   if (hasRule(plan, "file-steps")) noteFileSteps(simulation);
 
   world.moments.listener = (machine, verb, what, message) => {
@@ -63,18 +74,13 @@ export function aimFaults(simulation: Simulation): void {
     // Received messages are not targets, because a program's reaction to one appears as its next step.
     if (verb !== "receives" && aims.length > 0 && nameOf === undefined) aim(machine, verb, what, message);
   };
-  if (nameOf !== undefined && aims.length > 0) {
-    world.moments.resultListener = (machine) => {
-      if (kernel.nowUs < plan.phases.healMs * 1000) aim(machine, "sends", CLIENT_RESULT, undefined);
-    };
-    world.moments.frameListener = (machine, frame, message) => {
-      if (kernel.nowUs >= plan.phases.healMs * 1000) return;
-      const what = nameOf(machine, message?.receiver?.() ?? null, frame);
-      if (what === null) return;
-      behaviour.sent(what);
-      aim(machine, "sends", what, message);
-    };
-  }
+  if (aims.length > 0) listenToPolicy(simulation, nameOf, aim);
+  return (fault, onHit) => {
+    if (aims.length === 0) listenToPolicy(simulation, nameOf, aim);
+    aims.push({ fault, onHit, sees: createTargetMatcher(fault, kinds) });
+    if (isNamed(fault.target)) named.add(fault.target);
+    if (SAMPLED.includes(fault.target)) routine ??= createRoutine();
+  };
 
   function aim(
     machine: string,
@@ -102,13 +108,13 @@ export function aimFaults(simulation: Simulation): void {
     if (verb === "sends" && kind.isOfClients !== true && kind.effects.includes("crash"))
       senders.push(machine);
     const isUnusual = routine?.(`${machine} ${name}`, nowUs);
-    for (const { fault, index, sees } of aims) {
+    for (const { fault, index, sees, onHit } of aims) {
       const [startUs, endUs] = [Math.round(fault.startMs * 1000), Math.round(fault.endMs * 1000)];
       if (nowUs < startUs || nowUs >= endUs) continue;
       if (fault.on === "receiver" && victimsOf(simulation, fault, { machine, message }).length === 0)
         continue;
       const isOfNode =
-        nameOf !== undefined && named.size > 0 && fault.target === `${machine} ${verb} ${what}`;
+        (nameOf ?? onHit) !== undefined && named.size > 0 && fault.target === `${machine} ${verb} ${what}`;
       if (!sees(isOfNode ? { ...kind, name: fault.target } : kind, nowUs, isUnusual, machine)) continue;
       const untilUs = Math.min(endUs, nowUs + Math.round(fault.lastsMs * 1000));
       const isOnBusiest = fault.on === "busiest" && !ON_MESSAGE.includes(fault.effect);
@@ -119,13 +125,33 @@ export function aimFaults(simulation: Simulation): void {
       };
       const crashesNode = nameOf !== undefined && CRASHING.includes(fault.effect);
       if (crashesNode && !mayCrash(simulation, victimsOf(simulation, fault, injection), untilUs)) continue;
-      hits.push(hitOf(index, injection.machine, kind, startUs));
+      if (index !== undefined) hits.push(hitOf(index, injection.machine, kind, startUs));
       behaviour.happened(`${HIT_FEATURE}${fault.effect}/${name}`);
       if (isOfNode || named.has(name))
         behaviour.happened(watchFeature("step", isOfNode ? fault.target : name, true));
-      carryOut(simulation, { ...fault, target: name }, injection, causeOf);
+      const { traced, stopping } = carryOut(simulation, { ...fault, target: name }, injection, causeOf);
+      onHit?.(traced, stopping);
     }
   }
+}
+
+/** Reports the messages and results of a policy as steps. Programs, which have no `nameOf`, report their own. */
+function listenToPolicy(
+  { plan, kernel, world, observed }: Simulation,
+  nameOf: ReturnType<NonNullable<Simulation["system"]["createMessageNamer"]>> | undefined,
+  aim: (machine: string, verb: "sends", what: string, message: Outgoing | undefined) => void,
+): void {
+  if (nameOf === undefined) return;
+  world.moments.resultListener = (machine) => {
+    if (kernel.nowUs < plan.phases.healMs * 1000) aim(machine, "sends", CLIENT_RESULT, undefined);
+  };
+  world.moments.frameListener = (machine, frame, message) => {
+    if (kernel.nowUs >= plan.phases.healMs * 1000) return;
+    const what = nameOf(machine, message?.receiver?.() ?? null, frame);
+    if (what === null) return;
+    observed.behaviour.sent(what);
+    aim(machine, "sends", what, message);
+  };
 }
 
 function busiestOf(senders: readonly string[]): string | undefined {

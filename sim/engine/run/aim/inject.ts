@@ -3,7 +3,7 @@
  * code. They differ only in how they choose the step.
  */
 import { backgroundCause, type Cause } from "../../kernel/cause.ts";
-import { WORLD_LANE } from "../../kernel/kernel.ts";
+import { type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
 import { type AimedFault, type FaultEffect, ON_MESSAGE } from "../../world/faults/aimed.ts";
 import type { Injection, Outgoing } from "../../world/moments.ts";
 import { NEXT } from "../schedule-faults.ts";
@@ -15,12 +15,19 @@ import type { Simulation } from "../simulation.ts";
  */
 const CANNOT_END_EARLY: ReadonlySet<FaultEffect> = new Set(["delay", "overlap", "stall", "terminate"]);
 
+interface InjectedFault {
+  /** The fault as traces and timelines show it, with the machine that it has hit. */
+  readonly traced: AimedFault;
+  /** The event that ends the effect, if it may be run early. */
+  readonly stopping: Scheduled | undefined;
+}
+
 export function carryOut(
   simulation: Simulation,
   fault: AimedFault,
   injection: Injection,
   causeOf: (label: string) => Cause = backgroundCause,
-): void {
+): InjectedFault {
   const { kernel, observed } = simulation;
   const victims = victimsOf(simulation, fault, injection);
   const actions = victims.map((machine) => inject(simulation, fault.effect, { ...injection, machine }));
@@ -46,7 +53,9 @@ export function carryOut(
       for (const { stop } of actions) stop?.();
     },
   );
-  if (!CANNOT_END_EARLY.has(fault.effect)) observed.onStopScheduled?.(stopping);
+  if (CANNOT_END_EARLY.has(fault.effect)) return { traced, stopping: undefined };
+  observed.onStopScheduled?.(stopping);
+  return { traced, stopping };
 }
 
 /**

@@ -4,16 +4,25 @@ import { findingsOf } from "../../plan/load/load-issues.ts";
 import { checkFault } from "../../plan/load/load-plan-check.ts";
 import { shown } from "../../plan/load/load-problem.ts";
 import { didYouMean, oneOf } from "../../text/suggest.ts";
+import type { AimedFault, FaultEffect } from "../../world/faults/aimed.ts";
 import { type Fault, faultKinds, kindOfFault } from "../../world/faults/index.ts";
 import { wholeMicros } from "../../world/quantities/quantity-text.ts";
+import { aimFaults } from "../aim/aim-faults.ts";
 import { switchFault } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 import type { ScriptLoop } from "./script-loop.ts";
 
 type WithoutTimes<Each> = Each extends Fault ? Omit<Each, "startMs" | "endMs" | "when"> : never;
 
-/** A fault with the fields that it has in a plan. It starts at once, and without `lastsMs` it lasts until it is stopped. */
-export type ScriptFault = WithoutTimes<Exclude<Fault, { kind: "aimed" | "term" }>> & {
+type ScriptAim = Omit<WithoutTimes<AimedFault>, "number" | "lastsMs"> & {
+  readonly number?: number | undefined;
+};
+
+/**
+ * A fault with the fields that it has in a plan. It starts at once, and without `lastsMs` it lasts until it is stopped. An `aimed`
+ * fault waits for its step, and `lastsMs` is the length of its effect. With `persists`, it also stops waiting after that time.
+ */
+export type ScriptFault = (WithoutTimes<Exclude<Fault, { kind: "aimed" | "term" }>> | ScriptAim) & {
   readonly lastsMs?: number | undefined;
 };
 
@@ -22,7 +31,25 @@ export interface ActiveFault {
   stop(): void;
 }
 
+/** A fault of the script that does nothing unless it finds something to hit. */
+export interface FaultTrigger {
+  /** The stack of the code that started the fault. */
+  readonly at: Error;
+  /** Tells apart the faults that one line of code starts. */
+  readonly pattern?: string;
+  readonly hasHit: () => boolean;
+  /** Explains that the fault has hit nothing. */
+  readonly problem: () => string;
+}
+
+/** The effects of `aimed` faults that are over at once. */
+const INSTANT: ReadonlySet<FaultEffect> = new Set(["lose", "fail", "deadlock"]);
+const STEPS_SHOWN = 20;
+
 export interface ScriptFaults {
+  readonly triggers: readonly FaultTrigger[];
+  /** Whether the script has started an `aimed` fault that waits for a step. */
+  hasAimed: boolean;
   readonly all: Fault[];
   /** The faults that the script itself has started, each with the stack of the code that did. */
   readonly own: ReadonlyMap<Fault, Error>;
@@ -40,6 +67,9 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
   const all: Fault[] = [];
   const own = new Map<Fault, Error>();
   const active = new Map<Fault, Scheduled[]>();
+  const triggers: FaultTrigger[] = [];
+  /** For each `aimed` fault, the events that end its effects. */
+  const effectEnds = new Map<Fault, Scheduled[]>();
 
   function start(fault: Fault): void {
     const steps = (kindOfFault(fault).steps?.(fault) ?? []).map(({ atMs, what, run }) =>
@@ -60,28 +90,65 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
     for (const event of events) kernel.cancel(event);
     fault.endMs = kernel.nowUs / 1000;
     loop.outside(() => switchFault(simulation, fault, "stop"));
+    loop.outside(() => {
+      for (const end of effectEnds.get(fault) ?? []) if (end.place >= 0) kernel.reschedule(end, kernel.nowUs);
+    });
   }
 
-  return {
+  function aim(fault: AimedFault, at: Error): void {
+    const { observed } = simulation;
+    const ends: Scheduled[] = [];
+    let hasHit = false;
+    scriptFaults.hasAimed = true;
+    effectEnds.set(fault, ends);
+    (observed.addAimed ??= aimFaults(simulation))(fault, (traced, stopping) => {
+      hasHit = true;
+      own.set(traced, at);
+      if (stopping !== undefined) ends.push(stopping);
+    });
+    function problem(): string {
+      const steps = [...observed.steps.keys()];
+      const seen = steps.slice(0, STEPS_SHOWN).join("; ") || "none";
+      return `sim.fault: the effect ${fault.effect} never hit "${fault.target}". The steps that occurred include: ${seen}.`;
+    }
+    triggers.push({ at, pattern: fault.target, hasHit: () => hasHit, problem });
+  }
+
+  function startOwn(fault: Fault, at: Error): void {
+    start(fault);
+    if (fault.kind === "aimed") aim(fault, at);
+    else if (fault.kind === "reset")
+      triggers.push({
+        at,
+        hasHit: () => world.sockets.wasBrokenBy(fault),
+        problem: () => "sim.fault: reset broke no connection. It hits only those that send.",
+      });
+  }
+
+  const scriptFaults: ScriptFaults = {
+    triggers,
+    hasAimed: false,
     all,
     own,
     startInBackground: start,
     parse: (method, given) => parseFault(simulation, method, given),
     start(...faults) {
-      for (const fault of faults) own.set(fault, new Error("only for its stack"));
-      if (!loop.isOver) faults.forEach(start);
+      const at = new Error("only for its stack");
+      for (const fault of faults) own.set(fault, at);
+      if (!loop.isOver) for (const fault of faults) startOwn(fault, at);
       return { stop: () => faults.forEach(stop) };
     },
     stopAll: () => [...active.keys()].forEach(stop),
     stopWhere: (matches) =>
       [...active.keys()].filter((fault) => own.has(fault) && matches(fault)).forEach(stop),
   };
+  return scriptFaults;
 }
 
 function parseFault({ plan, kernel }: Simulation, method: string, given: ScriptFault): Fault {
   const invalid = (message: string): RangeError => new RangeError(`${method}: ${message}`);
   const kinds = faultKinds
-    .filter(({ kind, needsPrograms }) => needsPrograms !== true && kind !== "term")
+    .filter(({ kind, needsPrograms }) => kind === "aimed" || (needsPrograms !== true && kind !== "term"))
     .map(({ kind }) => kind);
   if (!kinds.includes(given?.kind)) {
     const meant = typeof given?.kind === "string" ? didYouMean(given.kind, kinds) : "";
@@ -102,8 +169,13 @@ function parseFault({ plan, kernel }: Simulation, method: string, given: ScriptF
     throw invalid(`${given.kind} has several steps, so it needs lastsMs`);
 
   const startMs = kernel.nowUs / 1000;
-  const endMs = lastsMs === undefined ? plan.phases.healMs : wholeMicros(startMs + lastsMs);
-  const input = { ...fields, startMs, endMs };
+  const isOpenEnded = lastsMs === undefined || (given.kind === "aimed" && given.persists !== true);
+  const endMs = isOpenEnded ? plan.phases.healMs : wholeMicros(startMs + lastsMs);
+  const aim = given.kind === "aimed" && {
+    number: given.number ?? 1,
+    lastsMs: lastsMs ?? (INSTANT.has(given.effect) ? 0 : undefined),
+  };
+  const input = { ...fields, ...aim, startMs, endMs };
   const { data, error } = kind.faultSchema.safeParse(input);
   const problems =
     error === undefined

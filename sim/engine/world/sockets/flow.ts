@@ -167,6 +167,7 @@ export class Flow {
     if (share <= 0) return false;
     const quantile = this.isDoomed ? 0 : this.wire.kernel.chooser.quantile(this.breakSite, cause, ordinal);
     if (quantile < 1 - share) return false;
+    if (!this.isDoomed) this.impairments.noteBreak(this.there.from.id, this.there.to.id);
     const left = Math.floor(((quantile - 1 + share) / share) * bytes.length);
     if (left > 0) this.dispatch(bytes.subarray(0, left), cause, ordinal);
     this.breakOff();

@@ -17,6 +17,8 @@ export interface SocketImpairment {
 
 export class SocketImpairments {
   private readonly inForce = new Map<object, SocketImpairment>();
+  /** The owners of the impairments that were in force when a connection broke. */
+  readonly breakers = new Set<object>();
 
   impose(owner: object, impairment: SocketImpairment): void {
     this.inForce.set(owner, impairment);
@@ -32,6 +34,10 @@ export class SocketImpairments {
 
   breaks(from: string, to: string): number {
     return Math.max(0, ...this.matching(from, to).map((each) => each.breaks ?? 0));
+  }
+
+  noteBreak(from: string, to: string): void {
+    for (const [owner, each] of this.inForce) if (each.matches(from, to)) this.breakers.add(owner);
   }
 
   readBytesPerSecond(from: string, to: string): number {

@@ -112,6 +112,11 @@ export class WorldSockets {
     }
   }
 
+  /** Whether a fault that breaks connections while they send has broken one. */
+  wasBrokenBy(owner: object): boolean {
+    return this.impairments.breakers.has(owner);
+  }
+
   /** Drops a crashed machine's connections. Peers get a reset unless `isSilent`. */
   crash(endpoint: Endpoint, isSilent: boolean): void {
     this.ports.clear(endpoint);

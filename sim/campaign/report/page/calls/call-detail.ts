@@ -32,6 +32,8 @@ export function callDetail(payload: PagePayload, call: PageCall): Node[] {
 }
 
 export function debugCommand({ command }: PagePayload, where: number | string): Node {
+  // The command of a script is a call of `simulate`, which takes no flags.
+  if (command.startsWith("simulate(")) return element("div", {});
   const flag = `--break-at ${where}`;
   return element(
     "div",

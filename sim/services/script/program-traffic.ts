@@ -1,0 +1,118 @@
+/** Follows what programs send and print, so that a failure can show the last of it. */
+import { resolve } from "node:path/posix";
+import { stripVTControlCharacters } from "node:util";
+import { visibleAtMost } from "../../campaign/report/text/visible.ts";
+import type { ScriptRun } from "../../campaign/script/script-target.ts";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
+import { outputText } from "../../engine/files/output.ts";
+import { withoutPool } from "../../engine/files/without-pool.ts";
+import { gistOf } from "../../engine/text/gist.ts";
+import { bytesText } from "../calls/values.ts";
+import type { ServiceHost } from "../machine-file/service-host.ts";
+import { decodePacket } from "../nodejs/datagrams/packet.ts";
+import { commandFolder } from "../nodejs/host/paths.ts";
+import { placesByFile } from "../nodejs/program/places.ts";
+
+interface Entry {
+  readonly atUs: number;
+  readonly source: string;
+  readonly text: string;
+}
+
+const ENTRIES_KEPT = 200;
+const SHOWN = { messages: 8, writes: 6, linesOfWrite: 8, messageLength: 100, lineLength: 200 };
+
+export class ProgramTraffic {
+  private readonly run: ScriptRun;
+  private readonly host: ServiceHost;
+  private readonly messages: Entry[] = [];
+  private readonly stderr: Entry[] = [];
+  /** The first uncaught error. It is kept apart, because a restarted program may print much more. */
+  private uncaught: Entry | undefined;
+
+  constructor(run: ScriptRun, host: ServiceHost) {
+    this.run = run;
+    this.host = host;
+    const { moments } = run.simulation.world;
+    host.callTap()?.listen(({ from, to, request }, isResponse) => {
+      if (!isResponse && request.isHousekeeping !== true) this.noteMessage(from, to, request.summary);
+    });
+    host.listenToOutput((text, machine, stream) => this.printed(machine, stream, text));
+    moments.frameListener = (from, frame, message) => {
+      const bytes = withoutPool(() => decodePacket(frame))?.bytes as Buffer | undefined;
+      const to = message?.receiver?.();
+      if (bytes === undefined || message === undefined || !to) return;
+      const text = bytesText(bytes);
+      this.noteMessage(from, to, text);
+      // Datagrams are steps only for a script's own `aimed` faults. Saved faults of scenarios choose among the other steps.
+      if (run.faults.hasAimed) moments.note(from, "sends", gistOf(text) || "bytes", message);
+    };
+  }
+
+  /** The last messages between machines, as a section of an error message. */
+  messageLines(): string[] {
+    const rows = this.lastDistinct(this.messages, SHOWN.messages).map(
+      (entry) => `${heading(entry)}  ${visibleAtMost(entry.text.trim(), SHOWN.messageLength)}`,
+    );
+    return rows.length === 0 ? [] : ["Last messages sent:", ...rows, ""];
+  }
+
+  stderrLines(): string[] {
+    const writes = this.lastDistinct(this.stderr, SHOWN.writes);
+    const [uncaught] = this.lastDistinct(this.uncaught === undefined ? [] : [this.uncaught], 1);
+    if (uncaught !== undefined && !writes.some(({ text }) => text === uncaught.text))
+      writes.unshift(uncaught);
+    const rows = writes.map((entry) => {
+      const lines = entry.text
+        .split(/\r?\n/)
+        // Omit the stack frames of Node.js and of the simulator.
+        .filter((line) => !/^\s+at /.test(line) || isProgramFrame(line))
+        .map((line) => visibleAtMost(line, SHOWN.lineLength));
+      lines.splice(SHOWN.linesOfWrite, Infinity, ...(lines.length > SHOWN.linesOfWrite ? ["…"] : []));
+      return `${heading(entry)}  ${lines.join("\n    ")}`;
+    });
+    return rows.length === 0 ? [] : ["Last output on stderr:", ...rows, ""];
+  }
+
+  /** Omits repetitions, such as heartbeats. Hides secrets before anything is truncated, since a part of one is not recognized. */
+  private lastDistinct(entries: readonly Entry[], count: number): Entry[] {
+    const secrets = this.host.secrets?.();
+    secrets?.note([...this.messages, ...this.stderr].map(({ text }) => text));
+    const keys = entries.map(({ source, text }) => `${source} ${text}`);
+    const distinct = entries.filter((_, index) => keys.lastIndexOf(keys[index] as string) === index);
+    return distinct
+      .slice(-count)
+      .map((entry) => ({ ...entry, text: outputText(secrets?.hide(entry.text) ?? entry.text) }));
+  }
+
+  private noteMessage(from: string, to: string, text: string): void {
+    const isOfPeers = from !== to && from !== CLIENTS && to !== CLIENTS;
+    if (isOfPeers && !this.run.loop.isOver && !this.hasDied)
+      this.keep(this.messages, `${from} -> ${to}`, text);
+  }
+
+  private printed(machine: string, stream: string, printed: string): void {
+    const text = stripVTControlCharacters(printed);
+    if (stream !== "stderr" || this.run.loop.failure !== null) return;
+    this.keep(this.stderr, machine, text);
+    if (text.startsWith("Uncaught ") && !this.hasDied) this.uncaught = this.stderr.at(-1);
+  }
+
+  /** Whether a program has died of `uncaught`. A program may print the same word and go on. */
+  private get hasDied(): boolean {
+    const { uncaught, host } = this;
+    return uncaught !== undefined && host.endings?.().some(({ atUs }) => atUs === uncaught.atUs) === true;
+  }
+
+  private keep(entries: Entry[], source: string, text: string): void {
+    if (entries.push({ atUs: this.run.simulation.kernel.nowUs, source, text }) > ENTRIES_KEPT)
+      entries.shift();
+  }
+}
+
+function isProgramFrame(line: string): boolean {
+  const file = /^\s+at (?:async )?(?:.*? \()?(.+):\d+:\d+/.exec(line)?.[1];
+  return file !== undefined && placesByFile.has(resolve(commandFolder(), file));
+}
+
+const heading = ({ atUs, source }: Entry): string => `  ${(atUs / 1000).toFixed(1)}  ${source}`;
