@@ -1,11 +1,13 @@
-/** The CPU time of scripts: ten calls with default options, a seed of a failover beside one of `partition-heal`, and a seed with three programs. */
+/** The CPU time of scripts: ten calls with default options, a seed of a failover beside one of `partition-heal`, and a seed with three programs, and one call of a program. */
 import assert from "node:assert/strict";
-import { type Sim, simulate, type SystemSim } from "../../sim/cli/entries/index.ts";
+import { resolve } from "node:path";
+import { program, type Sim, simulate, type SystemSim } from "../../sim/cli/entries/index.ts";
 import { campaignRate, scenario } from "./end-to-end.ts";
 
 const POLICY = "multi-paxos";
 const SEEDS = 20;
 const ROUNDS = 3;
+const CALLS = 200;
 
 async function failover(sim: Sim): Promise<void> {
   await sim.node("n1").set("k", "v");
@@ -60,6 +62,29 @@ async function printTenCalls(print: (line: string) => void): Promise<void> {
   }
 }
 
+/** Subtracts a run without calls, so that the start of the program does not count. */
+async function printProgramCalls(print: (line: string) => void): Promise<void> {
+  const system = { machines: { n: program(resolve("test/fixtures/exports/served.mjs")) } };
+  const cpuMsOfCalls = (count: number, call: (sim: SystemSim) => Promise<unknown>): Promise<number> =>
+    cpuMsOf(() =>
+      simulate({ system, seed: 2 }, async (sim) => {
+        for (let index = 0; index < count; index++) await call(sim);
+      }),
+    );
+  async function cpuMsPerCall(call: (sim: SystemSim) => Promise<unknown>): Promise<string> {
+    const emptyMs = await cpuMsOfCalls(0, call);
+    return (((await cpuMsOfCalls(CALLS, call)) - emptyMs) / CALLS).toFixed(2);
+  }
+  print("CPU time of one call of a program. The first round includes compilation");
+  await cpuMsOfCalls(0, () => Promise.resolve());
+  const next = (sim: SystemSim): Promise<unknown> => sim.program("n").next();
+  for (let round = 1; round <= ROUNDS; round++) {
+    const programMs = await cpuMsPerCall(next);
+    const fetchMs = await cpuMsPerCall(async (sim) => (await sim.fetch("http://n/")).text());
+    print(`  round ${round}: sim.program ${programMs} ms, sim.fetch ${fetchMs} ms`);
+  }
+}
+
 export async function scriptFigures(print: (line: string) => void): Promise<void> {
   await printTenCalls(print);
   const partitionHeal = scenario("partition-heal");
@@ -77,4 +102,5 @@ export async function scriptFigures(print: (line: string) => void): Promise<void
     print(
       `  round ${round}: ${await cpuMsPerSeed(() => simulate({ system, seeds: SEEDS }, pausedWorker))} ms`,
     );
+  await printProgramCalls(print);
 }

@@ -124,6 +124,21 @@ export class SingleFaults {
       ...candidate,
       lastsMs: clamped(this.plan.deadlineMs / 2, candidate.lasts),
     });
+    // Peers see a crash and a partition differently, so try both even if the caller sees the same outcome.
+    if (call.isExport === true)
+      return {
+        fails: () => [at("stop", "before"), at("cut", "before")],
+        "loses its response": () => [
+          at("stop", "response"),
+          at("stop", "last-message"),
+          at("cut", "last-message"),
+        ],
+        "is late": () => [
+          [...at("pause", "before"), ...at("slow", "before")],
+          at("pause", "response"),
+          isLocal ? [] : at("cut", "before").map(withinDeadline),
+        ],
+      };
     return {
       fails: () => [
         [

@@ -50,6 +50,8 @@ export interface TrackedCall extends CallDescription {
    * messages instead of this call.
    */
   isTrackedOnWire?: boolean;
+  /** True for a call of a program's export. */
+  isExport?: boolean;
 }
 
 export interface CallEnd {

@@ -26,7 +26,7 @@ export class ExportOperations {
   private readonly model: Model | null;
   private readonly isKeyed: boolean;
   private readonly succeeded = new Map<string, ExportOperation>();
-  /** The first error of each export that has failed. */
+  /** The last error of each export that was called, or null if it has had none. */
   private readonly errors = new Map<string, string | null>();
 
   constructor(model: Model | null, isKeyed: boolean) {
@@ -45,8 +45,10 @@ export class ExportOperations {
       throw new RangeError(
         `sim.program: the model takes the first argument of ${last} as its key, got ${shown(key)}. If there are no keys, add isKeyed: false to the system`,
       );
+    const f = kind === undefined ? path.join(".") : last;
+    this.errors.set(f, this.errors.get(f) ?? null);
     return {
-      f: kind === undefined ? path.join(".") : last,
+      f,
       key: String(key),
       input: dataOf(values.length > 1 ? values : values[0]),
       isJudged: kind !== undefined,
@@ -60,22 +62,27 @@ export class ExportOperations {
 
   ended(operation: ExportOperation, { result, error }: OperationAnswer): void {
     if (result === "ok") this.succeeded.set(operation.f, operation);
-    else if (!this.errors.has(operation.f)) this.errors.set(operation.f, error);
+    else this.errors.set(operation.f, error);
   }
 
   get hasSuccess(): boolean {
     return this.succeeded.size > 0;
   }
 
-  /** @param hasOtherSuccess whether a request or an operation of the machine file has succeeded */
+  /** @param hasOtherSuccess whether a request or an operation of the machine file has succeeded, or its audit must */
   gaps(hasOtherSuccess: boolean): Gap[] {
     const { model, succeeded, errors } = this;
     const gaps: Gap[] = [...errors]
       .filter(([f]) => !succeeded.has(f))
+      .map(([f, error]) => [f, error ?? "no response"])
       .map(([f, error]) => ({
         unchecked: `a successful call of ${f}, which worked in no seed (${error})`,
         ...(succeeded.size === 0 &&
-          !hasOtherSuccess && { failure: untested(`no call succeeded in any seed. ${f} failed: ${error}`) }),
+          !hasOtherSuccess && {
+            failure: untested(
+              `no call succeeded in any seed (${f}: ${error}). Add one that shows that the program works.`,
+            ),
+          }),
       }));
     const judged = [...succeeded.values()].filter(({ isJudged }) => isJudged);
     if (model === null || succeeded.size === 0) return gaps;

@@ -5,7 +5,7 @@ import type { Deployment } from "../machine-file/deployment.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
 import { exportNames } from "./program-exports.ts";
 
-export interface ProgramTask {
+interface ProgramTask {
   /** Runs in the program's turn, once its modules are evaluated and its machine is not paused. */
   run(exports: object): void;
   /** @param exports what the program exported when it last ran */
@@ -60,8 +60,8 @@ export class RunningPrograms {
     state.tasks.clear();
   }
 
-  /** @returns a function that ends the task */
-  add(name: string, task: ProgramTask): () => void {
+  /** @returns a function that ends the task. It returns false if the program has stopped meanwhile. */
+  add(name: string, task: ProgramTask): () => boolean {
     const state = this.stateOf(name);
     const { instance, exports, isKeptAlive, isRestarting } = state;
     state.isKeptAlive = true;
@@ -69,7 +69,7 @@ export class RunningPrograms {
     else task.stopped(exports);
     if (instance !== undefined && !isKeptAlive) keepAlive(instance);
     if (instance !== undefined) this.enter(name, instance, () => task.run(exports as object));
-    return () => void state.tasks.delete(task);
+    return () => state.tasks.delete(task);
   }
 
   /** Uses an event of its own, because only one program may run between two events. */

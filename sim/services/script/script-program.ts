@@ -40,16 +40,14 @@ type Callee = (...args: never[]) => unknown;
 const ALL_FRAMES = /\n +at .*/s;
 const SIMULATOR_FRAMES = /\n +at (?:async )?useExport\b.*/s;
 
+const mistakeOf = (what: string, problem: string): Error =>
+  new RangeError(`sim.program: ${what}: ${problem}`);
+
 export function createProgram(run: ProgramRun, { deployment }: Definition): SystemSim["program"] {
   const { calls, mistakes, operations } = run;
   const machines = deployment.machines.flatMap(({ name, file }) => (file === null ? [] : name));
 
-  function call(
-    machine: string,
-    path: string[],
-    given: unknown[] | undefined,
-    callee: Callee,
-  ): Promise<unknown> {
+  function call(callee: Callee, machine: string, path: string[], given?: unknown[]): Promise<unknown> {
     const name = path.join(".");
     const what = `${name}${given === undefined ? "" : `(${given.map(valueText).join(", ")})`} on ${machine}`;
     const args = given && mistakes.validate(() => serializeArguments(what, given));
@@ -72,18 +70,15 @@ export function createProgram(run: ProgramRun, { deployment }: Definition): Syst
 
   /** Calling a member calls it in the program, and awaiting it reads its value. */
   function member(machine: string, path: string[]): unknown {
-    const invoke = (...args: unknown[]): unknown => call(machine, path, args, invoke);
-    const then: Promise<unknown>["then"] = (...handlers) =>
-      call(machine, path, undefined, then).then(...handlers);
+    const invoke = (...args: unknown[]): unknown => call(invoke, machine, path, args);
+    const then: Promise<unknown>["then"] = (...handlers) => call(then, machine, path).then(...handlers);
     return new Proxy(path.length === 0 ? {} : invoke, {
       get(_, name) {
         if (name === "then") return path.length === 0 ? undefined : then;
         return typeof name === "symbol" ? undefined : member(machine, [...path, name]);
       },
       set() {
-        throw new TypeError(
-          "sim.program: a script cannot assign to an export. Export a function that does it",
-        );
+        throw new TypeError("sim.program: to change a value, export a function that sets it");
       },
     });
   }
@@ -99,9 +94,7 @@ function serializeArguments(what: string, args: readonly unknown[]): Buffer {
   try {
     return serialize(args);
   } catch (error) {
-    throw new RangeError(
-      `sim.program: ${what}: the arguments must be data that can be cloned: ${firstLineOf(error)}`,
-    );
+    throw mistakeOf(what, `the arguments must be data that can be cloned: ${firstLineOf(error)}`);
   }
 }
 
@@ -114,12 +107,13 @@ function send(
   const { kernel, world } = simulation;
   let result: ExportResult | undefined;
   let hasBegun = false;
+  tracked.isExport = true;
 
   const perform = (): Promise<OperationAnswer> =>
     new Promise((resolve) => {
       function respond(own: ExportResult): void {
+        if (!endTask()) return;
         result = own;
-        endTask();
         if ("value" in own) resolve(operation.answerOf(deserialize(own.value)));
         else
           resolve(
@@ -153,9 +147,7 @@ function send(
     if ("value" in result) return { value: deserialize(result.value) };
     if ("thrown" in result)
       return { error: withScriptFrames(deserializeThrown(result.thrown), SIMULATOR_FRAMES) };
-    return {
-      error: withScriptFrames(mistakes.note(new RangeError(`sim.program: ${what}: ${result.mistake}`))),
-    };
+    return { error: withScriptFrames(mistakes.note(mistakeOf(what, result.mistake))) };
   }
 
   /** A failure should show both the program's line and the script's. */
@@ -166,21 +158,11 @@ function send(
   }
 
   const { f, key, input, isJudged } = operation;
-  const request = {
-    machine,
-    tracked,
-    f,
-    key,
-    isJudged,
-    input: () => input,
-    deadlineMs: DURATION_MS_MAX,
-    perform,
-  };
-  clients.send(simulation.clients, request, (answer) =>
+  const request = { machine, tracked, f, key, isJudged, input: () => input, perform };
+  clients.send(simulation.clients, { ...request, deadlineMs: DURATION_MS_MAX }, (answer) =>
     loop.schedule(RESPONSE_MS, () => {
-      const settled = settledOf(answer);
       operations.ended(operation, answer);
-      done(settled, answer);
+      done(settledOf(answer), answer);
     }),
   );
 }

@@ -69,7 +69,7 @@ export async function setUpSystemScript(
     instantiate: (request) => new SystemUnderScript(prepared, request),
     gaps: () => [
       ...prepared.routes.gaps(prepared.operations.hasSuccess),
-      ...prepared.operations.gaps(prepared.routes.hasSuccess),
+      ...prepared.operations.gaps(prepared.routes.hasSuccess || system.workload.audit !== null),
     ],
   };
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
+import type { ScenarioGiven } from "../../../sim/campaign/testing/scenario-of.ts";
 import {
   type InlineSystem,
   program,
@@ -10,6 +11,7 @@ import {
 } from "../../../sim/cli/entries/index.ts";
 import { http } from "../../../sim/cli/entries/node.ts";
 import type * as Store from "../../fixtures/exports/store.ts";
+import { execute } from "../../support/cli.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
 
 const { fileOf } = createServiceFiles();
@@ -27,14 +29,13 @@ const failureOf = (running: Promise<unknown>): Promise<SimulationFailure> =>
     (error: unknown) => error as SimulationFailure,
   );
 
-test("calls wait for the start, run on their own machine, and clone their arguments and results", () =>
+test("calls run on their own machine, and clone their arguments and results", () =>
   run(stores, async (sim) => {
     const store = sim.program<typeof Store>("n-2");
     const value = { bytes: Buffer.from("ab"), set: new Set([1n]) };
     const written = store.put("k", value);
     value.set.clear();
     await written;
-    assert.ok(sim.now() >= 2000);
     await sim.sleep(60_000);
     (await store.all).clear();
     assert.deepEqual(await store.get("k"), { bytes: Buffer.from("ab"), set: new Set([1n]) });
@@ -58,8 +59,19 @@ test("a call waits for a paused program, ignores partitions, and fails if the pr
     sim.crash("n-1");
     await assert.rejects(open, { message: "wait(1000) on n-1 failed: n-1 stopped during the call" });
     await assert.rejects(store.get("k"), { message: 'get("k") on n-1 failed: n-1 is down' });
-    await sim.restart("n-1");
+    const restarted = sim.restart("n-1");
+    await sim.sleep(1500);
     assert.equal(await store.get("k"), undefined);
+    await restarted;
+    assert.equal(await store.wait(1), "done");
+  }));
+
+test("a call fails if it makes the program exit, and a program that is told to shut down can run out of work", () =>
+  simulate({ ...QUICK, system: stores, onUnchecked() {} }, async (sim) => {
+    await assert.rejects(sim.program("n-1").exit(), /n-1 stopped during the call/);
+    await sim.program("n-2").shutDown();
+    await sim.sleep(50);
+    await assert.rejects(sim.program("n-2").get("k"), /n-2 is down/);
   }));
 
 test("an error keeps its name, code and stack, and the timeline shows the call", async () => {
@@ -87,7 +99,7 @@ test.each<[string, (sim: SystemSim) => unknown, RegExp]>([
   [
     "a misspelt export",
     (sim) => sim.program("n-1").putt(),
-    /no export "putt". It has all, closure, get, .*did you mean "put"/,
+    /no export "putt". It has all, closure, exit, get, .*did you mean "put"/,
   ],
   ["a misspelt method", (sim) => sim.program("n-1").all.hass(), /no method "hass".*did you mean "has"/],
   ["an unknown machine", (sim) => sim.program("n1"), /n-1, n-2 or n-3, got "n1"/],
@@ -98,6 +110,11 @@ test.each<[string, (sim: SystemSim) => unknown, RegExp]>([
   const { message } = await failureOf(run(stores, (sim) => assert.rejects(async () => call(sim))));
   expect(message).toMatch(/untested/);
   expect(message).toMatch(expected);
+});
+
+test("a script whose only call never returns is untested", async () => {
+  const running = run(stores, (sim) => Promise.race([sim.program("n-1").wait(1e9), sim.sleep(1000)]));
+  await expect(running).rejects.toThrow(/no call succeeded in any seed \(wait: no response\)/);
 });
 
 test("a model accepts the calls of one store, and rejects those of two that do not replicate", async () => {
@@ -149,6 +166,43 @@ test("the sweep crashes a program before a call, and between its effect and its 
     ]),
   );
   expect(summary).toBe("2 of 3 single faults");
+});
+
+test("the sweep tries a partition during a call even if a crash has already made that call fail", async () => {
+  const scenario: ScenarioGiven = {
+    name: "both",
+    story: "Crashes and partitions.",
+    faults: [
+      { kind: "crash", count: 1, lasts: "1s" },
+      { kind: "partition", count: 1, lasts: "1s" },
+    ],
+  };
+  const options = { ...QUICK, system: hasty, scenario };
+  const { faults } = await failureOf(
+    simulate(options, async (sim: SystemSim) => {
+      try {
+        await sim.program("n-1").put("k", 1);
+      } catch {
+        return;
+      }
+      assert.equal(
+        await sim
+          .program("n-2")
+          .get("k")
+          .catch(() => 1),
+        1,
+      );
+    }),
+  );
+  expect(faults).toMatchObject([{ call: 'put("k", 1) on n-1', kind: "partition" }]);
+});
+
+test("the example passes under node:test, from another working directory", async () => {
+  const { code, stdout } = await execute(process.execPath, ["examples/peers/peer.test.mjs"], {
+    env: { CACHE_SIM_SEEDS: "2" },
+  });
+  expect(stdout).toMatch(/pass 1\b/);
+  expect(code).toBe(0);
 });
 
 test("an inline system rejects functions that a machine would have to run", async () => {
