@@ -51,9 +51,9 @@ export interface SystemSim extends BaseSim {
     options?: CallOptions,
   ) => Promise<Output>;
   /**
-   * The exports of the program on a machine, such as `sim.program<typeof import("./peer.ts")>("n-1")`. A call runs on that machine,
-   * without the network, and its arguments and result are cloned. It waits while the program is starting or paused, and rejects if
-   * the program is down or stops.
+   * The exports of the program on a machine, as in `sim.program("n-1").put("k", 1)`. A call runs on that machine, without the
+   * network, and its arguments and result are cloned. It waits while the program is starting or paused, and rejects if the program
+   * is down or stops. To give the calls types, pass the type of the program's module as `Module`.
    */
   // oxlint-disable-next-line typescript/no-explicit-any
   readonly program: <Module = any>(machine: string) => 0 extends 1 & Module ? Module : ProgramExports<Module>;
