@@ -171,10 +171,11 @@ test("the sweep crashes a program before a call, and between its effect and its 
 test("the sweep tries a partition during a call even if a crash has already made that call fail", async () => {
   const scenario: ScenarioGiven = {
     name: "both",
-    story: "Crashes and partitions.",
+    story: "Crashes, partitions and pauses.",
     faults: [
       { kind: "crash", count: 1, lasts: "1s" },
       { kind: "partition", count: 1, lasts: "1s" },
+      { kind: "pause", count: 1, lasts: "1s" },
     ],
   };
   const options = { ...QUICK, system: hasty, scenario };
