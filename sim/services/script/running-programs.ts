@@ -23,6 +23,8 @@ interface ProgramState {
   isRestarting?: boolean;
 }
 
+const STARTING_US_MAX = 10_000_000;
+
 export class RunningPrograms {
   private readonly simulation: () => Simulation;
   private readonly deployment: Deployment;
@@ -58,6 +60,13 @@ export class RunningPrograms {
     state.instance = undefined;
     for (const task of state.tasks) task.stopped(state.exports);
     state.tasks.clear();
+  }
+
+  /** A program without TCP ports has only its top-level `await` to show that it is not ready. That may also last for ever. */
+  isStarting(name: string): boolean {
+    const { kernel, world } = this.simulation();
+    const isRecent = kernel.nowUs - world.machine(name).bootedAtUs < STARTING_US_MAX;
+    return this.deployment.isInline === true && isRecent && this.stateOf(name).instance === undefined;
   }
 
   /** @returns a function that ends the task. It returns false if the program has stopped meanwhile. */

@@ -121,7 +121,8 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     const backends = system.definition.deployment.machines.flatMap(({ name, file }) =>
       file === null ? name : [],
     );
-    const isReady = (name: string): boolean => portCountOf(world, name) >= (portCounts.get(name) ?? 0);
+    const isReady = (name: string): boolean =>
+      portCountOf(world, name) >= (portCounts.get(name) ?? 0) && !programs.isStarting(name);
     async function waitForMachines(limitUs: number): Promise<string[]> {
       await runUntil(kernel, () => nodes.every(isReady), kernel.nowUs + limitUs);
       return nodes.filter((name) => !isReady(name));

@@ -31,6 +31,7 @@ const failureOf = (running: Promise<unknown>): Promise<SimulationFailure> =>
 
 test("calls run on their own machine, and clone their arguments and results", () =>
   run(stores, async (sim) => {
+    assert.ok(sim.now() >= 2000, "the script begins once the programs are evaluated");
     const store = sim.program<typeof Store>("n-2");
     const value = { bytes: Buffer.from("ab"), set: new Set([1n]) };
     const written = store.put("k", value);
