@@ -2,6 +2,7 @@ import type { Job, SeedRange } from "../../engine/registry/job.ts";
 import type { Generation } from "./guided/guide.ts";
 import { isInPlaces } from "./failure-places.ts";
 import { type IsExpected, rowFindings } from "./findings.ts";
+import type { SeedResults } from "./ledger.ts";
 import type { JobTally } from "./tally.ts";
 
 /** The task of running a range of one job's seeds in a single worker. */
@@ -29,13 +30,9 @@ export interface BatchTask {
   readonly budgetMs: number;
 }
 
-export interface BatchResult {
-  readonly tally: JobTally;
-  /** The time spent generating, running and checking plans, excluding determinism reruns. */
-  readonly busyMs: number;
+export interface BatchResult extends Omit<SeedResults, "seeds"> {
   /** False if the batch ended before its last seed, because it was stopped or its time was over. */
   readonly isComplete: boolean;
-  readonly failedSeeds: readonly number[];
 }
 
 /** Whether a seed's tally contains a problem that is neither expected nor in the baseline. */

@@ -19,7 +19,7 @@ export function* batchesOf(jobs: readonly Job[], usual: SeedRange, workerCount: 
       const left = countSeeds({ first, last: seeds.last });
       const size =
         trials !== undefined
-          ? Math.min(seedsPerSearch(trials), left)
+          ? Math.min(pairsInBatch(trials, first), left)
           : Math.min(BATCH_SEEDS_MAX, Math.ceil(left / (BATCHES_PER_SHARE * workerCount)));
       yield { jobIndex, seeds: { first, last: first + size - 1 } };
       first += size;
@@ -41,12 +41,14 @@ export const PAIRS_PER_RUN = 16;
 type Pairs = NonNullable<Job["trials"]>;
 
 /**
- * Returns how many request pairs go into one batch. It is a multiple of `PAIRS_PER_RUN`, large enough that about `PAIRS_PER_RUN`
- * pairs remain after `--changed` has skipped the unchanged ones.
+ * The size of the batch that begins with this pair. The likeliest pairs, which may be searched before the others are listed, form their
+ * own batch. Later batches end at a multiple of `PAIRS_PER_RUN`, and have about that many pairs that `--changed` does not skip.
  */
-export function seedsPerSearch({ pairs }: Pairs): number {
+export function pairsInBatch({ pairs, firstCount = 0 }: Pairs, first: number): number {
+  if (first <= firstCount) return firstCount - first + 1;
   const searched = pairs.filter(({ isUnchanged }) => isUnchanged !== true).length;
-  return PAIRS_PER_RUN * Math.max(1, Math.round(pairs.length / Math.max(1, searched)));
+  const size = PAIRS_PER_RUN * Math.max(1, Math.round(pairs.length / Math.max(1, searched)));
+  return size - ((first - 1) % size);
 }
 
 /** The range of request pairs, numbered from 1, that a shard tests. Null if it gets none. */

@@ -8,7 +8,6 @@ import { type Executor, createLocalExecutor } from "./executor.ts";
 import {
   type CampaignEnd,
   type CampaignReport,
-  type CampaignRow,
   createLedger,
   type Ledger,
   type RowTiming,
@@ -34,6 +33,8 @@ export interface CampaignOptions {
   readonly schedule?: Schedule | undefined;
   /** The results of these jobs from earlier seeds, which are included in the report and the progress. */
   readonly earlier?: Pick<CampaignReport, "rows" | "timings"> | undefined;
+  /** The results of the first job's first batch, if that has run already. */
+  readonly done?: readonly SeedResults[] | undefined;
   /** Whether every violation is a failure, even if the policy does not guarantee the invariant. */
   readonly isStrict?: boolean | undefined;
   /**
@@ -72,8 +73,6 @@ export interface CampaignOptions {
   /** Called at each checkpoint with the results so far, in case the process is killed. */
   readonly onCheckpoint?: ((report: CampaignReport) => void) | undefined;
   readonly onResults?: ((jobIndex: number, results: SeedResults) => void) | undefined;
-  /** Called with each row once it and all rows before it are complete. */
-  readonly onRow?: ((row: CampaignRow, timing: RowTiming) => void) | undefined;
 }
 
 export interface CampaignProgress {
@@ -169,7 +168,6 @@ class RunningCampaign {
       earlier:
         earlier?.rows.map((row, index) => [row, earlier.timings.rows[index] as RowTiming] as const) ?? [],
       failuresMax: this.schedule === null ? failuresMax : null,
-      onRow: (row, timing) => options.onRow?.(row, timing),
     });
     this.earlierSeedCount = this.ledger.seedsDone;
     const batches = this.schedule ?? batchesOf(jobs, slice, slotCount);
@@ -254,9 +252,10 @@ class RunningCampaign {
    */
   private async runBatch(slot: number, batch: Batch, queue: Queue): Promise<readonly SeedResults[]> {
     const { executor, watchdog } = this;
-    const { jobs, seeds: campaign, known, isStrict = false, failuresMax = null } = this.options;
+    const { jobs, seeds: campaign, known, done, isStrict = false, failuresMax = null } = this.options;
     const job = jobs[batch.jobIndex] as Job;
     const { first, last } = batch.seeds;
+    if (done !== undefined && batch.jobIndex === 0 && first === 1) return done;
     const generations = queue.generationsOf(batch);
     try {
       const task = {
@@ -272,11 +271,11 @@ class RunningCampaign {
         mayEndEarly: failuresMax !== null || this.options.timeBudgetMs !== undefined,
         budgetMs: this.options.batchMs ?? BATCH_MS,
       };
-      const { tally, busyMs, failedSeeds } = await executor.execute(task, watchdog.watch(slot, job));
-      if (tally.seedCount === 0) return [];
-      const next = first + tally.seedCount;
+      const result = await executor.execute(task, watchdog.watch(slot, job));
+      if (result.tally.seedCount === 0) return [];
+      const next = first + result.tally.seedCount;
       if (next <= last) queue.putBack([{ ...batch, seeds: { first: next, last } }]);
-      return [{ seeds: { first, last: next - 1 }, tally, busyMs, failedSeeds }];
+      return [{ ...result, seeds: { first, last: next - 1 } }];
     } catch (error) {
       if (queue.isClosed) return [];
       const died = executor.control.progress(slot);

@@ -56,8 +56,11 @@ export type StoppedBy = "signal" | "time" | "failures";
 export interface SeedResults {
   readonly seeds: SeedRange;
   readonly tally: JobTally;
+  /** The time spent generating, running and checking plans, excluding determinism reruns. */
   readonly busyMs: number;
   readonly failedSeeds: readonly number[];
+  /** For each request pair that was tried to its end, whether it has a verdict. */
+  readonly verdicts?: ReadonlyMap<number, boolean>;
 }
 
 /** Identifies the last seed to run in a campaign that stops early because it has reached its limit of failed seeds. */
@@ -100,8 +103,6 @@ export interface LedgerOptions {
   readonly earlier: readonly TimedRow[];
   /** The campaign ends after this many failed seeds. Null means no limit. */
   readonly failuresMax: number | null;
-  /** Called with each row once it and all rows before it are complete. */
-  readonly onRow: (row: CampaignRow, timing: RowTiming) => void;
 }
 
 export function rowOf(job: Job, tally: JobTally, isComplete: boolean): CampaignRow {
@@ -115,7 +116,7 @@ export function rowOf(job: Job, tally: JobTally, isComplete: boolean): CampaignR
   return { scenario: scenario.name, policy, replication, ...asked, tally, isComplete };
 }
 
-export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: LedgerOptions): Ledger {
+export function createLedger({ jobs, seeds, earlier, failuresMax }: LedgerOptions): Ledger {
   const seedsOf = (jobIndex: number): SeedRange => jobs[jobIndex]?.seeds ?? seeds;
   const entries = jobs.map(({ scenario, policy }): Entry => {
     const [row, timing] =
@@ -127,21 +128,17 @@ export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: Ledge
       hasBegun: row !== undefined,
     };
   });
-  let rowsReported = 0;
   let cut: CampaignEnd | null = null;
 
   const entryOf = (jobIndex: number): Entry => entries[jobIndex] as Entry;
-  const isDone = (entry: Entry | undefined, index: number): boolean =>
-    entry?.tally.seedCount === countSeeds(seedsOf(index));
+  const isDone = (entry: Entry, index: number): boolean =>
+    entry.tally.seedCount === countSeeds(seedsOf(index));
+  const timedRowOf = (entry: Entry, index: number): TimedRow => [
+    rowOf(jobs[index] as Job, entry.tally, isDone(entry, index)),
+    { busyMs: entry.busyMs },
+  ];
   const sum = (field: "seedCount" | "violatingSeedCount"): number =>
     entries.reduce((total, { tally }) => total + tally[field], 0);
-
-  function rowAt(index: number): TimedRow {
-    const entry = entryOf(index);
-    const { tally, busyMs } = entry;
-    const row = rowOf(jobs[index] as Job, tally, isDone(entry, index));
-    return [row, { busyMs }];
-  }
 
   function count(entry: Entry, { tally, busyMs }: SeedResults): void {
     entry.tally = mergeTallies(entry.tally, tally);
@@ -176,12 +173,9 @@ export function createLedger({ jobs, seeds, earlier, failuresMax, onRow }: Ledge
         entry.parts.push(part);
         cut ??= findCut(failuresMax);
       }
-      const end = cut?.jobIndex ?? entries.length;
-      while (rowsReported < end && isDone(entries[rowsReported], rowsReported))
-        onRow(...rowAt(rowsReported++));
     },
     tallyOf: (jobIndex) => entryOf(jobIndex).tally,
-    rows: () => [...entries.keys()].filter((index) => entryOf(index).hasBegun).map(rowAt),
+    rows: () => entries.map(timedRowOf).filter((_, index) => entryOf(index).hasBegun),
     get cut() {
       return cut;
     },

@@ -8,7 +8,7 @@
 import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
 import { expectationsFor } from "../../engine/check/measures/expectations.ts";
 import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
-import { type Batch, seedsPerSearch } from "./batches.ts";
+import { type Batch, pairsInBatch } from "./batches.ts";
 import { type BehaviourTally, mergeBehaviours, noBehaviour } from "./behaviour-tally.ts";
 import type { SeedResults } from "./ledger.ts";
 import { countTransitions } from "./novelty.ts";
@@ -21,8 +21,6 @@ export interface Schedule extends Iterator<Batch, undefined> {
 
 export interface JobDemand {
   readonly weight: number;
-  /** The number of seeds per batch. Default: as many as run in about two seconds. */
-  readonly batchSize?: number | undefined;
   /**
    * When the job's first run is due on the scheduler's virtual clock, whatever the job's weight. The unit is the mean duration of
    * a first run.
@@ -42,19 +40,20 @@ export interface JobDemand {
 /** Hands out the next seeds of a job, at most `count`. Null if it has no more. */
 export type TakeSeeds = (count: number, jobIndex: number) => SeedRange | null;
 
-/** Gives every job the same seeds in ascending order, unless the job has its own range. */
+/** Gives every job the same seeds in ascending order, unless the job has its own range. Request pairs come in fixed batches. */
 export function sameSeeds(seeds: SeedRange, jobs: readonly Job[] = []): TakeSeeds {
   const nextOf = new Map<number, number>();
   return (count, jobIndex) => {
-    const { first, last } = jobs[jobIndex]?.seeds ?? seeds;
+    const { seeds: { first, last } = seeds, trials } = jobs[jobIndex] ?? {};
     const next = nextOf.get(jobIndex) ?? first;
     if (next > last) return null;
-    nextOf.set(jobIndex, next + count);
-    return { first: next, last: Math.min(last, next + count - 1) };
+    const size = trials === undefined ? count : pairsInBatch(trials, next);
+    nextOf.set(jobIndex, next + size);
+    return { first: next, last: Math.min(last, next + size - 1) };
   };
 }
 
-interface JobShare extends Pick<JobDemand, "goesFirst" | "batchSize" | "needsPolicy" | "firstTurn"> {
+interface JobShare extends Pick<JobDemand, "goesFirst" | "needsPolicy" | "firstTurn"> {
   /** How many runs have tested nothing. Null once a run has tested something. */
   wastedCount: number | null;
   readonly weight: number;
@@ -98,14 +97,13 @@ const WASTED_RUNS_MAX = 3;
  */
 export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, isEndless = false): Schedule {
   const shares = claims.map(
-    ({ weight, behaviour = noBehaviour, goesFirst, batchSize, needsPolicy, firstTurn }, index): JobShare => ({
+    ({ weight, behaviour = noBehaviour, goesFirst, needsPolicy, firstTurn }, index): JobShare => ({
       firstTurn,
       needsPolicy,
       wastedCount: 0,
       weight,
       clock: ((index * GOLDEN_RATIO) % 1) / weight,
       goesFirst,
-      batchSize,
       takenCount: 0,
       openCount: 0,
       spentMs: 0,
@@ -154,7 +152,7 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
         const behind = candidates[dues.indexOf(Math.min(...dues))] as JobShare;
         const share = waiting.find(isUrgent) ?? behind;
         const jobIndex = shares.indexOf(share);
-        const seeds = take(share.batchSize ?? sizeOf(share), jobIndex);
+        const seeds = take(sizeOf(share), jobIndex);
         if (seeds !== null) {
           share.takenCount += countSeeds(seeds);
           share.openCount += countSeeds(seeds);
@@ -227,7 +225,7 @@ export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () =
     const { scenario, policy, trials, weight = scenario.weight } = job;
     if (trials !== undefined) {
       const restMs = totalMs * (1 - (0.75 * (searches.indexOf(job) + 1)) / searches.length);
-      return { weight: jobs.length, batchSize: seedsPerSearch(trials), goesFirst: () => leftMs() > restMs };
+      return { weight: jobs.length, goesFirst: () => leftMs() > restMs };
     }
     const needsAll = expectationsFor(scenario, policy).some(({ measure }) => measure.isOfRun !== true);
     return {

@@ -71,6 +71,8 @@ export interface PreparedCampaign {
   readonly skipped: readonly string[];
   /** Set if `jobs` has only the likeliest races. Prepares the whole campaign, which begins with the same pairs. */
   readonly whole?: () => Promise<PreparedCampaign>;
+  /** With `whole`: the scenarios and policies of the whole campaign, which select its regression plans. */
+  readonly outline?: readonly FileJob[];
 }
 
 /** Loads everything that the command line names. Throws a UsageError that lists all the problems found. */
@@ -135,13 +137,12 @@ export async function prepareCampaign(
     const { failed, unchanged } =
       (searches.length > 0 ? await preparer?.survey(subject, own, limits) : undefined) ?? {};
     const trialJobs: FileJob[] = [];
-    for (const name of onlyFirstPairs ? own.slice(0, 1) : own) {
+    for (const name of own) {
       const { trialJobOf } = await import("../../services/trials/trial-job.ts");
       const path = subjectPath(subject, cwd);
       const job = await trialJobOf(registry, path, name, { failed, ...options });
       const shortfall = failed ? undefined : await tested?.trials?.searchShortfall(path, options);
       if (shortfall !== undefined) throw new UsageError(shortfall);
-      if (onlyFirstPairs && (typeof job === "string" || job.trials?.isCut !== true)) break;
       if (typeof job === "string" && !isBySystemAlone)
         throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
       const notes = typeof job === "string" ? [`not searched: ${job}`] : (job.trials?.notes ?? []);
@@ -154,18 +155,30 @@ export async function prepareCampaign(
         file: name,
         ...(selection.reportsCode && { reportsCode: true }),
       });
+      if (job.trials?.isFirstStage === true) break;
     }
     return trialJobs;
   }
-  async function whole(): Promise<PreparedCampaign> {
+  async function prepare(onlyFirstPairs = false): Promise<PreparedCampaign> {
     const trialJobs: FileJob[] = [];
-    for (const subject of subjects) trialJobs.push(...(await trialJobsOf(subject)));
+    for (const [at, subject] of subjects.entries()) {
+      trialJobs.push(...(await trialJobsOf(subject, onlyFirstPairs && at === 0)));
+      const [first] = trialJobs;
+      if (first?.trials?.isFirstStage !== true) continue;
+      const later = searches.map((name) => ({ ...first, scenario: { ...first.scenario, name } }));
+      return {
+        registry,
+        invariantFiles,
+        skipped,
+        jobs: [first],
+        whole: prepare,
+        outline: [...jobs, ...later],
+      };
+    }
     if (trialJobs.length + jobs.length === 0) throw nothingToRun(registry, trialsOnly);
-    return { jobs: [...trialJobs, ...scheduleBuiltInJobs(jobs)], registry, invariantFiles, skipped };
+    return { registry, invariantFiles, skipped, jobs: [...trialJobs, ...scheduleBuiltInJobs(jobs)] };
   }
-  const triesFirstPairs = usual.triesFirstPairs === true && searches[0] === RACES;
-  const first = triesFirstPairs ? await trialJobsOf(subjects[0] as string, true) : [];
-  return first.length === 0 ? whole() : { jobs: first, registry, invariantFiles, skipped, whole };
+  return prepare(usual.triesFirstPairs === true && searches[0] === RACES);
 }
 
 const nothingToRun = (registry: Registry, trialsOnly: FileJob | undefined): UsageError =>

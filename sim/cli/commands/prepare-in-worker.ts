@@ -4,7 +4,7 @@ import { visible } from "../../campaign/report/text/visible.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import type { TrialScenario } from "../../campaign/trials/trials.ts";
-import type { FailedSurvey } from "../../services/trials/trial-catalog.ts";
+import type { FailedSurvey, SurveyOptions } from "../../services/trials/trial-catalog.ts";
 import { watchForFullDisk } from "../../engine/files/full-disk.ts";
 import { startRunLimit } from "../../engine/threads/run-limit.ts";
 import { trustedEntries } from "../../services/nodejs/files/cached-result.ts";
@@ -19,7 +19,7 @@ export interface PreparationFlags {
   readonly changed?: boolean;
 }
 
-export interface SurveyLimits {
+export interface SurveyLimits extends Pick<SurveyOptions, "onlyFirstPairs"> {
   /**
    * Whether other scenarios run afterwards. If so, the initial survey that tries each of the service's requests gets only part of
    * the time budget, or is abandoned.
@@ -30,8 +30,6 @@ export interface SurveyLimits {
    * of the request pairs that are tested for races.
    */
   readonly mayCut: boolean;
-  /** Whether to list only the request pairs that are the likeliest to race. They keep their numbers. */
-  readonly onlyFirstPairs?: boolean;
 }
 
 /** Prepares a system of services for a campaign. Each method throws a UsageError if the time budget runs out. */
@@ -116,19 +114,10 @@ export function createPreparer(
         ),
       ]);
     },
-    async survey(subject, scenarios, { isBesideOthers, mayCut, onlyFirstPairs }) {
+    async survey(subject, scenarios, { isBesideOthers, ...limits }) {
       const limitMs = (isBesideOthers ? SURVEY_SHARE : 1) * budget.leftMs();
-      const task = {
-        kind: "prepare",
-        step: "survey",
-        subject,
-        scenarios,
-        limitMs,
-        mayCut,
-        onlyFirstPairs,
-        tracksCode,
-      } as const;
-      const prepared = await perform(task);
+      const task = { kind: "prepare", step: "survey", subject, scenarios, limitMs, tracksCode } as const;
+      const prepared = await perform({ ...task, ...limits });
       if (prepared?.isCut !== true) return prepared ?? {};
       if (!isBesideOthers) throw new UsageError(budget.usedUpLines());
       const failure = `the survey of its requests had not ended after ${span(Math.max(0, limitMs))}. Give a larger --time-budget once: later commands reuse the survey`;

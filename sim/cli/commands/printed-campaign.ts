@@ -2,7 +2,7 @@ import { performance } from "node:perf_hooks";
 import { runCampaign } from "../../campaign/search/campaign.ts";
 import { span } from "../../campaign/report/text/units.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
-import type { CampaignReport, CampaignRow, StoppedBy } from "../../campaign/search/ledger.ts";
+import type { CampaignReport, SeedResults } from "../../campaign/search/ledger.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import type { KeptPlan } from "../../campaign/search/document/document.ts";
 import { type CliContext, printLines } from "../context.ts";
@@ -20,8 +20,8 @@ export interface CampaignParts {
   /** The seeds of this shard, or null if it has none because there are more shards than seeds. */
   readonly slice: SeedRange | null;
   readonly regressions: readonly LoadedPlan[];
-  /** The results of the regressions and the corpus, if an earlier campaign of this command has replayed them. */
-  readonly replayed?: FinishedCampaign | undefined;
+  /** The search of the likeliest races, if this campaign continues it. Neither they nor the saved plans are run again. */
+  readonly begun?: FinishedCampaign | undefined;
   readonly budget: TimeBudget;
   /**
    * Whether the campaign tests services. Their runs may outlast the time budget, and part of the budget is kept for explaining
@@ -31,8 +31,8 @@ export interface CampaignParts {
   /** The locations of the failures that the baseline report already has, as returned by `knownIn`. */
   readonly known: ReadonlySet<string>;
   readonly executor: WorkerPool;
-  /** Returns the lines to print when a finished row has a failure. */
-  readonly failureOf: (row: CampaignRow) => readonly string[];
+  /** Returns the lines to print for the failures among the results of a job. */
+  readonly failureOf: (job: FileJob, results: SeedResults) => readonly string[];
   /** Saves the results so far, in case the process is killed. */
   readonly keep: (soFar: Omit<FinishedCampaign, "exitCode">) => void;
 }
@@ -46,11 +46,11 @@ export interface FinishedCampaign {
   readonly remarks?: readonly string[] | undefined;
   /** The plans of the corpus that still fail. */
   readonly corpus: readonly CorpusFailure[];
-  /** Whether a seed has failed in a way that counts towards `--max-failures`. */
-  readonly hasFailedSeed?: boolean;
+  /** The results of the likeliest races, if only they were searched and nothing has ended the command. */
+  readonly firstResults?: readonly SeedResults[] | undefined;
 }
 
-/** Once a campaign has run this long, it also prints each failure as soon as it is found. */
+/** After this time, a campaign announces each job's first failures when it finds them. Trials announce all, from the start. */
 const LONG_MS = 10_000;
 
 /** Replays the regressions and the corpus, then runs the campaign, and shows their progress. */
@@ -60,20 +60,25 @@ export async function printedCampaign(
   parts: CampaignParts,
 ): Promise<FinishedCampaign> {
   const { process, takeOver } = context;
-  const { jobs, slice, regressions, known, executor, failureOf, keep, budget, hasServices, replayed } = parts;
+  const { jobs, slice, regressions, known, executor, failureOf, keep, budget, hasServices, begun } = parts;
   const { seeds, corpus } = flags;
   const progress = createStatusLine(process.stderr, "when slow");
   const interrupt = catchInterrupt(process, takeOver);
   const replay = { workers: executor, limitMs: flags.runLimit, signal: interrupt.signal };
-  let rowsDone = 0;
+  const announced = new Set<FileJob>();
   let reservedMs = 0;
-  let hasFailedSeed = false;
+  const failuresMax = flags.failFast ? 1 : flags.maxFailures;
+  const firstResults: SeedResults[] = [];
+  const isFirstStage = begun === undefined && jobs[0]?.trials?.isFirstStage === true;
+  function announce(lines: readonly string[]): void {
+    progress.clear();
+    printLines(process.stderr, lines);
+  }
   try {
     if (regressions.length > 0 || corpus !== undefined) budget.begin("the saved plans");
-    const { wrong, remarks } = replayed ?? (await runRegressions(context, regressions, replay));
+    const { wrong, remarks } = begun ?? (await runRegressions(context, regressions, replay));
     const failing =
-      replayed?.corpus ??
-      (corpus === undefined ? [] : await runCorpus(context, corpus, replay, flags.strict));
+      begun?.corpus ?? (corpus === undefined ? [] : await runCorpus(context, corpus, replay, flags.strict));
     budget.begin("the search");
     const timeBudgetMs = searchBudgetMs(context, flags.timeBudget, parts);
     const report =
@@ -84,19 +89,23 @@ export async function printedCampaign(
             seeds,
             slice,
             isStrict: flags.strict,
-            failuresMax: flags.failFast ? 1 : flags.maxFailures,
+            failuresMax,
+            done: begun?.firstResults,
             known,
             timeBudgetMs,
             mustEnd: () => hasServices && budget.leftMs() <= reservedMs,
-            onResults(jobIndex, { tally: { violations, warnings = [] }, failedSeeds }) {
-              hasFailedSeed ||= failedSeeds.length > 0;
+            onResults(jobIndex, part) {
+              const [job, { violations, warnings = [] }] = [jobs[jobIndex] as FileJob, part.tally];
+              if (isFirstStage) firstResults.push(part);
               // Reserve time for diagnosis, except for trials, whose findings already include an explanation.
-              if (
-                jobs[jobIndex]?.trials === undefined &&
-                violations.length + warnings.length > 0 &&
-                flags.shrinkBudget === undefined
-              )
+              if (!job.trials && violations.length + warnings.length > 0 && flags.shrinkBudget === undefined)
                 reservedMs = DIAGNOSIS_SHARE * (timeBudgetMs ?? 0);
+              const isDue = job.trials
+                ? !begun?.firstResults?.includes(part)
+                : !announced.has(job) && performance.now() >= LONG_MS;
+              if (!isDue || part.failedSeeds.length === 0 || failuresMax === 1) return;
+              announced.add(job);
+              announce(failureOf(job, part));
             },
             runLimitMs: flags.runLimit,
             executor,
@@ -104,28 +113,16 @@ export async function printedCampaign(
             signal: interrupt.signal,
             onProgress: (now) =>
               progress.show(progressText(now, flags.fillsBudget === true ? budget.leftMs() : undefined)),
-            onSlowRun(slow) {
-              progress.clear();
-              printLines(process.stderr, [slowRunText(slow)]);
-            },
+            onSlowRun: (slow) => announce([slowRunText(slow)]),
             onCheckpoint: (soFar) => keep({ report: sinceStart(soFar), wrong, corpus: failing }),
-            onRow(row) {
-              if (++rowsDone === jobs.length || performance.now() < LONG_MS) return;
-              progress.clear();
-              printLines(process.stderr, failureOf(row));
-            },
           });
-    const cutBy = flags.timeBudget === undefined ? "failures" : "time";
-    return {
-      report: sinceStart(
-        withCutSurveys(flags.fillsBudget === true ? withSeedsRun(report) : report, jobs, cutBy),
-      ),
-      hasFailedSeed,
-      exitCode: interrupt.exitCode,
-      wrong,
-      remarks,
-      corpus: failing,
-    };
+    const isAtLimit =
+      firstResults.flatMap(({ failedSeeds }) => failedSeeds).length >= (failuresMax ?? Infinity);
+    const cut = withCutSurveys(flags.fillsBudget === true ? withSeedsRun(report) : report, jobs, isAtLimit);
+    const ran = { report: sinceStart(cut), exitCode: interrupt.exitCode, wrong, remarks, corpus: failing };
+    if (!isFirstStage || !report.isComplete || isAtLimit || ran.exitCode !== null) return ran;
+    keep({ ...ran, report: { ...ran.report, stoppedBy: "signal" } });
+    return { ...ran, firstResults };
   } finally {
     progress.clear();
     interrupt.release();
@@ -163,15 +160,24 @@ function withSeedsRun(report: CampaignReport): CampaignReport {
 }
 
 /** Marks a row as incomplete if some of the service's requests were left untried to save time. */
-function withCutSurveys(report: CampaignReport, jobs: readonly FileJob[], cutBy: StoppedBy): CampaignReport {
-  const cut = jobs.filter(({ trials }) => trials?.isCut === true);
+function withCutSurveys(
+  report: CampaignReport,
+  jobs: readonly FileJob[],
+  isAtLimit: boolean,
+): CampaignReport {
+  const cut = jobs.filter(({ trials }) => trials?.isCut ?? trials?.isFirstStage);
   if (cut.length === 0) return report;
   const rows = report.rows.map((row) =>
     cut.some(({ scenario, policy }) => scenario.name === row.scenario && policy === row.policy)
       ? { ...row, isComplete: false }
       : row,
   );
-  return { ...report, rows, isComplete: false, stoppedBy: report.stoppedBy ?? cutBy };
+  return {
+    ...report,
+    rows,
+    isComplete: false,
+    stoppedBy: report.stoppedBy ?? (isAtLimit ? "failures" : "time"),
+  };
 }
 
 /** Measures the elapsed time from process start, because the user also waited for loading and for the regression plans. */

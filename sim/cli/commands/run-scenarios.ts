@@ -7,7 +7,7 @@ import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { isFailure, isOutOfTime } from "../../campaign/report/campaign/verdict.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { expectedViolations, type IsExpected, rowFindings } from "../../campaign/search/findings.ts";
-import type { CampaignRow } from "../../campaign/search/ledger.ts";
+import { rowOf, type SeedResults } from "../../campaign/search/ledger.ts";
 import { type SeedRange, seedsOfShard } from "../../engine/registry/job.ts";
 import { compareWith, knownIn } from "../../campaign/search/document/baseline.ts";
 import {
@@ -27,6 +27,7 @@ import type { RunFlags } from "../routes/run.ts";
 import { keepFindings } from "./keep-findings.ts";
 import { regressionsFor } from "./kept-plans.ts";
 import { addToCorpus, findingPlans, saveFindings } from "./save-findings.ts";
+import { searchInStages } from "./search-in-stages.ts";
 import type { TimeBudget } from "./time-budget.ts";
 import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
 import { pairsOfShard } from "../../campaign/search/batches.ts";
@@ -52,41 +53,34 @@ export async function runScenarios(
   const slice = flags.shard === undefined ? flags.seeds : seedsOfShard(flags.seeds, flags.shard);
   const page = pageFor(stdout, process.env);
   const isExpected = expectedViolations(registry, flags.strict);
-  const regressions = await regressionsFor(prepared.jobs, flags, words, process.cwd());
-
-  const documentOfCampaign = (ran: Omit<FinishedCampaign, "exitCode">): CampaignDocument =>
-    campaignDocument(ran, prepared, flags, regressions.length);
+  const regressions = await regressionsFor(prepared.outline ?? prepared.jobs, flags, words, process.cwd());
   const checkpoints = createCheckpoints(flags.output ?? [], (ran: Omit<FinishedCampaign, "exitCode">) => {
-    const document = documentOfCampaign(ran);
+    const document = campaignDocument(ran, prepared, flags, regressions.length);
     // Checkpoints link to no HTML pages, because those are only written at the end.
     return { document, comparison: compareWith(document, baseline), pageFolders: [] };
   });
 
-  function campaign(replayed?: FinishedCampaign): Promise<FinishedCampaign> {
+  const ran = await searchInStages(prepared, budget, (stage, begun) => {
+    prepared = stage;
     printSeeds(context, flags, prepared.jobs, slice);
     const ofShard = jobsOfShard(prepared.jobs, flags, slice, hasSeeds);
     return printedCampaign(context, flags, {
       jobs: ofShard,
       slice: ofShard.length === 0 ? null : (slice ?? flags.seeds),
       regressions,
-      replayed,
+      begun,
       budget,
       hasServices,
       known: knownIn(baseline),
       executor,
-      failureOf: (row) => failureLines(row, prepared, isExpected),
+      failureOf: (job, results) => failureLines(job, results, isExpected),
       keep: (soFar) => checkpoints.write(soFar),
     });
-  }
-  let ran = await campaign();
-  if (prepared.whole !== undefined && ran.hasFailedSeed !== true && ran.exitCode === null) {
-    prepared = await prepared.whole();
-    ran = await campaign(ran);
-  }
+  });
 
   const outOfTime = isOutOfTime(ran.report) ? budget.usedUpLines() : null;
   await checkpoints.end();
-  const searched = documentOfCampaign(ran);
+  const searched = campaignDocument(ran, prepared, flags, regressions.length);
   const settings = { ...searched.campaign, runLimitMs: flags.runLimit };
   const plans = findingPlans(registry, prepared.jobs, documentFindings(searched), settings);
   printLines(stderr, keepFindings(flags.reports, plans.findings, plans.failingPlanOf));
@@ -133,15 +127,10 @@ export async function runScenarios(
   return isWritten && outOfTime === null ? EXIT.ok : EXIT.usage;
 }
 
-/** A command that names several scenarios selects other regression plans than the first pairs would, so it lists all pairs at once. */
-function pairListing(
-  { shard, failFast, changed, timeBudget }: RunFlags,
-  words: readonly string[],
-  hasSeeds: boolean,
-): UsualJobs {
+/** A command that selects pairs by their numbers or by their code lists them all at once. */
+function pairListing({ shard, changed }: RunFlags, words: readonly string[], hasSeeds: boolean): UsualJobs {
   const needsAllPairs = shard !== undefined || (hasSeeds && words.length > 0);
-  const endsAtFirstFailure = failFast && !changed && timeBudget === undefined;
-  return { needsAllPairs, triesFirstPairs: endsAtFirstFailure && !needsAllPairs && words.length <= 1 };
+  return { needsAllPairs, triesFirstPairs: shard === undefined && !hasSeeds && !changed };
 }
 
 function prepareFolders({ reports, corpus }: RunFlags): void {
@@ -196,16 +185,11 @@ function campaignDocument(
   });
 }
 
-/** Names a row's first failure with its replay command. Returns no lines if the row has no failure. */
-function failureLines(
-  row: CampaignRow,
-  { jobs, invariantFiles }: PreparedCampaign,
-  isExpected: IsExpected,
-): string[] {
-  const failure = rowFindings(row, isExpected).find((finding) => !finding.isExpected);
-  if (failure === undefined) return [];
-  const file = jobs.find(({ scenario }) => scenario.name === row.scenario)?.file ?? row.scenario;
-  return [`${visible(failure.name)} failed: ${findingCommand(failure, file, invariantFiles)}`];
+/** Names each failure among these results, with its replay command. */
+function failureLines(job: FileJob, { tally }: SeedResults, isExpected: IsExpected): string[] {
+  return rowFindings(rowOf(job, tally, false), isExpected)
+    .filter((each) => !each.isExpected)
+    .map((each) => `${visible(each.name)} failed: ${findingCommand(each, job.file, job.invariantFiles)}`);
 }
 
 /**

@@ -5,7 +5,7 @@ import { variablesKey } from "../nodejs/files/cached-result.ts";
 import { cachedRuns, systemKey } from "./cached-runs.ts";
 import type { TrackedSurvey } from "./changes/tracked-survey.ts";
 import type { Deployment } from "./deployment.ts";
-import { type Catalogs, hasCatalogs, type RunSurvey } from "./surveyor.ts";
+import { type Catalogs, hasCatalogs, isFirstStage, type RunSurvey } from "./surveyor.ts";
 
 interface SurveyParts {
   readonly deployment: Deployment;
@@ -20,7 +20,7 @@ interface SurveyParts {
 
 export async function surveyed(
   { deployment, key, workloadKey, run, codeOfFirstStart }: SurveyParts,
-  { tracksCode = false, leftMs }: SurveyOptions = {},
+  { tracksCode = false, leftMs, onlyFirstPairs = false }: SurveyOptions = {},
 ): Promise<Catalogs> {
   const systemKeys = [systemKey(deployment), variablesKey()];
 
@@ -30,13 +30,15 @@ export async function surveyed(
       leftMs === undefined
         ? findPairs
         : (await import("./cut-survey.ts")).cutShort(findPairs, [key, systemKeys], leftMs);
-    if (!tracksCode) return { found: await run(surveyor) };
+    if (!tracksCode)
+      return { found: await run((site, given) => surveyor(site, { ...given, onlyFirstPairs })) };
     return (await import("./changes/tracked-survey.ts")).trackSurvey(run, surveyor, await codeOfFirstStart());
   }
 
   const { found, tracked } = await cachedRuns<TrackedSurvey>(deployment, key, survey, {
-    isTemporary: (result) =>
-      leftMs !== undefined && hasCatalogs(result.found) && result.found.some(({ isCut }) => isCut),
+    // With a time budget, only a new survey shows whether there is time to repeat it for the other pairs.
+    accepts: (kept) => !isFirstStage(kept.found) || (onlyFirstPairs && leftMs === undefined),
+    isTemporary: (result) => hasCatalogs(result.found) && result.found.some(({ isCut }) => isCut),
     renew: tracksCode
       ? async (earlier, paths) =>
           (await import("./changes/tracked-survey.ts")).renewSurvey(run, earlier, paths)

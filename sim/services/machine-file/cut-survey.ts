@@ -7,6 +7,8 @@ import type { Surveyor } from "./surveyor.ts";
 const SHARE = 0.3;
 /** The listing of races ends when only this share of the time is left, so that the search can try the pairs that are known by then. */
 const SEARCH_SHARE = 0.25;
+/** The first races are searched before the others are listed only if their survey, which is then repeated, took at most this share. */
+const REPEATED_SHARE = 0.1;
 /** With so many times the time, the whole survey is tried again. */
 const MORE_TIME = 1.5;
 
@@ -30,6 +32,7 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
     let wasLate = false;
     const catalogs = await surveyor(site, {
       ...options,
+      hasTimeToRepeat: () => leftOut.length === 0 && leftMs() > (1 - REPEATED_SHARE) * limitMs,
       isOutOfTime: () => leftMs() < SEARCH_SHARE * limitMs,
       *choose(operations, survey) {
         // This stays if the time ends all the same.

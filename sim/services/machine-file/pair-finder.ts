@@ -22,7 +22,7 @@ import { surveyed } from "./cached-survey.ts";
 import { type Deployment, variantOf } from "./deployment.ts";
 import type { ServiceExtras } from "./service-host.ts";
 import type { ServiceSystem } from "./service-system.ts";
-import { type Catalogs, hasCatalogs, type Surveyor } from "./surveyor.ts";
+import { type Catalogs, hasCatalogs, isFirstStage, type Surveyor } from "./surveyor.ts";
 import { searchShortfallOf, withInventory } from "./tested/searched-writes.ts";
 import type { Inventory } from "./tested/writes.ts";
 import type { ProgramSystem } from "./fit-plan.ts";
@@ -99,10 +99,10 @@ export function withPairFinder(
     isAborted?: () => boolean,
     options?: SurveyOptions,
   ): Promise<Catalogs> {
-    const { tracksCode = false, onlyFirstPairs = false } = options ?? {};
-    const name = JSON.stringify([subject, tracksCode, onlyFirstPairs]);
+    const name = JSON.stringify([subject, options?.tracksCode === true]);
     let latest = known.get(name);
-    if (latest === undefined || (listsRaces && !latest.listsRaces)) {
+    const lacksPairs = latest !== undefined && !options?.onlyFirstPairs && isFirstStage(latest.found);
+    if (latest === undefined || lacksPairs || (listsRaces && !latest.listsRaces)) {
       const keyOf = (withRaces: boolean): EntryKey => ["survey", name, withRaces, generated?.key];
       // The survey for races has the places for faults too.
       const withRaces = listsRaces || hasCachedRuns(deployment, keyOf(true));
@@ -111,13 +111,7 @@ export function withPairFinder(
           deployment,
           key: keyOf(withRaces),
           workloadKey: generated?.key,
-          run: (surveyor) =>
-            survey(
-              subject,
-              withRaces,
-              (site, given) => surveyor(site, { ...given, onlyFirstPairs }),
-              isAborted,
-            ),
+          run: (surveyor) => survey(subject, withRaces, surveyor, isAborted),
           codeOfFirstStart: async () => (await system.firstStart?.(subject, isAborted, true))?.code ?? [],
         },
         options,

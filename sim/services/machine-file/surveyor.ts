@@ -8,6 +8,9 @@ export type Catalogs = readonly TrialCatalog[] | FailedSurvey | string;
 
 export const hasCatalogs = (found: Catalogs): found is readonly TrialCatalog[] => Array.isArray(found);
 
+export const isFirstStage = (found: Catalogs): boolean =>
+  hasCatalogs(found) && found.some((each) => each.isFirstStage);
+
 /** Does its work on a system that has been started. */
 export type Surveyor = (site: Site, options: CatalogOptions) => Promise<TrialCatalog[]>;
 

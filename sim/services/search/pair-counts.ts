@@ -2,7 +2,8 @@
 import type { TrialCatalog } from "../trials/trial-catalog.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import type { JobTally } from "../../campaign/search/tally.ts";
-import type { TrialCounts } from "../../campaign/trials/trial-tally.ts";
+import type { SeedResults } from "../../campaign/search/ledger.ts";
+import { mergeCounts, type TrialCounts } from "../../campaign/trials/trial-tally.ts";
 
 /** The tally field that holds the counts of each scenario. */
 const COUNTS_FIELD = {
@@ -62,4 +63,15 @@ export function pairCounts(
     table,
   };
   return { [COUNTS_FIELD[scenario]]: counts };
+}
+
+/** Counts the results of the first races against the totals and obligations of the whole catalog, which was listed after them. */
+export function recounted(part: SeedResults, whole: TrialCatalog): SeedResults {
+  const { pairs = 0, orders = 0, ordersExpected = 0, table = [] } = part.tally.races ?? {};
+  let { races } = pairCounts(whole, null, { pairs, orders, ordersExpected, table });
+  for (const [seed, hasVerdict] of part.verdicts ?? []) {
+    const own = hasVerdict ? pairCounts(whole, seed, {}) : pairCounts(whole, null, { untestedSeed: seed });
+    races = mergeCounts(races, own.races);
+  }
+  return { ...part, tally: { ...part.tally, races } };
 }

@@ -112,6 +112,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   const isExpected = expectedViolations(registry, task.isStrict);
   const startedMs = performance.now();
   const failedSeeds: number[] = [];
+  const verdicts = new Map<number, boolean>();
   /** Other pairs with the same route and cause would add nothing to the finding. */
   const confirmedCauses = new Set<string>();
   let tally = emptyTally;
@@ -145,7 +146,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
     if (hasFailed(task, own, isExpected)) failedSeeds.push(seed);
     tally = mergeTallies(tally, own);
     // `--changed` joins blocks, and must report the same suspects as their own searches.
-    if (tally.seedCount % PAIRS_PER_RUN === 0) confirmedCauses.clear();
+    if (seed % PAIRS_PER_RUN === 0) confirmedCauses.clear();
   }
 
   const system = systemOf(registry, { system: job.system as string });
@@ -166,6 +167,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
     // A search describes the first warning of each cause.
     const story = storyIn(confirmed ?? search, (each) => each.cause === (cause ?? warning));
     const rows = catalog.scenario === PARTIAL_FAILURES ? faults : races;
+    if (confirmed !== undefined) verdicts.set(seed, orders > 0);
     const counts = {
       pairs: confirmed === undefined ? 0 : Math.sign(orders),
       orders,
@@ -233,5 +235,6 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
     busyMs: performance.now() - startedMs,
     isComplete: !wasStopped && seeds.first + tally.seedCount > seeds.last,
     failedSeeds,
+    verdicts,
   };
 }

@@ -141,9 +141,9 @@ export async function findPairs(
   const jobs = await listJobs(runner, survey, schedule, isIgnored);
   const { ignoredTables, bookkeeping } = leftOut[RACES];
   const ofRaces = { isIgnored: stateFilter(ignoredTables).isIgnored, userCount, labelOf, bookkeeping };
-  const { pairs, firstCount, obligations, unfinished } = listsRaces
+  const { pairs, firstCount, isFirstStage, obligations, unfinished } = listsRaces
     ? await listRaces(survey, ofRaces, limits)
-    : { pairs: [], firstCount: 0, obligations: [], unfinished: [] };
+    : { pairs: [], firstCount: 0, isFirstStage: false, obligations: [], unfinished: [] };
   const uncaptured = await runner.effects.uncaptured();
 
   /** Logins, what the requests refer to, and what has filled the tables that they use. */
@@ -200,11 +200,12 @@ export async function findPairs(
     const cut = scenario === RACES ? unfinished : [];
     const isCut = cut.length > 0;
     // A whole listing numbers the later pairs differently.
-    const searched = isCut && limits.onlyFirstPairs === true ? listed.slice(0, firstCount) : listed;
+    const searched = isCut && isFirstStage ? listed.slice(0, firstCount) : listed;
     return {
       scenario,
       readyMs,
-      ...(isCut && { isCut }),
+      ...(isCut && (isFirstStage ? { isFirstStage } : { isCut })),
+      ...(scenario === RACES && { firstCount }),
       ...ignored,
       ...(uncaptured.length > 0 && { uncaptured }),
       ...(untestedLimits.length > 0 && { untestedLimits }),
@@ -261,7 +262,7 @@ export async function findPairs(
       notes: [
         ...noteOf(
           "the time budget ended before all pairs of these requests were listed",
-          limits.onlyFirstPairs === true ? [] : [...new Set(cut.map(({ f }) => labelOf(f)))],
+          isFirstStage ? [] : [...new Set(cut.map(({ f }) => labelOf(f)))],
         ),
         ...noteOf("never accepted, so not tried", refusalsOf(untried, labelOf)),
         ...noteOf(

@@ -10,12 +10,13 @@ import { PairList } from "./races/pairs.ts";
 import { isRepeat } from "./repeated-requests.ts";
 import type { Survey } from "./survey.ts";
 
-/** If none of the first pairs fails, `--fail-fast` searches them a second time, so they are few. */
+/** One worker searches the first pairs while the others wait for the rest of the listing, so they are few. */
 const FIRST_PAIRS_MAX = 8;
 
 export interface ListingLimits {
-  /** Ends the listing after the first pairs. */
+  /** Ends the listing after the first pairs, if there are any, and if there is time to repeat the survey for the others. */
   readonly onlyFirstPairs?: boolean | undefined;
+  readonly hasTimeToRepeat?: (() => boolean) | undefined;
   /** Once this is true, the listing adds only the pairs that need no further request. */
   readonly isOutOfTime?: (() => boolean) | undefined;
 }
@@ -24,6 +25,7 @@ interface ListedRaces {
   /** In the order of the search. */
   readonly pairs: readonly ListedPair[];
   readonly firstCount: number;
+  readonly isFirstStage: boolean;
   readonly obligations: readonly Obligation[];
   /** The operations that may lack pairs, because the listing was cut short. */
   readonly unfinished: readonly { readonly f: string; readonly why: string }[];
@@ -32,17 +34,18 @@ interface ListedRaces {
 export async function listRaces(
   survey: Survey,
   options: ConstructorParameters<typeof PairList>[1],
-  { onlyFirstPairs = false, isOutOfTime = () => false }: ListingLimits,
+  { onlyFirstPairs = false, hasTimeToRepeat = () => true, isOutOfTime = () => false }: ListingLimits,
 ): Promise<ListedRaces> {
   const list = new PairList(survey, options);
   const first: ListedPair[] = [];
   for (const [a, b] of likeliestRoutes(survey.operations.filter((each) => !isRepeat(each))))
     if (first.length < FIRST_PAIRS_MAX) first.push(...(await list.addAsSurveyed(a, b)));
-  survey.isStopped = () => onlyFirstPairs || isOutOfTime();
+  const endsEarly = onlyFirstPairs && first.length > 0 && hasTimeToRepeat();
+  survey.isStopped = () => endsEarly || isOutOfTime();
   const { pairs, obligations } = await list.addRest();
 
-  const why = onlyFirstPairs
-    ? "--fail-fast ended the search before all of its pairs were listed"
+  const why = endsEarly
+    ? "the search ended before all of its pairs were listed"
     : "not all of its pairs were listed within --time-budget";
   const unfinished = survey.operations.filter(({ request }) => survey.unfinished.has(request.f));
   // Any route that writes the table may be a rival.
@@ -54,6 +57,7 @@ export async function listRaces(
   return {
     pairs: [...first, ...likelyFirst(rest, new Set(obligations.flatMap((each) => each.pairs)))],
     firstCount: first.length,
+    isFirstStage: endsEarly && survey.unfinished.size > 0,
     obligations: obligations.map((each) => (mayLackRival(each) ? { ...each, why } : each)),
     unfinished: [...survey.unfinished].map((f) => ({ f, why })),
   };

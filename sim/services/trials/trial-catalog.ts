@@ -54,8 +54,12 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly obligations?: readonly CatalogObligation[];
   /** Why the search could not start. It has no pairs then, and its first seed is an error. */
   readonly failure?: string;
-  /** Its survey has left out operations or pairs, for want of time or because of `onlyFirstPairs`. */
+  /** Its survey has left out operations or pairs, for want of time. */
   readonly isCut?: boolean;
+  /** The number of the likeliest races, which come first. */
+  readonly firstCount?: number;
+  /** The catalog has only the likeliest races, because of `onlyFirstPairs`. */
+  readonly isFirstStage?: boolean;
   /** With it, a search keeps the pairs that hold, each with the code that it ran. */
   readonly code?: CatalogCode;
 }
@@ -97,7 +101,7 @@ export interface SurveyOptions {
   readonly tracksCode?: boolean | undefined;
   /** The real time until the survey is given up. With it, the survey may leave out operations. */
   readonly leftMs?: (() => number) | undefined;
-  /** Lists only the likeliest races, which have the same seeds as in a whole catalog. */
+  /** Allows a catalog with only the likeliest races, which have the same seeds as in a whole one. */
   readonly onlyFirstPairs?: boolean | undefined;
 }
 

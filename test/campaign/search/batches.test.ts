@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Batch, batchesOf, without } from "../../../sim/campaign/search/batches.ts";
+import { sameSeeds } from "../../../sim/campaign/search/schedule.ts";
 import { countSeeds, isRerun, type Job } from "../../../sim/engine/registry/job.ts";
 
 const job = {} as Job;
@@ -33,6 +34,21 @@ describe("batches", () => {
   test("are made one by one, so that ten million seeds take no memory", () => {
     const [first] = batchesOf([job], { first: 0, last: 9_999_999 }, 2);
     expect(first).toEqual({ jobIndex: 0, seeds: { first: 0, last: 99 } });
+  });
+
+  test("of races hold the likeliest pairs alone, and then end at multiples of 16, with a time budget too", () => {
+    const seeds = { first: 1, last: 40 };
+    const trials = { pairs: Array.from({ length: 40 }, () => ({})), firstCount: 3 };
+    const jobs = [{ seeds, trials } as unknown as Job];
+    const expected = [
+      [1, 3],
+      [4, 16],
+      [17, 32],
+      [33, 40],
+    ].map(([first, last]) => ({ first, last }));
+    expect([...batchesOf(jobs, seeds, 4)].map((batch) => batch.seeds)).toEqual(expected);
+    const take = sameSeeds(seeds, jobs);
+    expect(expected.map(() => take(1, 0))).toEqual(expected);
   });
 
   test("can do without the seed that killed a worker", () => {

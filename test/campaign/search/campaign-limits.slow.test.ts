@@ -68,7 +68,6 @@ describe("the cut of a ledger", () => {
           jobs,
           seeds: { first: 1, last: 6 },
           failuresMax: 2,
-          onRow: () => undefined,
         });
         for (const { jobIndex, first, last, failed } of [...order.slice(start), ...order.slice(0, start)]) {
           ledger.begin(jobIndex);

@@ -28,11 +28,8 @@ function campaign(policies: readonly string[], options: Partial<CampaignOptions>
 }
 
 describe("a campaign", () => {
-  test("gives one row a job, told in order, and the same report every time", async () => {
-    const reported: CampaignRow[] = [];
-    const { timings, ...first } = await campaign(["central", "promising"], {
-      onRow: (row) => reported.push(row),
-    });
+  test("gives one row a job, in order, and the same report every time", async () => {
+    const { timings, ...first } = await campaign(["central", "promising"]);
     const { timings: _, ...second } = await campaign(["central", "promising"]);
     expect(first.rows.map(({ scenario, policy }) => `${scenario} ${policy}`)).toEqual([
       "one central",
@@ -41,7 +38,6 @@ describe("a campaign", () => {
       "two promising",
     ]);
     expect(first.isComplete).toBe(true);
-    expect(reported).toEqual(first.rows);
     expect(timings.rows).toHaveLength(4);
     expect(JSON.stringify(second)).toBe(JSON.stringify(first));
     const [row] = first.rows;

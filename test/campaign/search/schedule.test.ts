@@ -126,12 +126,9 @@ test.each([
 ])(
   "a heavy job whose runs are $reason gets $runsBefore runs before a useful job ends",
   ({ reason, needsPolicy, runsBefore }) => {
-    const schedule = createSchedule(
-      [
-        { weight: 150, needsPolicy, batchSize: 1 },
-        { weight: 1, batchSize: 1 },
-      ],
-      sameSeeds({ first: 1, last: 20 }),
+    const take = sameSeeds({ first: 1, last: 20 });
+    const schedule = createSchedule([{ weight: 150, needsPolicy }, { weight: 1 }], (_, jobIndex) =>
+      take(1, jobIndex),
     );
     const order: number[] = [];
     for (let batch = schedule.next().value; batch !== undefined; batch = schedule.next().value) {

@@ -1,6 +1,8 @@
 /** What a survey leaves out when time is short. */
 import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
+import { emptyTally } from "../../../sim/campaign/search/tally.ts";
+import { pairCounts, recounted } from "../../../sim/services/search/pair-counts.ts";
 import { cutShort } from "../../../sim/services/machine-file/cut-survey.ts";
 import { findPairs } from "../../../sim/services/trials/catalog.ts";
 import { defined } from "../../support/defined.ts";
@@ -68,7 +70,33 @@ test("the first pairs need fewer requests, and have the same seeds as in the who
   );
   expect(first.pairs).toEqual(whole.pairs.slice(0, 3));
   expect(first.sentCount).toBeLessThan(whole.sentCount / 2);
-  expect([first.isCut, whole.isCut]).toEqual([true, undefined]);
+  expect([first.isFirstStage, whole.isFirstStage]).toEqual([true, undefined]);
+});
+
+test("with a time budget, the listing stops after the first pairs only if there is time to repeat their survey", async () => {
+  const { sentCount } = await racesOf({ onlyFirstPairs: true });
+  const ample = await racesOf({ onlyFirstPairs: true, limitMs: 20 * sentCount });
+  const tight = await racesOf({ onlyFirstPairs: true, limitMs: 8 * sentCount });
+  expect([ample.isFirstStage, tight.isFirstStage]).toEqual([true, undefined]);
+  expect(tight.pairs.length).toBeGreaterThanOrEqual(ample.pairs.length);
+});
+
+test("the results of the first pairs count towards the obligations of the whole listing", async () => {
+  const [first, whole] = [await racesOf({ onlyFirstPairs: true }), await racesOf({})];
+  const tally = { ...emptyTally, seedCount: 2, ...pairCounts(first, 1, { pairs: 1, orders: 4 }) };
+  const verdicts = new Map([
+    [1, true],
+    [2, false],
+  ]);
+  const part = { seeds: { first: 1, last: 2 }, tally, busyMs: 0, failedSeeds: [], verdicts };
+  const { obligations, skipped, ...counts } = defined(recounted(part, whole).tally.races);
+  expect(counts).toMatchObject({ pairs: 1, orders: 4, pairsInAll: whole.pairs.length });
+  expect(skipped).toBeUndefined();
+  expect(defined(obligations).map(({ request, pairs, why }) => [request, pairs, why])).toEqual([
+    ["POST /a", 1, undefined],
+    ["POST /b", 0, expect.stringContaining("never overlapped")],
+    ["POST /c", 0, undefined],
+  ]);
 });
 
 test("a budget that ends during the listing keeps the pairs so far, and names the unfinished routes", async () => {

@@ -1,4 +1,13 @@
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
@@ -29,7 +38,8 @@ const search = (file: string, ...flags: string[]) =>
 
 test("a finding replays twice alike, and shows the lines that silence it", async () => {
   const file = machineFile("visits", VISITS, FAILS);
-  const found = await search(file);
+  const found = await cli(["run", "races", "--system", file, "--workers", "1"], { cwd, hasProgress: true });
+  expect(found.stderr.match(/^no-races failed: npx cache-sim replay races .* --seed 1$/gm)).toHaveLength(1);
   expect(found.stdout).toContain(LOST);
   expect(found.stdout).toContain("Rule: lost-update.");
   expect(found.stdout).toContain("node_modules/cache-sim/docs/reference/races.md#lost-update");
@@ -83,6 +93,37 @@ test("finds a limit that hand-written operations pass in a program's memory, in 
   expect(stdout).toMatch(/Races: tried (\d+) of \1 pairs/);
   expect(stdout).toContain("Not reached without faults: the writes at tickets.mjs:14");
   expect(code).toBe(1);
+});
+
+test.runIf(isFull)("a run in two stages reports the same as a run that knows all pairs", async () => {
+  const file = machineFile(
+    "staged",
+    `operations: {
+       list: { run: async () => (await fetch("http://api/tickets")).json() },
+       buy: { run: () => fetch("http://api/tickets", { method: "POST" }) },
+       visit: { run: () => fetch("http://api/visits", { method: "POST" }) },
+     }`,
+    FAILS,
+  );
+  const command = ["run", "races", "--system", file, "--output", "json=staged.json"];
+  const options = { cwd, hasProgress: true, env: { CACHE_SIM_CACHE: join(cwd, "staged-entries") } };
+  const early = await spawnCli([...command, "--workers", "1", "--fail-fast"], options);
+  expect([early.code, early.stdout]).toEqual([
+    1,
+    expect.stringContaining("the search ended before all of its pairs"),
+  ]);
+
+  // The first of these commands finds only the first pairs on disk, and the second finds the whole survey.
+  const reports = [];
+  for (const workers of ["1", "2"]) {
+    const { code, stdout, stderr } = await spawnCli([...command, "--workers", workers], options);
+    expect(stdout).toMatch(/Races: tried ([2-9]) of \1 pairs/);
+    const announced = stderr.match(/^no-races failed: npx cache-sim replay races .*$/gm) ?? [];
+    expect([code, announced.length > 0, new Set(announced).size]).toEqual([1, true, announced.length]);
+    reports.push((JSON.parse(readFileSync(join(cwd, "staged.json"), "utf8")) as { rows: unknown[] }).rows);
+  }
+  expect(reports[0]).toHaveLength(1);
+  expect(reports[0]).toEqual(reports[1]);
 });
 
 test("a setup that is refused ends the search with the reason", async () => {

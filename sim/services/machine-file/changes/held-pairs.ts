@@ -53,6 +53,7 @@ function settingsOf(catalog: TrialCatalog): string {
     skipped: null,
     obligations: null,
     isCut: null,
+    firstCount: null,
   };
   return contentOf(catalog, { ...catalog, ...ofSome, code: catalog.code?.system });
 }
