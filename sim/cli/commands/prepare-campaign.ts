@@ -92,15 +92,11 @@ export async function prepareCampaign(
   const selection = new JobSelection(context, flags, words, usual);
   const { isBySystemAlone } = selection;
   const sets = isBySystemAlone && usual.scenarios === undefined ? await usualSets(subjects) : tags;
-
   const recordings = createRecordings();
   const overrides = overridesOf(flags);
   const found = selection.scenarioJobs(subjects, sets);
-  const scenarios = withGivenReleases(
-    found.map((job) => job.scenario),
-    flags.release,
-    cwd,
-  );
+  const asWritten = found.map((job) => job.scenario);
+  const scenarios = withGivenReleases(asWritten, flags.release, cwd);
   const loaded: FileJob[] = [];
   for (const [index, job] of found.entries()) {
     const scenario = await recordings.complete(scenarios[index] as Scenario, job.file, [job.policy]);
