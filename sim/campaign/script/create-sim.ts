@@ -55,7 +55,7 @@ export function createSim(run: ScriptRun, target: ScriptTarget<unknown>): BaseSi
     ...machineCommands(run, target),
     fault: (fault) => start(run, "sim.fault", fault),
   };
-  return rejectingExtraOptions(base);
+  return rejectingExtraOptions({ ...base, ...target.extend?.(base) });
 }
 
 /** Makes the commands reject options where they take no argument. Waits are not wrapped, since they must see their caller's frame. */
@@ -216,7 +216,7 @@ export function knownNode(nodes: readonly string[], method: string, name: string
   throw new RangeError(`${method}: expected ${oneOf("nodes", nodes)}, got ${shown(name)}${meant}`);
 }
 
-function linksBetween(
+export function linksBetween(
   nodes: readonly string[],
   method: string,
   a: string,
@@ -234,7 +234,7 @@ function isOneWay(method: string, options: LinkOptions | undefined): boolean {
   throw new RangeError(`${method}: oneWay: expected true or false, got ${shown(oneWay)}`);
 }
 
-function duration(method: string, ms: number): number {
+export function duration(method: string, ms: number): number {
   if (typeof ms === "number" && ms >= 0 && ms <= DURATION_MS_MAX) return wholeMicros(ms);
   throw new RangeError(`${method}: expected a number of milliseconds, from 0 to 30 days, got ${shown(ms)}`);
 }

@@ -84,7 +84,7 @@ export class ScenarioFaults {
     this.upcoming = new Set(fixed.filter((fault) => !waitsForStep(fault)));
     for (const fault of this.upcoming) this.schedule(fault.startMs, () => this.startOnTime(fault));
     simulation.observed.onFault = (fault, to) => {
-      timeline.fault(fault, to, faults.own.get(fault));
+      timeline.fault(fault, to, faults.own.get(fault), faults.actions.get(fault)?.what);
       if (to === "stop") this.active.delete(fault);
       else if (!faults.own.has(fault)) this.active.add(fault);
     };

@@ -15,6 +15,7 @@ import type { ScenarioFaults } from "./scenario-faults.ts";
 import type { ScriptCalls } from "./script-calls.ts";
 import type { Gap } from "./script-gaps.ts";
 import type { ScriptOptions } from "./script-options.ts";
+import type { BaseSim } from "./sim.ts";
 
 export interface RunRequest {
   readonly seed: number;
@@ -68,6 +69,8 @@ export interface ScriptRun {
 export interface ScriptTarget<Api> {
   readonly nodes: readonly string[];
   readonly api: Api;
+  /** Creates the members of `sim` that extend those of every script. */
+  readonly extend?: (base: BaseSim) => Partial<BaseSim>;
   /** What the system last printed and sent, for the message of a failure. */
   readonly failureLines?: () => string[];
   /** Serves the global `fetch` inside the script. */

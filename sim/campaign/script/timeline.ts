@@ -40,9 +40,13 @@ export class Timeline {
   }
 
   /** @param at where the script started the fault. Undefined for a fault of the scenario */
-  fault(fault: Fault, to: "start" | "stop", at: Error | undefined): void {
+  fault(fault: Fault, to: "start" | "stop", at: Error | undefined, what?: string): void {
     if (to === "stop") Object.assign(this.activeFaults.get(fault) ?? {}, { endUs: this.kernel.nowUs });
-    else this.activeFaults.set(fault, this.add({ kind: "fault", what: faultText(fault, this.hasDisks), at }));
+    else
+      this.activeFaults.set(
+        fault,
+        this.add({ kind: "fault", what: what ?? faultText(fault, this.hasDisks), at }),
+      );
   }
 
   lateTimer(at: ScriptStep, lateUs: number): void {

@@ -3,6 +3,8 @@
  * name one.
  */
 
+import type { MessageHold } from "./network/message-hold.ts";
+
 export const STEP_VERBS = ["sends", "receives", "reaches"] as const;
 
 /**
@@ -30,6 +32,8 @@ export interface Outgoing {
   /** Breaks the connection instead of sending the message. */
   lose(): void;
   holdUntil(untilUs: number): void;
+  /** Keeps the message from arriving until the hold is released. */
+  hold?(hold: MessageHold): void;
   /** Returns a function that sends a duplicate of the request on a new connection. Only for requests that need no session. */
   readonly repeat?: (() => () => void) | undefined;
   /** Makes the backend return an error without executing the request. Only for requests to backends. */

@@ -24,6 +24,9 @@ import { bytesText } from "./values.ts";
 /** Called before a request or an answer leaves. */
 export type CallListener = (call: LiveCall, isAnswer: boolean, message: Outgoing | undefined) => void;
 
+/** Called before bytes leave, with their plain text. For a WebSocket, it is called with each decoded message. */
+export type WriteListener = (from: string, to: string, bytes: Buffer, message: Outgoing) => void;
+
 /** What the connections of a run share. */
 export interface CallLog {
   readonly calls: LiveCall[];
@@ -35,6 +38,7 @@ export interface CallLog {
   /** Whether messages can be held or lost: see `Sender`. */
   readonly hasSenders: boolean;
   readonly listeners: Set<CallListener>;
+  onWrite?: WriteListener;
   /** For an external provider: makes it refuse its next request. */
   readonly refusalBy: (machine: string) => (() => void) | undefined;
   now(): CallMoment;
@@ -58,6 +62,7 @@ export class Connection implements Conversation {
   readonly secrets: Secrets;
   readonly needsContent: boolean;
   substituter?: Substituter;
+  payloads?: Buffer[];
   isEncrypted = false;
   /** False while the client only logs in. */
   hasCalls = false;
@@ -127,6 +132,10 @@ export class Connection implements Conversation {
     const sent = (side === "server" && this.substituteAnswer) || bytes;
     if (side === "server") this.substituteAnswer = undefined;
     this.note(side, sent, attribute);
+    const sender = this.senders[side];
+    for (const payload of (this.readers && this.payloads?.splice(0)) ?? [sent])
+      if (sender)
+        this.log.onWrite?.(this.machines[side], this.machines[otherThan(side)], payload, sender.outgoing);
     return this.failing === null ? sent : this.withSubstitute(sent, this.failing);
   }
 

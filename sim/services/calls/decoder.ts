@@ -55,6 +55,8 @@ export interface Conversation extends Readonly<Record<Side, Input>> {
   readonly needsContent: boolean;
   /** The decoder of a database sets it. */
   substituter?: Substituter;
+  /** A decoder that unmasks or decompresses messages adds them here, so that they can be selected by their content. */
+  payloads?: Buffer[];
   /** The client has written a request, or its head. */
   ask(request: Request): Exchange;
   /** A side has written a message that needs no answer. */

@@ -19,7 +19,7 @@ import { linesWithoutSecrets } from "./source-secrets.ts";
 import { StepNames } from "./steps.ts";
 import { type Recording, TappedSocket } from "./tapped-socket.ts";
 import { thrownAt } from "./user-stack.ts";
-import type { CallListener, CallLog } from "./connection.ts";
+import type { CallListener, CallLog, WriteListener } from "./connection.ts";
 
 /** The calls of a run, and its connections by their numbers, as they were when it ended. */
 export interface Traffic {
@@ -39,6 +39,8 @@ export interface CallTap {
   readonly all: readonly LiveCall[];
   /** Only in a run with trials. @returns ends it */
   listen(listener: CallListener): () => void;
+  /** Sets the only listener for writes to connections. */
+  listenToWrites(listener: WriteListener): void;
   /** Hears of what programs wait for without a connection. @returns ends it */
   listenToWaits(listener: WaitListener): () => void;
   /** Hears of each write to a file or to SQLite before it is done, as a call that `all` lacks. @returns ends it */
@@ -206,6 +208,7 @@ export function recordCalls(
       recording.listeners.add(listener);
       return () => void recording.listeners.delete(listener);
     },
+    listenToWrites: (listener) => void (recording.onWrite = listener),
     listenToWaits(listener) {
       waitListeners.add(listener);
       return () => void waitListeners.delete(listener);

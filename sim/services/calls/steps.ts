@@ -47,18 +47,21 @@ export class Sender {
     this.socket = socket;
   }
 
-  private readonly receiver = (): string | null =>
-    this.instance.machine.sockets.nameOf?.(this.socket.remote.address) ?? null;
+  /** Acts on the bytes that are being written. */
+  readonly outgoing: Outgoing = {
+    receiver: () => this.instance.machine.sockets.nameOf?.(this.socket.remote.address) ?? null,
+    lose: () => this.socket.hinder?.("lost"),
+    holdUntil: (untilUs) => this.socket.hinder?.(untilUs),
+    hold: (hold) => this.socket.hinder?.(hold),
+  };
 
   /** A message begins. */
   begin(canRepeat: boolean, substitutes?: Pick<Outgoing, "fail" | "prolong">): Outgoing {
     this.copy = null;
     return {
+      ...this.outgoing,
       fail: substitutes?.fail,
       prolong: substitutes?.prolong,
-      receiver: this.receiver,
-      lose: () => this.socket.hinder?.("lost"),
-      holdUntil: (untilUs) => this.socket.hinder?.(untilUs),
       repeat: canRepeat ? () => this.resend.bind(this, (this.copy ??= [])) : undefined,
     };
   }

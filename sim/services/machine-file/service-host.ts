@@ -24,6 +24,7 @@ import { type Deployment, variantOf } from "./deployment.ts";
 import { note, notedStep, noteEnd } from "./journal-notes.ts";
 import type { RefusalLoops } from "./refusal-loops.ts";
 import { identityOf, isCache, type ServiceMachine, textsOf } from "./service-machines.ts";
+import type { Environment } from "./service-system.ts";
 import type { BackendRun, KeptDatabase } from "../backends/backend-machine.ts";
 import { createEndings } from "./endings.ts";
 import { noteFileSecrets } from "./given-secrets.ts";
@@ -61,6 +62,10 @@ export interface ServiceHost extends CheckingHost, DrivingHost {
   readonly roleOf: (machine: string) => Role;
   /** Sets the only listener for what programs print. @returns a function that removes it */
   readonly listenToOutput: (listener: (text: string, machine: string, stream: string) => void) => () => void;
+  /** @returns false if the machine is down */
+  readonly signal: (machine: string, signal: string) => boolean;
+  /** Sets environment variables for all later starts of a machine's program. */
+  readonly setVariables: (machine: string, variables: Environment) => void;
 }
 
 export interface ServiceExtras extends Extras {
@@ -70,13 +75,13 @@ export interface ServiceExtras extends Extras {
   readonly isTroubled?: () => boolean;
   /** Whether to decode calls, and to let the listeners of `callTap` lose or delay their messages. */
   readonly tapsCalls?: boolean;
-  /** Like `tapsCalls`, but cheaper: the calls have no bodies, rows or origins. */
-  readonly tapsMessages?: boolean;
   /** Is told when the program of a machine starts, and when it exits or crashes. */
   readonly programs?: {
     started(machine: string, instance: StartedInstance): void;
     stopped(machine: string): void;
   };
+  /** Like `tapsCalls`, but cheaper: the calls have no bodies, rows or origins. */
+  readonly tapsMessages?: boolean;
 }
 
 export function createServiceHost(
@@ -103,6 +108,7 @@ export function createServiceHost(
     onOutput = listener;
     return () => void (onOutput = undefined);
   };
+  const addedVariables = new Map<string, Environment>();
   let nowUs = (): number => 0;
   const endings = createEndings(() => nowUs());
   let clients: ClientMachine | null = null;
@@ -197,7 +203,13 @@ export function createServiceHost(
       args,
       sleepsWhenIdle,
       ...(folder !== null && { folder }),
-      env: textsOf({ ...identityOf(env.id, machines), ...antithesis, ...variables, ...variant?.env }),
+      env: textsOf({
+        ...identityOf(env.id, machines),
+        ...antithesis,
+        ...variables,
+        ...variant?.env,
+        ...addedVariables.get(env.id),
+      }),
       onWrite:
         machine === undefined
           ? refusals?.requested
@@ -249,9 +261,26 @@ export function createServiceHost(
     return trials.pairs;
   }
 
+  function signal(machine: string, name: string): boolean {
+    const instance = instances.get(machine);
+    const asksToExit = ["SIGTERM", "SIGINT", "SIGKILL"].includes(name);
+    if (asksToExit) endings.signalled(machine);
+    if (instance === undefined) return false;
+    if (asksToExit) watch?.observer?.signalled(instance);
+    nextTurn(instance, () => instance.end.signal(name as NodeJS.Signals));
+    return true;
+  }
+
   return {
     watchEffects,
     listenToOutput,
+    signal,
+    setVariables(machine, variables) {
+      if (roleOf(machine) !== "program")
+        throw new RangeError(`${machine} is not a program, so it takes no env`);
+      secrets.note(textsOf(variables));
+      addedVariables.set(machine, { ...addedVariables.get(machine), ...variables });
+    },
     roleOf,
     callTap: () => watch?.tap,
     clientInstance: () => instances.get(CLIENTS),
@@ -326,14 +355,7 @@ export function createServiceHost(
         );
       return SILENT_NODE;
     },
-    terminate(machine) {
-      const instance = instances.get(machine);
-      endings.signalled(machine);
-      if (instance === undefined) return false;
-      watch?.observer?.signalled(instance);
-      nextTurn(instance, () => instance.end.signal("SIGTERM"));
-      return true;
-    },
+    terminate: (machine) => signal(machine, "SIGTERM"),
     crashed(machine) {
       instances.get(machine)?.release();
       instances.delete(machine);

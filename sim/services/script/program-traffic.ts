@@ -1,4 +1,5 @@
-/** Follows what programs send and print, so that a failure can show the last of it. */
+/** Follows what programs send and print, so that a script can react to it and a failure can show the last of it. */
+import { isUtf8 } from "node:buffer";
 import { resolve } from "node:path/posix";
 import { stripVTControlCharacters } from "node:util";
 import { visibleAtMost } from "../../campaign/report/text/visible.ts";
@@ -7,22 +8,29 @@ import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { outputText } from "../../engine/files/output.ts";
 import { withoutPool } from "../../engine/files/without-pool.ts";
 import { gistOf } from "../../engine/text/gist.ts";
+import type { Outgoing } from "../../engine/world/moments.ts";
 import { bytesText } from "../calls/values.ts";
 import type { ServiceHost } from "../machine-file/service-host.ts";
 import { decodePacket } from "../nodejs/datagrams/packet.ts";
 import { commandFolder } from "../nodejs/host/paths.ts";
 import { placesByFile } from "../nodejs/program/places.ts";
 
+/** @returns what the listener did to the message, such as "held" */
+type MessageListener = (from: string, to: string, text: string, message: Outgoing) => string | undefined;
+
 interface Entry {
   readonly atUs: number;
   readonly source: string;
   readonly text: string;
+  fate?: string | undefined;
 }
 
 const ENTRIES_KEPT = 200;
 const SHOWN = { messages: 8, writes: 6, linesOfWrite: 8, messageLength: 100, lineLength: 200 };
 
 export class ProgramTraffic {
+  readonly messageListeners = new Set<MessageListener>();
+  readonly logListeners = new Set<(machine: string, line: string) => void>();
   private readonly run: ScriptRun;
   private readonly host: ServiceHost;
   private readonly messages: Entry[] = [];
@@ -37,6 +45,7 @@ export class ProgramTraffic {
     host.callTap()?.listen(({ from, to, request }, isResponse) => {
       if (!isResponse && request.isHousekeeping !== true) this.noteMessage(from, to, request.summary);
     });
+    host.callTap()?.listenToWrites((from, to, bytes, message) => this.offer(from, to, bytes, message));
     host.listenToOutput((text, machine, stream) => this.printed(machine, stream, text));
     moments.frameListener = (from, frame, message) => {
       const bytes = withoutPool(() => decodePacket(frame))?.bytes as Buffer | undefined;
@@ -44,6 +53,7 @@ export class ProgramTraffic {
       if (bytes === undefined || message === undefined || !to) return;
       const text = bytesText(bytes);
       this.noteMessage(from, to, text);
+      this.offer(from, to, bytes, message);
       // Datagrams are steps only for a script's own `aimed` faults. Saved faults of scenarios choose among the other steps.
       if (run.faults.hasAimed) moments.note(from, "sends", gistOf(text) || "bytes", message);
     };
@@ -78,10 +88,11 @@ export class ProgramTraffic {
   private lastDistinct(entries: readonly Entry[], count: number): Entry[] {
     const secrets = this.host.secrets?.();
     secrets?.note([...this.messages, ...this.stderr].map(({ text }) => text));
-    const keys = entries.map(({ source, text }) => `${source} ${text}`);
+    const keys = entries.map(({ source, text, fate }) => `${source} ${fate} ${text}`);
     const distinct = entries.filter((_, index) => keys.lastIndexOf(keys[index] as string) === index);
+    const lastHit = distinct.findLast(({ fate }) => fate !== undefined);
     return distinct
-      .slice(-count)
+      .filter((entry, index) => entry === lastHit || index >= distinct.length - count)
       .map((entry) => ({ ...entry, text: outputText(secrets?.hide(entry.text) ?? entry.text) }));
   }
 
@@ -91,8 +102,19 @@ export class ProgramTraffic {
       this.keep(this.messages, `${from} -> ${to}`, text);
   }
 
+  private offer(from: string, to: string, bytes: Buffer, message: Outgoing): void {
+    if (this.messageListeners.size === 0) return;
+    const text = bytes.toString(isUtf8(bytes) ? "utf8" : "latin1");
+    const entry = this.messages.findLast(({ source }) => source === `${from} -> ${to}`);
+    for (const listener of this.messageListeners) {
+      const fate = listener(from, to, text, message);
+      if (entry?.atUs === this.run.simulation.kernel.nowUs) entry.fate ??= fate;
+    }
+  }
+
   private printed(machine: string, stream: string, printed: string): void {
     const text = stripVTControlCharacters(printed);
+    for (const listener of this.logListeners) for (const line of text.split(/\r?\n/)) listener(machine, line);
     if (stream !== "stderr" || this.run.loop.failure !== null) return;
     this.keep(this.stderr, machine, text);
     if (text.startsWith("Uncaught ") && !this.hasDied) this.uncaught = this.stderr.at(-1);
@@ -115,4 +137,5 @@ function isProgramFrame(line: string): boolean {
   return file !== undefined && placesByFile.has(resolve(commandFolder(), file));
 }
 
-const heading = ({ atUs, source }: Entry): string => `  ${(atUs / 1000).toFixed(1)}  ${source}`;
+const heading = ({ atUs, source, fate }: Entry): string =>
+  `  ${(atUs / 1000).toFixed(1)}  ${source}${fate === undefined ? "" : ` (${fate})`}`;

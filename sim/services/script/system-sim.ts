@@ -3,6 +3,7 @@ import type { ScriptOptions } from "../../campaign/script/script-options.ts";
 import type { BaseSim } from "../../campaign/script/sim.ts";
 import type { ScenarioInput } from "../../engine/plan/scenario/scenario.ts";
 import type { ServiceSystem } from "../machine-file/service-system.ts";
+import type { MessageSim } from "./message-sim.ts";
 
 /** What a machine file exports as `system`, without the parts that need such a file. */
 export type InlineSystem = Omit<ServiceSystem, "operations" | "variants">;
@@ -34,7 +35,7 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
 }
 
-export interface SystemSim extends BaseSim {
+export interface SystemSim extends Omit<BaseSim, keyof MessageSim>, MessageSim {
   /**
    * The standard `fetch`, sent from the machine `clients`.
    *
@@ -59,4 +60,4 @@ export interface SystemSim extends BaseSim {
   readonly program: <Module = any>(machine: string) => 0 extends 1 & Module ? Module : ProgramExports<Module>;
 }
 
-export type SystemApi = Omit<SystemSim, keyof BaseSim>;
+export type SystemApi = Omit<SystemSim, keyof BaseSim | keyof MessageSim>;

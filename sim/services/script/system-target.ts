@@ -21,6 +21,7 @@ import type { ServiceExtras, ServiceHost } from "../machine-file/service-host.ts
 import { STARTUP_MS } from "../workloads/listening.ts";
 import { CallMistakes } from "./call-mistakes.ts";
 import type { ExportOperations } from "./export-operations.ts";
+import { createMessageCommands } from "./message-commands.ts";
 import { ProgramCalls } from "./program-calls.ts";
 import { ProgramTraffic } from "./program-traffic.ts";
 import { portCountOf, type PortCounts } from "./readiness.ts";
@@ -133,6 +134,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     const traffic = new ProgramTraffic(run, host);
     return {
       nodes,
+      extend: (base) => createMessageCommands({ ...run, base, host, traffic }),
       failureLines: () => [...traffic.messageLines(), ...traffic.stderrLines()],
       fetch,
       api: {

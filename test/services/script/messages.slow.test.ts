@@ -35,11 +35,12 @@ fileOf(
     fail: () => () => setTimeout(() => null.term, 5),
   };
   const senders = {};
+  export const send = async (way, text) => void (await (senders[way] ??= open[way]()))(text);
   process.on("SIGHUP", () => console.log("reloaded in mode", process.env.MODE));
   createServer(async (request, response) => {
     const [, way, text] = decodeURIComponent(request.url).split("/");
     if (way === "note") request.on("data", note);
-    else if (way) (await (senders[way] ??= open[way]()))(text);
+    else if (way) await send(way, text);
     response.end(JSON.stringify(received));
   }).listen(80);`,
 );
@@ -51,6 +52,7 @@ const system = fileOf(
   });`,
 );
 const ONE = { system, seeds: 1, report: false } as const;
+const COMMIT = { matching: /commit/g };
 
 type Script = (sim: SystemSim) => unknown;
 
@@ -66,6 +68,56 @@ const failureOf = (script: Script): Promise<string> =>
     () => "passed",
     (error: Error) => error.message,
   );
+
+const STREAM = {
+  waiting: ["prepare"],
+  released: ["prepare", "commit", "next"],
+  dropped: ["prepare", "closed"],
+};
+const SEPARATE = {
+  waiting: ["prepare", "next"],
+  released: ["prepare", "next", "commit"],
+  dropped: ["prepare", "next"],
+};
+
+test.each([
+  ["tcp", STREAM],
+  ["ws", STREAM],
+  ["deflate", STREAM],
+  ["udp", SEPARATE],
+  ["http", SEPARATE],
+])("holds, delays and drops the matching message over %s", async (way, { waiting, released, dropped }) => {
+  for (const verb of ["hold", "delay"])
+    await simulate(ONE, async (sim) => {
+      if (verb === "hold") sim.hold("n-1", "n-2", COMMIT);
+      else sim.delay("n-1", "n-2", 1000, { matching: "commit" });
+      await send(sim, way, "prepare", "commit", "next");
+      assert.deepEqual(await received(sim), waiting);
+      if (verb === "hold") sim.release("n-1", "n-2");
+      await sim.sleep(verb === "hold" ? 1 : 1000);
+      assert.deepEqual(await received(sim), released);
+    });
+  await simulate(ONE, async (sim) => {
+    sim.drop("n-1", "n-2", COMMIT);
+    await send(sim, way, "prepare", "commit", "next");
+    assert.deepEqual(await received(sim), dropped);
+  });
+});
+
+test("a held message outlives its sender, and arrives before the reset", () =>
+  simulate(ONE, async (sim) => {
+    const held = sim.hold("n-1", "n-2", COMMIT);
+    const sent = sim.waitForMessage("n-1", "n-2", COMMIT);
+    await send(sim, "deflate", "prepare");
+    await sim.program<{ send(way: string, text: string): void }>("n-1").send("deflate", "commit 7");
+    assert.equal(await sent, "commit 7");
+    sim.crash("n-1");
+    await sim.sleep(100);
+    assert.deepEqual(await received(sim), ["prepare"]);
+    held.stop();
+    await sim.sleep(100);
+    assert.deepEqual(await received(sim), ["prepare", "commit 7", "closed"]);
+  }));
 
 test("an aimed fault loses one datagram, and stop() ends an effect early", () =>
   simulate(ONE, async (sim) => {
@@ -87,7 +139,11 @@ test("an aimed fault also hits a message of the cache", () =>
     assert.ok(sim.now() - startMs >= 200);
   }));
 
-test.each<[string, Script]>([["kill", (sim) => sim.kill("n-1")]])("%s closes an idle connection", (_, act) =>
+test.each<[string, Script]>([
+  ["disconnect", (sim) => sim.disconnect("n-2", "n-1")],
+  ["kill", (sim) => sim.kill("n-1")],
+  ["signal", (sim) => sim.signal("n-1", "SIGTERM")],
+])("%s closes an idle connection", (_, act) =>
   simulate(ONE, async (sim) => {
     await send(sim, "tcp", "hello");
     act(sim);
@@ -96,7 +152,24 @@ test.each<[string, Script]>([["kill", (sim) => sim.kill("n-1")]])("%s closes an 
   }),
 );
 
+test("a program keeps the env of a restart, and handles a signal", () =>
+  simulate({ ...ONE, seeds: 2 }, async (sim) => {
+    function reload(): Promise<string> {
+      sim.signal("n-1", "SIGHUP");
+      return sim.waitForLog("n-1", { matching: "reloaded" });
+    }
+    assert.equal(await reload(), "reloaded in mode undefined");
+    await sim.restart("n-1", { env: { MODE: 2 } });
+    await sim.restart("n-1");
+    assert.equal(await reload(), "reloaded in mode 2");
+  }));
+
 test.each<[string, Script]>([
+  [
+    "untested: .*sim.hold hit no message matching /comit/.*n-1 -> n-2  commit",
+    (sim) => sim.hold("n-1", "n-2", { matching: /comit/ }),
+  ],
+  ["untested: .*sim.drop hit no message", (sim) => sim.drop("n-2", "n-1", { ...COMMIT, oneWay: true })],
   [
     'untested: .*never hit "n sends comit".*n sends commit',
     (sim) => sim.fault({ kind: "aimed", effect: "lose", target: "n sends comit" }),
@@ -105,11 +178,19 @@ test.each<[string, Script]>([
     "untested: .*reset broke no connection",
     (sim) => sim.fault({ kind: "reset", share: 1, from: "n-1", to: "n-2" }),
   ],
+  ["untested: .*found no connection", (sim) => sim.disconnect("n-1", "n-2")],
+  [
+    "no log line of n-1 matching /ready/ within 50 ms",
+    (sim) => sim.waitForLog("n-1", { matching: /ready/, timeoutMs: 50 }),
+  ],
   ['unknown option "match"', (sim) => sim.hold("n-1", "n-2", { match: /a/ } as never)],
+  ['unknown option "environment"', (sim) => sim.restart("n-1", { environment: {} } as never)],
   [
     "sim.pause: unknown options: oneWay",
     (sim) => sim.pause(...(["n-1", 5, { oneWay: true }] as unknown as [string])),
   ],
+  ["matching: expected a regular expression", (sim) => sim.hold("n-1", "n-2", { matching: 5 as never })],
+  ["expected a signal", (sim) => sim.signal("n-1", "TERM")],
   ["lastsMs", (sim) => sim.fault({ kind: "aimed", effect: "crash", target: "n sends commit" })],
 ])("fails with: %s", async (pattern, begin) => {
   const message = await failureOf(async (sim) => {
@@ -122,7 +203,7 @@ test.each<[string, Script]>([
 test("a pattern that matches in only some seeds gives a warning", async () => {
   const warnings: string[] = [];
   await simulate({ ...ONE, seeds: 2, onUnchecked: (text) => void warnings.push(text) }, (sim) => {
-    sim.fault({ kind: "aimed", effect: "lose", target: "n sends commit" });
+    sim.hold("n-1", "n-2", COMMIT);
     return send(sim, "udp", sim.seed === 1 ? "commit" : "abort");
   });
   expect(warnings).toEqual([expect.stringContaining("hit nothing in 1 of 2 runs")]);
@@ -130,12 +211,13 @@ test("a pattern that matches in only some seeds gives a warning", async () => {
 
 test("a failure shows the last messages, stderr and the uncaught error, without secrets", async () => {
   const message = await failureOf(async (sim) => {
+    sim.hold("n-1", "n-2", COMMIT);
     await send(sim, "udp", "commit", "beat", "beat", `${"x".repeat(85)} tok-8f3a9c1d7e2b4a60`);
     await send(sim, "deflate", '{"password":"hunter2-hunter2"}');
     await send(sim, "log", "refused tok-8f3a9c1d7e2b4a60");
     await send(sim, "fail", "now");
   });
-  expect(message).toMatch(/n-1 -> n-2 {2}commit\n[^\n]*beat\n[^\n]*x \[hidden\]\n/);
+  expect(message).toMatch(/n-1 -> n-2 \(held\) {2}commit\n[^\n]*beat\n[^\n]*x \[hidden\]\n/);
   expect(message).toContain("n-1  refused [hidden]");
   expect(message).toMatch(/n-1 {2}Uncaught TypeError.*\n +at .*peer\.mjs:\d+/);
   expect(message.split("Last messages")[1]).toEqual(expect.not.stringMatching(/tok-8|hunter2|node:internal/));

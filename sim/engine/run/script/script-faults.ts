@@ -42,14 +42,24 @@ export interface FaultTrigger {
   readonly problem: () => string;
 }
 
+/** An `aimed` fault whose target no plan can name, such as the messages that match a pattern. */
+interface FaultAction extends Omit<FaultTrigger, "at"> {
+  /** The fault's text in the timeline. */
+  readonly what: string;
+  readonly start: () => void;
+  readonly stop?: () => void;
+}
+
 /** The effects of `aimed` faults that are over at once. */
 const INSTANT: ReadonlySet<FaultEffect> = new Set(["lose", "fail", "deadlock"]);
 const STEPS_SHOWN = 20;
 
 export interface ScriptFaults {
   readonly triggers: readonly FaultTrigger[];
+  readonly actions: ReadonlyMap<Fault, FaultAction>;
   /** Whether the script has started an `aimed` fault that waits for a step. */
   hasAimed: boolean;
+  startAction(effect: FaultEffect, action: FaultAction): ActiveFault;
   readonly all: Fault[];
   /** The faults that the script itself has started, each with the stack of the code that did. */
   readonly own: ReadonlyMap<Fault, Error>;
@@ -68,6 +78,7 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
   const own = new Map<Fault, Error>();
   const active = new Map<Fault, Scheduled[]>();
   const triggers: FaultTrigger[] = [];
+  const actions = new Map<Fault, FaultAction>();
   /** For each `aimed` fault, the events that end its effects. */
   const effectEnds = new Map<Fault, Scheduled[]>();
 
@@ -91,6 +102,7 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
     fault.endMs = kernel.nowUs / 1000;
     loop.outside(() => switchFault(simulation, fault, "stop"));
     loop.outside(() => {
+      actions.get(fault)?.stop?.();
       for (const end of effectEnds.get(fault) ?? []) if (end.place >= 0) kernel.reschedule(end, kernel.nowUs);
     });
   }
@@ -116,18 +128,30 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
 
   function startOwn(fault: Fault, at: Error): void {
     start(fault);
-    if (fault.kind === "aimed") aim(fault, at);
+    const action = actions.get(fault);
+    if (action !== undefined) {
+      triggers.push({ ...action, at });
+      loop.outside(action.start);
+    } else if (fault.kind === "aimed") aim(fault, at);
     else if (fault.kind === "reset")
       triggers.push({
         at,
         hasHit: () => world.sockets.wasBrokenBy(fault),
-        problem: () => "sim.fault: reset broke no connection. It hits only those that send.",
+        problem: () =>
+          "sim.fault: reset broke no connection. It hits only those that send: for idle ones, use sim.disconnect.",
       });
   }
 
   const scriptFaults: ScriptFaults = {
     triggers,
+    actions,
     hasAimed: false,
+    startAction(effect, action) {
+      const times = { startMs: kernel.nowUs / 1000, endMs: simulation.plan.phases.healMs, lastsMs: 0 };
+      const fault: Fault = { kind: "aimed", effect, target: action.what, number: 1, ...times };
+      actions.set(fault, action);
+      return scriptFaults.start(fault);
+    },
     all,
     own,
     startInBackground: start,

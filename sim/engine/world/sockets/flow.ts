@@ -4,6 +4,7 @@ import type { Scheduled } from "../../kernel/kernel.ts";
 import { mixInt } from "../../kernel/mix.ts";
 import type { Corruption } from "../network/corruption.ts";
 import { type Link, linkLabel } from "../network/link.ts";
+import { isHolding, type MessageHold } from "../network/message-hold.ts";
 import { ARRIVALS } from "../network/transit.ts";
 import { countOf, isCounted } from "./counted-bytes.ts";
 import type { SocketImpairments } from "./impairments.ts";
@@ -53,6 +54,7 @@ export class Flow {
   private isOver = false;
   private isDoomed = false;
   private heldUntilUs = 0;
+  private holds: readonly MessageHold[] | undefined;
   private sentCount = 0;
   private readonly arrivals: InOrder;
   private missing: Segment[] = [];
@@ -147,9 +149,10 @@ export class Flow {
     this.wire.send(this.there, { cause, ordinal, size: 0, arrive, lose: () => {} });
   }
 
-  hinder(untilUs: number | "lost"): void {
-    if (untilUs === "lost") this.isDoomed = true;
-    else this.heldUntilUs = Math.max(this.heldUntilUs, untilUs);
+  hinder(until: number | "lost" | MessageHold): void {
+    if (until === "lost") this.isDoomed = true;
+    else if (typeof until === "number") this.heldUntilUs = Math.max(this.heldUntilUs, until);
+    else this.holds = [...new Set(this.holds?.filter(isHolding)).add(until)];
   }
 
   stop(): void {
@@ -184,6 +187,7 @@ export class Flow {
       ordinal,
       size: typeof piece === "string" ? 0 : countOf(piece),
       heldUntilUs: this.heldUntilUs,
+      holds: this.holds,
       arrive: () => {
         this.land(segment);
         this.arrive(segment);

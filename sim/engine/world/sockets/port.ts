@@ -1,3 +1,5 @@
+import type { MessageHold } from "../network/message-hold.ts";
+
 /**
  * Connections as the operating system of a machine offers them to a program: ordered bytes in both
  * directions, which may be split anywhere. Callbacks are never called within the call that requests them.
@@ -63,9 +65,9 @@ export interface Socket {
   readonly hasUnread: boolean;
   /**
    * Injects a fault. With "lost", the next write breaks the connection. With a time in microseconds, written bytes are held back
-   * until that time.
+   * until that time, and with a hold until its release.
    */
-  hinder?(untilUs: number | "lost"): void;
+  hinder?(until: number | "lost" | MessageHold): void;
   /** Starts reading. Earlier data is kept until then. */
   open(reader: SocketReader): void;
   /** Sends bytes. The caller must not change them afterwards. Does nothing if the connection is over. */

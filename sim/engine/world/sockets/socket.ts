@@ -1,5 +1,6 @@
 import type { Cause } from "../../kernel/cause.ts";
 import type { Endpoint } from "../network/link.ts";
+import type { MessageHold } from "../network/message-hold.ts";
 import type { Flow, FlowEnd } from "./flow.ts";
 import type { Piece } from "./in-order.ts";
 import { Inbox, type Item } from "./inbox.ts";
@@ -100,8 +101,8 @@ export class SimulatedSocket implements Socket, FlowEnd {
     this.pump();
   }
 
-  hinder(untilUs: number | "lost"): void {
-    this.out?.hinder(untilUs);
+  hinder(until: number | "lost" | MessageHold): void {
+    this.out?.hinder(until);
   }
 
   pause(): void {

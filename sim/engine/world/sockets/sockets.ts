@@ -112,6 +112,15 @@ export class WorldSockets {
     }
   }
 
+  /** Resets the established connections between two machines, and notifies both sides. Returns whether there were any. */
+  breakBetween(a: Endpoint, b: Endpoint): boolean {
+    const towards = (from: Endpoint, to: Endpoint): SimulatedSocket[] =>
+      [...(this.open.get(from) ?? [])].filter(({ peer }) => peer?.host.endpoint === to);
+    const sockets = [...towards(a, b), ...towards(b, a)];
+    for (const socket of sockets) socket.breakOff();
+    return sockets.length > 0;
+  }
+
   /** Whether a fault that breaks connections while they send has broken one. */
   wasBrokenBy(owner: object): boolean {
     return this.impairments.breakers.has(owner);

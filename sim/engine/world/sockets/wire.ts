@@ -3,6 +3,7 @@ import type { Kernel, Scheduled } from "../../kernel/kernel.ts";
 import { mixInt } from "../../kernel/mix.ts";
 import type { Journeys } from "../network/journeys.ts";
 import { jitterUsOf, type Link, otherSitesOf } from "../network/link.ts";
+import { isHolding, type MessageHold } from "../network/message-hold.ts";
 import type { Routes } from "../network/routes.ts";
 import { ARRIVALS } from "../network/transit.ts";
 
@@ -14,6 +15,7 @@ export interface Packet {
   readonly size: number;
   /** The earliest time at which the packet may leave. */
   readonly heldUntilUs?: number;
+  readonly holds?: readonly MessageHold[] | undefined;
   readonly arrive: () => void;
   readonly lose: () => void;
   /** Called to retransmit the packet after a random loss. By default it is simply sent again. */
@@ -110,7 +112,9 @@ export class Wire {
 
   private arrive(link: Link, packet: Packet): void {
     this.routes.refresh(link);
-    if (link.isBlocked) packet.lose();
+    const hold = packet.holds?.find(isHolding);
+    if (hold !== undefined) hold.keep(link, () => this.arrive(link, packet));
+    else if (link.isBlocked) packet.lose();
     else if (link.isClogged) this.routes.transit.hold(link, () => this.arrive(link, packet));
     else packet.arrive();
   }
