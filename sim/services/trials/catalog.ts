@@ -131,6 +131,7 @@ export async function findPairs(
     runner,
     (table) => !isIgnored(table) && survey.operations.some(({ writes }) => writes.has(table)),
   );
+  survey.isStopped = limits.isOutOfTime ?? survey.isStopped;
   const coldStarts = listColdStarts(site, survey);
   const { places, notes: undecided } = await listPlaces(runner, survey, {
     labelOf,
@@ -139,6 +140,7 @@ export async function findPairs(
     critical,
   });
   const jobs = await listJobs(runner, survey, schedule, isIgnored);
+  const unplaced = [...survey.unfinished].map((f) => ({ f, why: "cut short by --time-budget" }));
   const { ignoredTables, bookkeeping } = leftOut[RACES];
   const ofRaces = { isIgnored: stateFilter(ignoredTables).isIgnored, userCount, labelOf, bookkeeping };
   const { pairs, firstCount, isFirstStage, obligations, unfinished } = listsRaces
@@ -197,7 +199,7 @@ export async function findPairs(
     const tried = new Set(listed.flatMap(({ requests }) => requests.map(({ f }) => f)));
     const untried = new Map([...refused].filter(([f]) => !tried.has(f)));
     const untestedLimits = scenario === RACES ? survey.untestedLimits(labelOf) : [];
-    const cut = scenario === RACES ? unfinished : [];
+    const cut = scenario === RACES ? unfinished : hasFaults ? unplaced : [];
     const isCut = cut.length > 0;
     // A whole listing numbers the later pairs differently.
     const searched = isCut && isFirstStage ? listed.slice(0, firstCount) : listed;
@@ -295,7 +297,7 @@ export async function findPairs(
         ),
         ...noteOf(
           "no faults are injected into these requests, since they have no effect or make no backend call",
-          !hasFaults ? [] : writes.filter((label) => !isKnown(label) && !isMessage(label)),
+          !hasFaults || isCut ? [] : writes.filter((label) => !isKnown(label) && !isMessage(label)),
         ),
         ...noteOf(
           "no fault is tried, since a message on a socket has no status",

@@ -231,7 +231,7 @@ export class Survey {
     return this.attempt(of.source, of.request.f, { ...of.choice, ...change }, before);
   }
 
-  private skips({ request }: Surveyed): boolean {
+  skips({ request }: Surveyed): boolean {
     const isStopped = this.isStopped();
     if (isStopped) this.unfinished.add(request.f);
     return isStopped;

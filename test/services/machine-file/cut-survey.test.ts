@@ -111,6 +111,34 @@ test("a budget that ends during the listing keeps the pairs so far, and names th
   expect(defined(whole.obligations).map(({ why }) => why)).toEqual([undefined, undefined, undefined]);
 });
 
+test("a budget that ends while faults are listed keeps a pair for each route, and names the routes without faults", async () => {
+  let faultsAreDue = false;
+  const routes: Routes = { "GET /all": listing(...TABLES) };
+  for (const table of TABLES)
+    routes[`POST /${table}`] = async ({ read, write }) => {
+      await write({ [table]: { count: (await read(table)).length } });
+    };
+  const catalogs = await findPairs(scriptedSite(routes), {
+    sources: [sourceOf(routes)],
+    readyMs: 0,
+    labelOf: String,
+    settings: {},
+    listsRaces: true,
+    isOutOfTime: () => faultsAreDue,
+    *choose(operations) {
+      yield* operations;
+      faultsAreDue = true;
+    },
+  });
+  const [faults, races] = [defined(catalogs[0]), defined(catalogs[1])];
+  expect([faults.isCut, races.isCut]).toEqual([true, true]);
+  expect([...new Set(faults.pairs.flatMap((pair) => pair.routes ?? []))]).toEqual(["POST /a"]);
+  expect(faults.skipped).toContainEqual({ request: "POST /c", why: "cut short by --time-budget" });
+  expect(races.pairs.slice(0, 3).map((pair) => pair.routes)).toEqual(
+    TABLES.map((table) => [`POST /${table}`, `POST /${table}`]),
+  );
+});
+
 test("commands with the same budget take turns over the writes, and a larger one takes all", async () => {
   const key = randomUUID();
   expect(await survey(key, 500)).toEqual({ sent: ["a", "b"], isCut: true, leftOut: ["POST /c"] });

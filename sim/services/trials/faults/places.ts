@@ -210,6 +210,7 @@ export async function listPlaces(
   for (const of of survey.operations.filter(isPlainWrite)) writes.push(await withClearAmount(survey, of));
   for (const of of writes) await watchKey(of);
   for (const of of writes) {
+    if (byRequest.length > 0 && survey.skips(of)) continue;
     const isEvent = await isWebhook(of);
     const keyed = isEvent ? null : await withKey(of);
     const request = keyed ?? of.request;
