@@ -4,7 +4,7 @@
  *
  * The notes are for the whole thread, since modules and their paths are looked up only once in it.
  */
-import { readdirSync, readFileSync, type Stats, statSync } from "node:fs";
+import { closeSync, openSync, readdirSync, readFileSync, readSync, type Stats, statSync } from "node:fs";
 import { hashOf } from "../../../engine/files/disk-cache.ts";
 import { TEMPORARY_FOLDER } from "../../../engine/files/disk-cache-settings.ts";
 import { withoutPool } from "../../../engine/files/without-pool.ts";
@@ -61,7 +61,20 @@ const REAL: Look<string> = { at: realPath, textOf: (path) => path };
 const PROCESS: Look<string> = { at: () => TEMPORARY_FOLDER, textOf: (name) => name };
 const LOOKS = { file: FILE, stat: STAT, list: LIST, real: REAL, process: PROCESS };
 
-function noted<T>(kind: keyof typeof LOOKS, { at, textOf }: Look<T>, path: string): T {
+/** The kind of this look is `part:OFFSET:LENGTH`. */
+const partLook = (offset: number, length: number): Look<Buffer> => ({
+  at(path) {
+    const [fd, bytes] = [openSync(hostPath(path), "r"), Buffer.alloc(length)];
+    try {
+      return bytes.subarray(0, readSync(fd, bytes, 0, length, offset));
+    } finally {
+      closeSync(fd);
+    }
+  },
+  textOf: hashOf,
+});
+
+function noted<T>(kind: keyof typeof LOOKS | `part:${string}`, { at, textOf }: Look<T>, path: string): T {
   try {
     const found = at(path);
     note(`${kind} ${path}`, textOf(found));
@@ -74,6 +87,8 @@ function noted<T>(kind: keyof typeof LOOKS, { at, textOf }: Look<T>, path: strin
 
 /** These throw as their counterparts of `node:fs` do. */
 export const readInput = (path: string): Buffer => noted("file", FILE, path);
+export const readInputPart = (path: string, offset: number, length: number): Buffer =>
+  noted(`part:${offset}:${length}`, partLook(offset, length), path);
 export const readInputText = (path: string): string => withoutPool(() => readInput(path).toString());
 export const statInput = (path: string): Stats | undefined => noted("stat", STAT, path);
 export const listInput = (path: string): string[] => noted("list", LIST, path);
@@ -104,7 +119,9 @@ export const hasUnknownInput = (inputs: Inputs): boolean => inputs.has(UNKNOWN);
 
 function shownBy(input: string): string {
   const gap = input.indexOf(" ");
-  const { at, textOf } = LOOKS[input.slice(0, gap) as keyof typeof LOOKS] as Look<unknown>;
+  const [kind, offset, length] = input.slice(0, gap).split(":");
+  const look = kind === "part" ? partLook(Number(offset), Number(length)) : LOOKS[kind as keyof typeof LOOKS];
+  const { at, textOf } = look as Look<unknown>;
   try {
     return withoutPool(() => textOf(at(input.slice(gap + 1))));
   } catch (error) {

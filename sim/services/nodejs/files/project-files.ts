@@ -7,7 +7,15 @@ import { tmpdir } from "node:os";
 import { dirname, join, sep } from "node:path/posix";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
-import { inputExists, listInput, noteRead, readInput, realInputPath, statInput } from "./inputs.ts";
+import {
+  inputExists,
+  listInput,
+  noteRead,
+  readInput,
+  readInputPart,
+  realInputPath,
+  statInput,
+} from "./inputs.ts";
 import { withoutPool } from "../../../engine/files/without-pool.ts";
 import { isConvertedByGit } from "../host/autocrlf.ts";
 import { hostPath, isWindows, realPath, simulatedPath } from "../host/paths.ts";
@@ -15,11 +23,18 @@ import { hostPath, isWindows, realPath, simulatedPath } from "../host/paths.ts";
 /** At the start of a run they are a year old, wherever the project was copied to. */
 export const PROJECT_AGE_MS = 365 * 86_400_000;
 
+/**
+ * Loading a file hashes all of it, which takes half a second for the executable of Node.js. So the first few small reads of a large
+ * file, as of its header or its index, fetch only their own bytes.
+ */
+const PARTIAL_READS = { fileBytesMin: 1_048_576, bytesMax: 131_072, countMax: 16 };
+
 /** Its bytes are read when somebody wants them. */
 export class ProjectFile extends StoredFile {
   /** The file of the project that it equals; null once it is written to. */
   copyOf: string | null;
   private path: string | null;
+  private readCount = 0;
 
   constructor(path: string, length: number, attributes: Attributes) {
     super(attributes);
@@ -29,6 +44,12 @@ export class ProjectFile extends StoredFile {
   }
 
   override read(offset: number, bytesMax: number): Uint8Array {
+    const { path, length } = this;
+    const isPartial = length >= PARTIAL_READS.fileBytesMin && bytesMax <= PARTIAL_READS.bytesMax;
+    if (path !== null && isPartial && ++this.readCount <= PARTIAL_READS.countMax && !isConvertedByGit(path)) {
+      noteDataFile(path);
+      return readInputPart(path, offset, bytesMax);
+    }
     this.load();
     return super.read(offset, bytesMax);
   }
@@ -47,8 +68,7 @@ export class ProjectFile extends StoredFile {
 
   private load(): void {
     if (this.path === null) return;
-    noteRead(this.path);
-    dataFiles.add(this.path);
+    noteDataFile(this.path);
     this.bytes = readProjectFile(this.path);
     this.length = this.bytes.length;
     this.safeLength = this.length;
@@ -58,6 +78,11 @@ export class ProjectFile extends StoredFile {
 
 /** Those whose bytes programs have read in this thread. Loading a module does not count. */
 export const dataFiles = new Set<string>();
+
+function noteDataFile(path: string): void {
+  noteRead(path);
+  dataFiles.add(path);
+}
 
 /** Its bytes in a checkout on Linux. */
 export function readProjectFile(path: string): Buffer {
