@@ -136,6 +136,8 @@ const KNOWN: Readonly<Record<string, string>> = {
     "a process can load an addon only once; running twice detects native state that a run can see",
   "sim/services/nodejs/addons/dlopen.ts crashes": "a fact about a file, the same in every run",
   "sim/services/nodejs/addons/native-call.ts resourceCount": "only its increase during one call counts",
+  "sim/services/nodejs/like-original.ts facades": "weak, and by the replacement",
+  "sim/services/nodejs/like-original.ts constructors": "a fact about a function of Node.js",
   "sim/services/nodejs/files/open-files.ts tables": "weak, and by the instance",
   "sim/services/nodejs/http2/http2.ts loaded": "Node's own module",
   "sim/services/nodejs/http2/native-calls.ts isNativeCaller": "restored after each call",

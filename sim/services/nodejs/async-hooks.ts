@@ -13,7 +13,6 @@ export function createAsyncHooks(instance: ProgramInstance): typeof asyncHooks {
       instance.atEnd(() => this.disable());
     }
   }
-  Object.defineProperty(OwnAsyncLocalStorage, "name", { value: AsyncLocalStorage.name });
 
   /** It hears only of this program's resources. */
   function createHook(callbacks: asyncHooks.HookCallbacks): asyncHooks.AsyncHook {

@@ -21,6 +21,7 @@ import { createFs } from "./files/fs.ts";
 import { createHttp2 } from "./http2/http2.ts";
 import { httpOf, httpsOf } from "./http/http.ts";
 import type { ProgramInstance } from "./program-instance.ts";
+import { likeOriginals } from "./like-original.ts";
 import { createNet } from "./net/net.ts";
 import { createVm } from "./program/contexts.ts";
 import type { Modules } from "./program/module-access.ts";
@@ -80,7 +81,7 @@ const DOMAIN = {
 export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): (name: string) => object {
   const makers: Readonly<Record<string, () => object>> = {
     async_hooks: () => createAsyncHooks(instance),
-    cluster: () => createCluster(instance),
+    cluster: () => likeOriginals(createCluster(instance), realRequire("node:cluster") as object),
     worker_threads: () => createWorkerThreads(instance),
     child_process: () =>
       createCommands(instance, refusedOnUse("child_process", realRequire("node:child_process") as object)),

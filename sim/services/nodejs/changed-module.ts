@@ -1,3 +1,5 @@
+import { likeOriginals } from "./like-original.ts";
+
 /** What a module is copied from: all that is simply there, and what has to be defined one by one. */
 interface Template {
   readonly values: object;
@@ -35,5 +37,5 @@ export function changedModule<T extends object>(module: T, parts: Readonly<Recor
     const enumerable = others[name]?.enumerable ?? true;
     Object.defineProperty(own, name, { value, writable: true, enumerable, configurable: true });
   }
-  return own as T;
+  return likeOriginals(own as T, module, Object.keys(parts));
 }

@@ -1,4 +1,5 @@
 /** What a program finds without importing anything, for one instance. */
+import realConsole from "node:console";
 import { declarationsOf } from "./assertions/declarations.ts";
 import { SINK_KEY } from "./assertions/reporter.ts";
 import { createBuiltIns } from "./built-ins.ts";
@@ -6,6 +7,7 @@ import { afterHold } from "./work/held-work.ts";
 import { createRandomness, createMath } from "./random/random.ts";
 import { createGlobalObject, lazily } from "./global-object.ts";
 import { activeIsolation } from "./isolation/isolation.ts";
+import { likeOriginals } from "./like-original.ts";
 import type { ProgramInstance } from "./program-instance.ts";
 import { createStructuredClone } from "./process/environment.ts";
 import type { ProgramOutput } from "./process/output.ts";
@@ -21,9 +23,12 @@ import { createPerformanceObserver } from "./time/performance-observer.ts";
 import { createInstanceTimers } from "./time/timers.ts";
 import { SimulatedFinalizationRegistry, SimulatedWeakRef } from "./web/collected.ts";
 import { createWeb, type Web, WEB_CLASSES } from "./web/web.ts";
-import { simulatedWebAssembly } from "./web/web-assembly.ts";
+import { createWebAssembly } from "./web/web-assembly.ts";
 import { createAtomics } from "./workers/atomics.ts";
 import { createChannels } from "./workers/channels.ts";
+
+/** The global objects whose functions are replaced. */
+const NAMESPACES = ["process", "performance", "Date", "Math", "crypto", "Atomics"] as const;
 
 /** @returns the modules of the instance, none of them loaded yet, with their global object */
 export function createGlobals(
@@ -64,7 +69,7 @@ export function createGlobals(
     AbortSignal: createAbortSignal(timers),
     WeakRef: SimulatedWeakRef,
     FinalizationRegistry: SimulatedFinalizationRegistry,
-    WebAssembly: simulatedWebAssembly,
+    WebAssembly: createWebAssembly(),
     Atomics: createAtomics(instance),
     ...createChannels(instance),
     structuredClone: createStructuredClone(instance),
@@ -73,6 +78,10 @@ export function createGlobals(
     globalThis: {},
     global: {},
   };
+  likeOriginals(own, globalThis);
+  // A test runner may have replaced the global console.
+  likeOriginals(console, realConsole);
+  for (const name of NAMESPACES) likeOriginals(own[name], Reflect.get(globalThis, name) as object);
   const object = createGlobalObject(
     instance,
     {

@@ -32,18 +32,14 @@ const LOOPBACK_6 = {
   scopeid: 0,
 };
 
-/** Old packages use these functions as if they were texts, which Node's allow. */
-const constant = (text: string): (() => string) =>
-  Object.assign(() => text, { [Symbol.toPrimitive]: () => text });
-
 /** Clients of S3 and MongoDB send them to the server. */
 const SYSTEM = {
-  platform: constant(MACHINE.platform),
-  arch: constant(MACHINE.arch),
-  machine: constant("x86_64"),
-  type: constant("Linux"),
-  release: constant("6.1.0"),
-  version: constant("#1 SMP"),
+  platform: () => MACHINE.platform,
+  arch: () => MACHINE.arch,
+  machine: () => "x86_64",
+  type: () => "Linux",
+  release: () => "6.1.0",
+  version: () => "#1 SMP",
 };
 
 export function createOs(instance: ProgramInstance, uptimeMs: () => number): typeof os {

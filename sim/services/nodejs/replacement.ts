@@ -1,3 +1,5 @@
+import { likeOriginal } from "./like-original.ts";
+
 /** Something of Node's own that is another while simulated programs run: Node's code looks for it there each time. */
 export interface Replacement {
   install(): void;
@@ -31,7 +33,7 @@ export function replaceMethod<T extends (...args: never[]) => unknown>(
   const holder = owner as Record<string, unknown>;
   const isOwn = Object.hasOwn(owner, property);
   const original = holder[property] as T;
-  const own = make(original);
+  const own = likeOriginal(make(original), original);
   return counted({
     install: () => void (holder[property] = own),
     remove() {

@@ -27,6 +27,7 @@ const PASSED_THROUGH: Readonly<Record<string, string>> = {
     timingSafeEqual hash Certificate (Cipher|Decipher)(iv)? DiffieHellman(Group)? ECDH Hash Hmac KeyObject Sign Verify X509Certificate
     secureHeapUsed`,
   diagnostics_channel: "boundedChannel Channel BoundedChannel",
+  fs: "Dirent Stats",
   http: `Agent ClientRequest (Incoming|Outgoing)Message Server ServerResponse createServer get request (isValid|validate)Header(Name|Value)
     setMaxIdleHTTPParsers websocket(Mask|Unmask) CloseEvent MessageEvent`,
   http2:

@@ -9,7 +9,7 @@ import { type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { packageFolders } from "../program/resolve/packages.ts";
 import { resolveInProject } from "../program/resolve/resolve.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
-import { simulatedWebAssembly } from "../web/web-assembly.ts";
+import { createWebAssembly } from "../web/web-assembly.ts";
 import { inputExists, readInput, readInputText, realInputPath } from "../files/inputs.ts";
 
 /** What `prisma generate` writes into a client. */
@@ -174,7 +174,7 @@ function compiledEngine(stem: string): object {
   const file = inputExists(`${stem}.wasm`) ? `${stem}.wasm` : `${stem}.wasm-base64.js`;
   if (!engines.has(file)) {
     const bytes = readInput(file);
-    const { Module } = simulatedWebAssembly as { Module: new (bytes: Uint8Array) => object };
+    const { Module } = createWebAssembly() as { Module: new (bytes: Uint8Array) => object };
     engines.set(
       file,
       new Module(

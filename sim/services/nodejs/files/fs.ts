@@ -263,7 +263,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
         checkArguments(name, args);
         return encode(...args);
       };
-      return [`${name}Sync`, withNative(name, Object.defineProperty(own, "name", { value: `${name}Sync` }))];
+      return [`${name}Sync`, withNative(name, own)];
     }),
   );
   const module: typeof fs = changedModule(fs, {
@@ -323,7 +323,7 @@ function streamOf(Stream: StreamClass, own: () => object): StreamClass {
     if (fd instanceof FileHandle) fd.adopt(this as fs.ReadStream | fs.WriteStream);
     return undefined;
   }
-  Object.defineProperty(OwnStream, "name", { value: Stream.name });
+  Object.setPrototypeOf(OwnStream, Stream);
   OwnStream.prototype = Object.create(Stream.prototype as object, {
     constructor: { value: OwnStream, writable: true, configurable: true },
   }) as object;
@@ -396,9 +396,14 @@ const HINTS: Readonly<Record<string, string>> = {
   Utf8Stream: "use createWriteStream",
 };
 
+/** Instances of these classes only hold data, so programs get the real ones. */
+const PLAIN_DATA: ReadonlySet<string> = new Set(["Dirent", "Stats"]);
+
 /** Functions that nobody has made here. Classes may be looked at. */
 function refusals(name: string, module: object): Record<string, unknown> {
-  const functions = Object.entries(module).filter(([, value]) => typeof value === "function");
+  const functions = Object.entries(module).filter(
+    ([property, value]) => typeof value === "function" && !PLAIN_DATA.has(property),
+  );
   return Object.fromEntries(
     functions.map(([property, value]) => {
       const hint = HINTS[property.replace(/Sync$/, "")];

@@ -158,16 +158,11 @@ function removable(owner: Shared, key: PropertyKey, property: unknown): unknown 
 
 type Method = (owner: Shared, first: never, second: never) => unknown;
 
-/** The result is bound, so that polyfills take it for native code. */
 const intercept = (holder: object, name: string, onShared: (original: Method) => Method): Replacement =>
   replaceMethod(holder, name, (original: Method): Method => {
     const special = onShared(original);
-    const own: Method = (owner, first, second) =>
+    return (owner, first, second) =>
       SHARED.has(owner) ? special(owner, first, second) : original(owner, first, second);
-    return Object.defineProperties(own.bind(null), {
-      name: { value: name },
-      length: { value: original.length },
-    });
   });
 
 export const isolationReplacements: readonly Replacement[] = [

@@ -1,4 +1,6 @@
 import { MACHINE } from "../host/binaries.ts";
+import { likeOriginals } from "../like-original.ts";
+import { refusal } from "../unsimulated-error.ts";
 
 /** Packages look there for the C library of the system, to choose an addon. */
 export function createReport(): object {
@@ -10,7 +12,7 @@ export function createReport(): object {
     glibcVersionRuntime: "2.36",
     glibcVersionCompiler: "2.36",
   };
-  return {
+  const report = {
     reportOnFatalError: false,
     reportOnSignal: false,
     reportOnUncaughtException: false,
@@ -20,5 +22,7 @@ export function createReport(): object {
     filename: "",
     signal: "SIGUSR2",
     getReport: () => ({ header: { ...header }, javascriptStack: {}, sharedObjects: [] }),
+    writeReport: refusal("process.report.writeReport"),
   };
+  return likeOriginals(report, process.report);
 }

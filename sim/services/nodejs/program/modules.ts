@@ -3,6 +3,7 @@ import RealModule, { isBuiltin } from "node:module";
 import { join } from "node:path/posix";
 import { createModuleClass } from "./common-modules.ts";
 import { EsModules } from "./es-modules.ts";
+import { likeOriginals } from "../like-original.ts";
 import { createHooks, type Hooks, type HookSet, urlOfName } from "./hooks.ts";
 import type { Loader } from "./loader.ts";
 import { codeOf, declaredFormat, isEsModule, type ModuleCode } from "./module-code.ts";
@@ -74,6 +75,8 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
       if (name in RealModule)
         Reflect.set(Module, name, Reflect.get(name in others ? others : RealModule, name));
     }
+    likeOriginals(Module, RealModule);
+    likeOriginals(Module.prototype, RealModule.prototype);
     return { loader, Module, es };
   }
 

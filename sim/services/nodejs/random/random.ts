@@ -33,8 +33,8 @@ export function createRandomness(instance: ProgramInstance, later: (work: () => 
 
   const webCrypto = Object.create(globalThis.crypto, {
     subtle: { value: createSubtle({ ...createSubtleRandomness(draw, keys), deriveBits }) },
-    getRandomValues: { value: functions.getRandomValues },
-    randomUUID: { value: functions.randomUUID },
+    getRandomValues: { value: functions.getRandomValues, writable: true, configurable: true },
+    randomUUID: { value: functions.randomUUID, writable: true, configurable: true },
   }) as typeof globalThis.crypto;
   const parts = {
     ...functions,

@@ -26,8 +26,6 @@ export function createDate(instance: Present): DateConstructor {
     const target = new.target === MachineDate ? Date : new.target;
     return Reflect.construct(Date, [timeOf(args)], target) as Date;
   }
-  Object.defineProperty(MachineDate, "name", { value: "Date" });
-  Object.defineProperty(MachineDate, "length", { value: Date.length });
   // So that dates which Node's own code has made are dates here too.
   MachineDate.prototype = Date.prototype as unknown;
   return Object.assign(MachineDate, { now: nowMs, parse, UTC: Date.UTC }) as unknown as DateConstructor;

@@ -4,6 +4,8 @@ export class SimulatedWeakRef<T extends object> {
   private readonly target: T;
 
   constructor(target: T) {
+    // Let Node throw its own error for an invalid target.
+    if (Object(target) !== target) void new WeakRef(target);
     this.target = target;
   }
 
@@ -13,6 +15,10 @@ export class SimulatedWeakRef<T extends object> {
 }
 
 export class SimulatedFinalizationRegistry {
+  constructor(cleanup: () => void) {
+    if (typeof cleanup !== "function") void new FinalizationRegistry(cleanup);
+  }
+
   register(): void {}
 
   unregister(): boolean {

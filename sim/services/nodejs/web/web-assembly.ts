@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { isArrayBuffer } from "node:util/types";
 import { memoized } from "../../../engine/kernel/collections.ts";
+import { changedModule } from "../changed-module.ts";
 
 interface RealWebAssembly {
   readonly Module: new (bytes: Uint8Array) => object;
@@ -30,22 +31,19 @@ async function compileResponse(source: Response | Promise<Response>): Promise<ob
 }
 
 /** The real one compiles in other threads, and is done when it is done. This one is done at once. */
-export const simulatedWebAssembly: object = Object.create(Object.prototype, {
-  ...Object.getOwnPropertyDescriptors(real),
-  compile: { value: async (source: Uint8Array | ArrayBuffer) => compileNow(source) },
-  instantiate: {
-    async value(source: object, imports?: object) {
-      if (source instanceof real.Module) return new real.Instance(source, imports);
-      const module = compileNow(source as Uint8Array);
-      return { module, instance: new real.Instance(module, imports) };
-    },
+const parts = {
+  compile: async (source: Uint8Array | ArrayBuffer) => compileNow(source),
+  async instantiate(source: object, imports?: object) {
+    if (source instanceof real.Module) return new real.Instance(source, imports);
+    const module = compileNow(source as Uint8Array);
+    return { module, instance: new real.Instance(module, imports) };
   },
   // The real ones do not know the class `Response` of an instance.
-  compileStreaming: { value: compileResponse },
-  instantiateStreaming: {
-    async value(source: Response | Promise<Response>, imports?: object) {
-      const module = await compileResponse(source);
-      return { module, instance: new real.Instance(module, imports) };
-    },
+  compileStreaming: compileResponse,
+  async instantiateStreaming(source: Response | Promise<Response>, imports?: object) {
+    const module = await compileResponse(source);
+    return { module, instance: new real.Instance(module, imports) };
   },
-}) as object;
+};
+
+export const createWebAssembly = (): object => changedModule(real, parts);

@@ -1,6 +1,7 @@
 /** The parts of `node:crypto` that Node leaves to other threads. */
 import crypto from "node:crypto";
 import { promisify } from "node:util";
+import { likeOriginal } from "../like-original.ts";
 import { runningInstance } from "../program-instance.ts";
 import { after, holdMsOf } from "./held-work.ts";
 import { realWork } from "./real-work.ts";
@@ -88,7 +89,7 @@ export function createSubtle(
     get(_target, name) {
       const value = Reflect.get(subtle, name, subtle) as unknown;
       if (typeof value !== "function") return value;
-      return (...args: never[]) => {
+      const method = (...args: never[]) => {
         const result = realWork(
           () => own[String(name)]?.(...args) ?? (Reflect.apply(value, subtle, args) as Promise<unknown>),
         );
@@ -97,6 +98,7 @@ export function createSubtle(
         if (instance === null || holdMs === 0) return result;
         return new Promise((resolve) => after(instance, holdMs, () => resolve(result)));
       };
+      return likeOriginal(method, value);
     },
   });
 }

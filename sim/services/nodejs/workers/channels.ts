@@ -59,7 +59,10 @@ export function createChannels(
   instance: ProgramInstance,
 ): Readonly<Record<"MessageChannel" | "BroadcastChannel", unknown>> {
   return {
-    MessageChannel: new Proxy(MessageChannel, { construct: () => createChannel(instance) }),
+    MessageChannel: new Proxy(MessageChannel, {
+      construct: (_, _given, { prototype }) =>
+        Object.setPrototypeOf(createChannel(instance), prototype as object) as object,
+    }),
     BroadcastChannel: new Proxy(BroadcastChannel, {
       construct: (target, given: unknown[], newTarget) =>
         Reflect.construct(target, [instance, ...given], newTarget) as object,

@@ -6,6 +6,7 @@ import { resolve } from "node:path/posix";
 import { Hold } from "../../../engine/nodejs/hold.ts";
 import { clusterWorkers, createSharedPorts } from "../net/shared-ports.ts";
 import { createEnvironment } from "../process/environment.ts";
+import { likeOriginal } from "../like-original.ts";
 import { createKill } from "../process/kill.ts";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
 import { type Child, createOutputPipes, startChild } from "./child.ts";
@@ -37,7 +38,10 @@ function asPrimary(primary: ProgramInstance, emitter: EventEmitter): object {
   let lastId = 0;
 
   const killSelf = process.kill.bind(process);
-  process.kill = (pid, signal) => (kills.get(pid) ?? killSelf)(pid, signal);
+  process.kill = likeOriginal(
+    (pid, signal) => (kills.get(pid) ?? killSelf)(pid, signal),
+    Reflect.get(process, "kill"),
+  );
 
   function setupPrimary(given?: ClusterSettings): void {
     const [, exec, ...args] = process.argv;

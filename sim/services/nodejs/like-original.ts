@@ -1,0 +1,74 @@
+/**
+ * Makes the simulator's replacements for functions of Node.js look like the originals. Libraries depend on details that an arrow
+ * function lacks: they choose a calling convention by `length`, write `new Buffer.allocUnsafe(8)`, or use `os.hostname` as a string.
+ */
+import { promisify } from "node:util";
+import { memoized } from "../../engine/kernel/collections.ts";
+
+type Callable = (this: unknown, ...args: unknown[]) => unknown;
+
+/** A replacement that is exported in several places, such as `setTimeout`, must be the same function in all of them. */
+const facades = new WeakMap<Callable, { readonly original: Callable; readonly facade: Callable }>();
+const constructors = new WeakMap<Callable, boolean>();
+
+function isConstructor(work: Callable): boolean {
+  try {
+    Reflect.construct(Object, [], work);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Applies `likeOriginal` to each function among the own properties of an object, in place. */
+export function likeOriginals<T extends object>(own: T, original: object, keys = Reflect.ownKeys(own)): T {
+  for (const key of keys) {
+    const value: unknown = Object.getOwnPropertyDescriptor(own, key)?.value;
+    if (typeof value !== "function" || key === "constructor") continue;
+    const alike = likeOriginal(value, Reflect.get(original, key));
+    if (alike !== value) Reflect.defineProperty(own, key, { value: alike });
+  }
+  return own;
+}
+
+/** Returns a function that behaves as `given`, but has the name and the length of the original, and accepts `new` if that does. */
+export function likeOriginal<T>(given: T, real: unknown): T {
+  if (typeof given !== "function" || typeof real !== "function" || given === real) return given;
+  const [own, original] = [given as Callable, real as Callable];
+  const known = facades.get(own);
+  if (known?.original === original) return known.facade as T;
+  const hasPrototype = Object.hasOwn(own, "prototype");
+  const acceptsNew = memoized(constructors, original, () => isConstructor(original));
+  // A class must keep its identity, because its instances refer to it.
+  const isClass = hasPrototype && /^[A-Z]/.test(original.name);
+  const facade = isClass ? own : createFacade(own, original, acceptsNew);
+  for (const key of ["name", "length"] as const)
+    if (facade[key] !== original[key]) Object.defineProperty(facade, key, { value: original[key] });
+  if (isClass && own.prototype !== original.prototype)
+    likeOriginals(own.prototype as object, original.prototype as object);
+  facades.set(own, { original, facade });
+  return facade as T;
+}
+
+function createFacade(own: Callable, original: Callable, acceptsNew: boolean): Callable {
+  function constructible(this: unknown, ...args: unknown[]): unknown {
+    return Reflect.apply(own, this, args);
+  }
+  const hasPrototype = acceptsNew && Object.hasOwn(original, "prototype");
+  const target = hasPrototype ? constructible : acceptsNew ? constructible.bind(null) : () => {};
+  for (const key of Reflect.ownKeys(own)) {
+    if (key === "name" || key === "length" || key === "prototype") continue;
+    const property = Object.getOwnPropertyDescriptor(own, key) as PropertyDescriptor;
+    if (typeof property.value === "function")
+      property.value = likeOriginal<unknown>(property.value, Reflect.get(original, key));
+    Object.defineProperty(target, key, property);
+  }
+  if (Symbol.toPrimitive in original) Reflect.set(target, Symbol.toPrimitive, () => own());
+  // This trap calls `own` through built-in functions only. A wrapper would add a frame to each stack trace, and so push a line of
+  // the program out of the ten frames that V8 keeps.
+  const apply = Function.prototype.call.bind(Function.prototype.apply.bind(own));
+  const facade = new Proxy(target, { apply });
+  // `util.promisify` leaves a function as it is if it has made that function.
+  if (Reflect.get(original, promisify.custom) === original) Reflect.set(target, promisify.custom, facade);
+  return facade;
+}
