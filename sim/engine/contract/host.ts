@@ -46,6 +46,8 @@ export interface Host {
   begin(kernel: Kernel, world: BuiltWorld): void | Promise<void>;
   /** Resolves when clients may begin. Called once, after the machines have started. */
   ready?(): Promise<void>;
+  /** How long it takes from the start of a machine until `boot`. Default: 0. */
+  startDelayUs?(machine: string, incarnation: number): number;
   boot(machine: MachineEnv): SystemNode;
   /** Sends SIGTERM to a program. Returns false if the machine runs none. */
   terminate(machine: string): boolean;

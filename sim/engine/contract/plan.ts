@@ -134,6 +134,8 @@ const ruleSchema = z.enum([
   "no-accounting",
   // After an HTTP 429, the clients of generated operations retry from another IP address.
   "other-addresses",
+  // Each machine of a program has its own MAC address, machine id and uptime.
+  "own-identities",
   // During the faults, a client whose `audit` operation has failed retries after 400 ms instead of 50 ms.
   "patient-clients",
   // For operations that were recorded from a real system: the clock starts no earlier than the time of the recording, and dates
@@ -143,6 +145,8 @@ const ruleSchema = z.enum([
   "seeded-randomness",
   // An idle Redis does its periodic work only every ten seconds, so that a run can last for days.
   "slow-idle-ticks",
+  // Programs start a few milliseconds after one another, in an order that the seed draws.
+  "staggered-starts",
   // A sync covers only its own file or folder. A blocking sync takes time, and is subject to disk faults.
   "strict-syncs",
   // While no machine is up, clients postpone their operations.

@@ -132,6 +132,7 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
     plan.cluster.machines,
     { ...plan.network, zones: plan.cluster.zones },
     {
+      startDelayUs: (machine, incarnation) => host?.startDelayUs?.(machine, incarnation) ?? 0,
       boot: (env) => void nodes.set(env.id, bootNode(simulation, env, options)),
       crashed: (machine, incarnation) => endIncarnation(simulation, nodes, machine, incarnation),
       terminate: (machine) => host?.terminate(machine) ?? mover.terminate(machine),

@@ -2,7 +2,7 @@
 import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../engine/world/disks/stored-file.ts";
 import { UnavailableError } from "../backends/store-access.ts";
-import { Device } from "../nodejs/files/devices.ts";
+import { Device, IdentityFile } from "../nodejs/files/devices.ts";
 import { createProjectFiles, ProjectFile, readProjectFile } from "../nodejs/files/project-files.ts";
 import { fsOf, type ProgramInstance, runningInstance } from "../nodejs/program-instance.ts";
 import { sqliteOn } from "../nodejs/sqlite/gate.ts";
@@ -27,7 +27,9 @@ export function runningOn(tree: FileTree): ProgramInstance {
 
 /** Whether it would come back by itself, as a device or as a file of the project. */
 export const isGiven = (entry: Entry, path: string, { isOpen }: Folder): boolean =>
-  entry instanceof Device || (isOpen && entry instanceof ProjectFile && entry.copyOf === path);
+  entry instanceof Device ||
+  entry instanceof IdentityFile ||
+  (isOpen && entry instanceof ProjectFile && entry.copyOf === path);
 
 /** @returns puts it back as it is now. No program may have a file open then */
 export function saveDisk(tree: FileTree): () => void {

@@ -103,10 +103,12 @@ export function assemble(
       "confirmed-recovery",
       "file-steps",
       "idle-sleep",
+      "own-identities",
       // They refuse requests during each election.
       ...(hasQuorums({ replicas }) ? ["patient-clients" as const] : []),
       ...(withoutRecordedTime ? ["recorded-time" as const] : []),
       "seeded-randomness",
+      "staggered-starts",
       "strict-syncs",
       ...(services.clientsWait === false ? [] : ["waiting-clients" as const]),
     ],

@@ -6,8 +6,10 @@ import type { BackendContents } from "../../engine/contract/invariant.ts";
 import { CLIENTS, needsSteps } from "../../engine/contract/program-steps.ts";
 import { SILENT_NODE } from "../../engine/contract/system-node.ts";
 import { OUTPUT_FOLDER, OUTPUT_VARIABLE } from "../nodejs/assertions/antithesis.ts";
+import { createDraw } from "../../engine/kernel/draw.ts";
 import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
 import { createEventLoopQuiescence } from "../nodejs/event-loop.ts";
+import { drawIdentity } from "../nodejs/machine-identity.ts";
 import { saveCode } from "../nodejs/program/code-cache.ts";
 import type { Program } from "../nodejs/program/program.ts";
 import { nextTurn } from "../nodejs/program-instance.ts";
@@ -29,6 +31,7 @@ import type { BackendRun, KeptDatabase } from "../backends/backend-machine.ts";
 import { createEndings } from "./endings.ts";
 import { noteFileSecrets } from "./given-secrets.ts";
 import { addedInstanceOf, nameServices } from "./instances.ts";
+import { drawStartDelays } from "./start-delays.ts";
 import type { OfHost } from "./trial-site.ts";
 import { unreachableIn } from "./unreachable.ts";
 import { createSupervisor, type Supervisor } from "../../engine/world/supervisor.ts";
@@ -75,6 +78,8 @@ export interface ServiceExtras extends Extras {
   readonly isTroubled?: () => boolean;
   /** Whether to decode calls, and to let the listeners of `callTap` lose or delay their messages. */
   readonly tapsCalls?: boolean;
+  /** How much longer a restart of a program takes than its first start. Default: 0. */
+  readonly restartUs?: number;
   /** Is told when the program of a machine starts, and when it exits or crashes. */
   readonly programs?: {
     started(machine: string, instance: StartedInstance): void;
@@ -172,6 +177,12 @@ export function createServiceHost(
       : "store";
   }
 
+  const startDelays = drawStartDelays(
+    plan,
+    [...byName.keys()].filter((name) => roleOf(name) === "program"),
+  );
+  const identities = hasRule(plan, "own-identities") ? createDraw(plan.seed).at("identity") : undefined;
+
   const pushes: Effect[] = [];
   let effects: EffectWatcher | undefined;
   async function loadEffects(): Promise<EffectWatcher> {
@@ -202,6 +213,7 @@ export function createServiceHost(
       program,
       args,
       sleepsWhenIdle,
+      identity: identities && drawIdentity(identities.at(env.id), env.id),
       ...(folder !== null && { folder }),
       env: textsOf({
         ...identityOf(env.id, machines),
@@ -334,6 +346,10 @@ export function createServiceHost(
       );
     },
     driver: plan.trials && trialDriver(searchTrials),
+    startDelayUs(machine, incarnation) {
+      const delayUs = startDelays.get(machine);
+      return delayUs === undefined ? 0 : delayUs + (incarnation > 1 ? (extras.restartUs ?? 0) : 0);
+    },
     boot(env) {
       const instance = start(env);
       if (env.id === CLIENTS)

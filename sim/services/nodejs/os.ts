@@ -13,7 +13,6 @@ const CORE = {
 };
 const PRIORITY_MAX = 20;
 const NOBODY = 2_147_483_647;
-const MAC = "02:00:00:00:00:01";
 const LOOPBACK = {
   address: "127.0.0.1",
   netmask: "255.0.0.0",
@@ -49,7 +48,7 @@ export function createOs(instance: ProgramInstance, uptimeMs: () => number): typ
     ...(osConstants !== os.constants && { EOL: "\n", devNull: "/dev/null", constants: osConstants }),
     ...SYSTEM,
     hostname: () => instance.machine.id,
-    uptime: () => uptimeMs() / 1000,
+    uptime: () => (instance.identity.uptimeMs + uptimeMs()) / 1000,
     tmpdir() {
       const { TMPDIR, TMP, TEMP } = instance.env;
       return (TMPDIR || TMP || TEMP || "/tmp").replace(/(?<=.)\/$/, "");
@@ -72,7 +71,7 @@ export function createOs(instance: ProgramInstance, uptimeMs: () => number): typ
     freemem: () => MEMORY_BYTES / 2,
     networkInterfaces() {
       const { address } = instance.machine.sockets;
-      const own = { ...LOOPBACK, address, mac: MAC, internal: false, cidr: `${address}/8` };
+      const own = { ...LOOPBACK, address, mac: instance.identity.mac, internal: false, cidr: `${address}/8` };
       return { lo: [{ ...LOOPBACK }, { ...LOOPBACK_6 }], eth0: [own] };
     },
   });

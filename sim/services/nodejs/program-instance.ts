@@ -9,6 +9,7 @@ import type fs from "node:fs";
 import type { Socket } from "node:net";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { Socket as Connection } from "../../engine/world/sockets/port.ts";
+import type { MachineIdentity } from "./machine-identity.ts";
 import type { Addressing } from "./net/addressing.ts";
 import type { Ending, EndOfProgram } from "./process/ending.ts";
 import type { Watch } from "./time/watch.ts";
@@ -31,6 +32,7 @@ export interface ReportSink extends AssertionSink {
 
 export interface ProgramInstance {
   readonly machine: MachineEnv;
+  readonly identity: MachineIdentity;
   /** The instance that has started this thread or cluster worker. */
   readonly parent: ProgramInstance | null;
   /** Itself, unless it is a worker thread. */

@@ -8,6 +8,7 @@ import { placeGivenFiles } from "./files/given-files.ts";
 import { createGlobals } from "./globals.ts";
 import { releaseParser } from "./http/release-parser.ts";
 import { activeIsolation } from "./isolation/isolation.ts";
+import { type MachineIdentity, SHARED_IDENTITY } from "./machine-identity.ts";
 import { type ChildOptions, type ProgramInstance, nextTurn, setRunningInstance } from "./program-instance.ts";
 import { createEnvironment } from "./process/environment.ts";
 import { createEndOfProgram } from "./process/end-of-program.ts";
@@ -30,6 +31,7 @@ export interface StartOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Where it is started; by default where it is. */
   readonly folder?: string;
+  readonly identity?: MachineIdentity | undefined;
   readonly output: Output;
   readonly onWrite?: ProgramInstance["onWrite"];
   /** Default: true. */
@@ -64,6 +66,7 @@ export function startInstance(
 
   const instance: ProgramInstance = {
     machine,
+    identity: options.identity ?? SHARED_IDENTITY,
     parent: child?.parent ?? null,
     get mainThread() {
       return child?.isThread === true ? child.parent.mainThread : instance;

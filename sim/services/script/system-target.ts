@@ -10,6 +10,7 @@ import type {
 } from "../../campaign/script/script-target.ts";
 import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
 import { hasRule, type Plan, type PlanOperation } from "../../engine/contract/plan.ts";
+import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { System } from "../../engine/contract/system.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { runUntil } from "../../engine/run/run-until.ts";
@@ -54,6 +55,8 @@ export interface PreparedSystem {
 const LATER_MS = 2_000_000_000;
 /** A database server opens its port before it has replayed its log, and rejects clients until then. */
 const WARM_UP_MS = 1000;
+/** About the time that Node.js needs to start. The faults of a scenario draw their own downtime, but `sim.restart` has none. */
+const RESTART_US = 40_000;
 /** Some seeds keep running after the audit, so that delayed jobs and timeouts can fail. Idle time is too costly for every seed. */
 const LINGER = { ms: 60_000, seedPeriod: 10 };
 
@@ -93,6 +96,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
         const extras: ServiceExtras = {
           ...given,
           isTroubled: () => this.isTroubled(),
+          restartUs: RESTART_US,
           tapsCalls: faults !== undefined,
           programs,
           tapsMessages: true,
@@ -123,7 +127,12 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
       file === null ? name : [],
     );
     const isReady = (name: string): boolean =>
-      portCountOf(world, name) >= (portCounts.get(name) ?? 0) && !programs.isStarting(name);
+      world.machine(name).bootDueUs <= kernel.nowUs &&
+      portCountOf(world, name) >= (portCounts.get(name) ?? 0) &&
+      !programs.isStarting(name);
+    /** On a slow network, a program can be up again before the script's pooled connections to the old one are reset. */
+    const isWarm = (name: string): boolean =>
+      !backends.includes(name) && !world.sockets.hasDeadConnection(world.machine(CLIENTS), name);
     async function waitForMachines(limitUs: number): Promise<string[]> {
       await runUntil(kernel, () => nodes.every(isReady), kernel.nowUs + limitUs);
       return nodes.filter((name) => !isReady(name));
@@ -153,8 +162,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
         this.scriptStartUs = kernel.nowUs;
       },
       hasRestarted: (name, waitedMs) =>
-        (isReady(name) && (waitedMs >= WARM_UP_MS || !backends.includes(name))) ||
-        waitedMs * 1000 >= RECOVERY_US,
+        (isReady(name) && (waitedMs >= WARM_UP_MS || isWarm(name))) || waitedMs * 1000 >= RECOVERY_US,
       recover: async () => {
         for (const { id, f, result } of simulation.clients.history())
           if (result === "ok" && !clients.performers.has(id)) routes.addSuccess(f ?? id);

@@ -109,6 +109,7 @@ export function trialPlan(
       "antithesis-output",
       "idle-sleep",
       "other-addresses",
+      "own-identities",
       ...(system.withoutRecordedTime !== undefined ? ["recorded-time" as const] : []),
       "seeded-randomness",
       ...(scenario === SCALE_OUT ? ["slow-idle-ticks" as const] : []),

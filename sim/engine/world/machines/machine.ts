@@ -21,6 +21,8 @@ import type { WorldSockets } from "../sockets/sockets.ts";
 import { type JournalNote, type MachineEnv, withDisk, withSockets } from "./machine-env.ts";
 
 export interface MachineObserver {
+  /** How long it takes from the start of a machine until `boot`. Default: 0. */
+  startDelayUs?(machine: string, incarnation: number): number;
   boot(env: MachineEnv): void;
   crashed(machine: string, incarnation: number): void;
   /** Sends SIGTERM to the program of a machine. Returns false if the machine runs none. */
@@ -46,6 +48,8 @@ export interface CrashOptions {
 export interface Machine extends Endpoint {
   readonly incarnation: number;
   readonly bootedAtUs: number;
+  /** When the latest incarnation is due to boot. */
+  readonly bootDueUs: number;
   /** The number of actions that were dropped because their incarnation had ended. */
   readonly ghostCount: number;
   readonly processor: Processor;
@@ -124,6 +128,8 @@ class SimulatedMachine implements Machine {
   isDark = false;
   incarnation = 0;
   bootedAtUs = 0;
+  bootDueUs = 0;
+  reachableFromUs = 0;
   ghostCount = 0;
   readonly processor: Processor;
   readonly cpu: CpuMeter | null;
@@ -228,7 +234,10 @@ class SimulatedMachine implements Machine {
         this.reportError(error);
       }
     };
-    kernel.schedule(kernel.nowUs, 0, lane, cause, () => {
+    const delayUs = observer.startDelayUs?.(id, this.incarnation) ?? 0;
+    this.bootDueUs = kernel.nowUs + delayUs;
+    if (this.incarnation === 1 && delayUs > 0) this.reachableFromUs = this.bootDueUs + 1;
+    kernel.schedule(this.bootDueUs, 0, lane, cause, () => {
       if (this.processor.isFree) boot();
       else this.processor.enter(boot);
     });

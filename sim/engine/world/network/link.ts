@@ -13,6 +13,8 @@ export interface Endpoint {
   readonly isDark: boolean;
   /** When the machine's blocking sync ends. Data that its program writes now leaves only then. */
   readonly blockedUntilUs?: number;
+  /** Messages to the machine leave no earlier than this, so that its late first start loses none. */
+  readonly reachableFromUs?: number;
   receive(from: string, frame: Uint8Array): void;
   reset(peer: string): void;
 }

@@ -76,7 +76,7 @@ export class Transit {
     const { delayFactor } = link;
     const delayUs = Math.round((sample(quantile) + extraUs / 1000) * delayFactor * 1000) + link.addedUs;
     const isWaiting = leavesUs > nowUs;
-    let dueUs = (isWaiting ? Math.ceil(leavesUs) : nowUs) + delayUs;
+    let dueUs = Math.max(isWaiting ? Math.ceil(leavesUs) : nowUs, link.to.reachableFromUs ?? 0) + delayUs;
     if (first !== null && dueUs <= first.due) dueUs = first.due + 1;
     if (isOrdered) {
       if (dueUs <= link.lastDueUs) dueUs = link.lastDueUs + 1;

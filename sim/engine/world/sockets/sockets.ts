@@ -83,6 +83,13 @@ export class WorldSockets {
     return this.portCount(machine) > 0;
   }
 
+  /** Whether a machine has yet to notice that one of its connections to `peer` is dead. */
+  hasDeadConnection(machine: Endpoint, peer: string): boolean {
+    return [...(this.open.get(machine) ?? [])].some(
+      (socket) => socket.peer?.isKnown === false && this.nameAt(socket) === peer,
+    );
+  }
+
   portCount(machine: Endpoint): number {
     return this.ports.openAt(machine).length;
   }

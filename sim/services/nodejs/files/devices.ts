@@ -29,6 +29,15 @@ export class Device extends StoredFile {
   override truncate(): void {}
 }
 
+/** A file of `MachineIdentity`. It has one line. */
+export class IdentityFile extends StoredFile {
+  constructor(line: string, attributes: Attributes) {
+    super(attributes);
+    this.append(new TextEncoder().encode(`${line}\n`));
+    this.makeSafe();
+  }
+}
+
 /** The file to which programs write assertions for Antithesis. No fault of the disk affects it. */
 export class CaptureFile extends Device {
   constructor(attributes: Attributes) {

@@ -99,7 +99,10 @@ export interface ProjectEntry {
 
 /** Every Linux machine has these folders, though this computer may not. */
 const STANDARD: ReadonlySet<string> = new Set(
-  "/dev /dev/shm /etc /home /opt /run /srv /tmp /usr /var /var/lib /var/log /var/run /var/tmp".split(" "),
+  `/dev /dev/shm /etc /home /opt /run /srv /tmp /usr /var /var/lib /var/log /var/run /var/tmp /var/lib/dbus
+  /proc /proc/sys /proc/sys/kernel /proc/sys/kernel/random /sys /sys/class /sys/class/net /sys/class/net/eth0`.split(
+    /\s+/,
+  ),
 );
 
 function entryAt(path: string): ProjectEntry | null {

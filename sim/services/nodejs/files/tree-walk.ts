@@ -4,7 +4,7 @@ import { type Entry, type FileTree, Folder, GONE } from "../../../engine/world/d
 import { CAPTURE_FILE, OUTPUT_VARIABLE } from "../assertions/antithesis.ts";
 import { fromPortable } from "../host/paths.ts";
 import type { ProgramInstance } from "../program-instance.ts";
-import { CaptureFile, Device, DEVICE_MODE, DEVICES } from "./devices.ts";
+import { CaptureFile, Device, DEVICE_MODE, DEVICES, IdentityFile } from "./devices.ts";
 import { type FileProblem, fileError } from "./file-error.ts";
 import { createProjectFiles, PROJECT_AGE_MS, ProjectFile } from "./project-files.ts";
 
@@ -67,6 +67,8 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
   function firstEntryAt(path: string): Entry | null {
     const source = DEVICES.get(path);
     if (source !== undefined) return new Device(source, tree.attributes(DEVICE_MODE, madeMs));
+    const line = instance.identity.files.get(path);
+    if (line !== undefined) return new IdentityFile(line, tree.attributes(0o444, madeMs));
     const found = project.find(path);
     if (found === null) return null;
     const attributes = tree.attributes(found.mode, madeMs);

@@ -86,7 +86,7 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
     nextTick(work: () => void, ...given: readonly unknown[]) {
       if (!own._exiting || typeof work !== "function") process.nextTick(work, ...given);
     },
-    hrtime: createHrtime(() => instance.watch.look().monoMs),
+    hrtime: createHrtime(() => instance.identity.uptimeMs + instance.watch.look().monoMs),
     uptime: () => (instance.watch.look().monoMs - bornMs) / 1000,
     emitWarning: createEmitWarning(() => own),
     exit(...given: readonly [code?: ExitCode]) {
