@@ -99,7 +99,9 @@ test.runIf(isFull)(
       "confirmed-recovery",
       "file-steps",
       "idle-sleep",
+      "own-identities",
       "seeded-randomness",
+      "staggered-starts",
       "strict-syncs",
       "waiting-clients",
     ]);
