@@ -30,21 +30,19 @@ export function momentsOf({ operations, faults, phases, changes = [] }: Plan): n
   return [...new Set([0, ...moments])].sort((a, b) => a - b);
 }
 
+const SHARE_MIN = 1 / 16;
+
 /** Removes each idle period of the plan, or else shortens it by halves for as long as the plan still fails. */
 async function cutIdleTime(attempts: Attempts): Promise<void> {
   for (let index = 1; index < momentsOf(attempts.plan).length; index++) {
-    const gap = (): readonly [number, number] => {
-      const moments = momentsOf(attempts.plan);
-      return [moments[index - 1] ?? 0, moments[index] ?? 0];
+    const cutBy = async (share: number): Promise<boolean> => {
+      const [fromMs = 0, toMs = 0] = momentsOf(attempts.plan).slice(index - 1);
+      const lengthMs = wholeMicros(Math.max(1, (toMs - fromMs) * share));
+      return toMs - fromMs >= 1 && attempts.attempt(cut(attempts.plan, toMs, lengthMs));
     };
-    for (let share = 1; share > 1 / 64;) {
-      const [fromMs, toMs] = gap();
-      const lengthMs = wholeMicros((toMs - fromMs) * share);
-      if (lengthMs < 1) break;
-      const isCut = await attempts.attempt(cut(attempts.plan, toMs, lengthMs));
-      if (isCut && share === 1) break;
-      if (!isCut) share /= 2;
-    }
+    // If even the smallest cut hides the failure, the larger ones are not worth their runs.
+    if ((await cutBy(1)) || !(await cutBy(SHARE_MIN))) continue;
+    for (let share = 1 / 2; share >= SHARE_MIN;) if (!(await cutBy(share))) share /= 2;
   }
 }
 

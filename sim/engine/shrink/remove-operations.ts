@@ -20,7 +20,14 @@ export async function removeOperations(attempts: Attempts): Promise<void> {
   // If most clients have a single operation, this would remove operations one by one while the plan is still large.
   if (2 * clients.size <= attempts.plan.operations.length)
     for (const client of clients) await keep((operation) => operation.client !== client);
-  await minimize(attempts.plan.operations, (kept) => attempts.attempt(withOperations(attempts.plan, kept)));
+  // The counterexample's own operations can seldom go, and would make every large piece that contains one of them look needed.
+  const likely = new Set(attempts.violation.operations.map(({ id }) => id));
+  const others = attempts.plan.operations.filter(({ id }) => !likely.has(id));
+  await minimize(others, (kept) => {
+    const keptSet = new Set(kept);
+    return keep((operation) => likely.has(operation.id) || keptSet.has(operation));
+  });
+  for (const left of likely) await keep(({ id }) => id !== left);
 }
 
 export function withOperations(plan: Plan, operations: readonly PlanOperation[]): Plan {

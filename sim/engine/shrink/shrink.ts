@@ -235,10 +235,14 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
     await removeMachines(attempts);
     await simplifyWorld(attempts);
     await usualSettings(attempts);
-    await endEarly(attempts, registry);
-    await milderChoices(attempts, registry);
-    await weakenFaults(attempts);
-    await earlierTimes(attempts);
+    // These steps often enable each other and seldom enable a removal, so they finish before the removals are tried again.
+    for (let before: Plan | null = null; attempts.plan !== before;) {
+      before = attempts.plan;
+      await endEarly(attempts, registry);
+      await milderChoices(attempts, registry);
+      await weakenFaults(attempts);
+      await earlierTimes(attempts);
+    }
     // Pairs take the most runs and can seldom be removed, so they wait until nothing else changes the plan.
     if (attempts.plan === plan) await removePairs(attempts);
     if (attempts.plan === plan) return;
