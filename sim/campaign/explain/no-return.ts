@@ -69,9 +69,14 @@ export async function noReturn(
 
   const suspects = taken.flatMap((choice, place) => (probing?.isSuspect?.(choice) === true ? [place] : []));
 
+  const stopsWhenClear = probing !== undefined && probing.isSuspect === undefined;
+  /** If all reruns agree, half of them measure the rate as accurately as the full number does for a rate of 50%. */
+  const isAccurate = (failures: number, done: number): boolean =>
+    done >= runs || (stopsWhenClear && 2 * done >= runs && (failures === 0 || failures === done));
+
   async function oddsAt(place: number, wanted = runs): Promise<void> {
     let { failures, runs: done } = known.get(place) ?? { failures: 0, runs: 0 };
-    while (done < wanted) if (await redraw(place, ++done)) failures++;
+    while (done < wanted && !isAccurate(failures, done)) if (await redraw(place, ++done)) failures++;
     known.set(place, { fromUs: taken[place]?.timeUs ?? Number.POSITIVE_INFINITY, failures, runs: done });
   }
 
@@ -79,13 +84,22 @@ export async function noReturn(
   async function narrow(
     places: readonly number[],
     changeMin: number,
+    needsRates = true,
   ): Promise<readonly [number, number] | null> {
     for (;;) {
       const jump = largestJump(places, known, changeMin);
-      if (jump === null) return null;
+      if (jump === null) {
+        if (!stopsWhenClear || probes === runs || shareOf(known.get(0)) === 1) return null;
+        // The failure rate changes, but the probes show no jump. They are too few to rule out a small one.
+        probes = runs;
+        for (const place of places) if (known.has(place)) await oddsAt(place);
+        continue;
+      }
       const [from, to] = jump.map((place) => places.indexOf(place)) as [number, number];
+      const ends = jump.map((place) => known.get(place) as FailureOdds);
       if (to - from > 1) await oddsAt(pivotOf(places.slice(from, to + 1), suspects), probes);
-      else if (jump.every((place) => known.get(place)?.runs === runs)) return jump;
+      else if (ends.every((odds) => isAccurate(odds.failures, odds.runs))) return jump;
+      else if (!needsRates && changeOf(known, ...jump) - noiseOf(ends) > changeMin) return jump;
       else for (const place of jump) await oddsAt(place);
     }
   }
@@ -98,21 +112,20 @@ export async function noReturn(
   // If all choices are kept, every seed repeats the failing run. So record a 100% failure rate for the last position without
   // running it.
   known.set(taken.length, { fromUs: Number.POSITIVE_INFINITY, failures: runs, runs });
-  for (const place of samples) await oddsAt(place, probes);
-  if (shareOf(known.get(0)) > 0) await oddsAt(0);
-  let jump = await narrow(moments, JUMP_MIN);
-  if (jump === null && probing?.isSuspect === undefined && shareOf(known.get(0)) < 1) {
-    // The failure rate changes, but the probes show no jump. They are too few to rule out a small one.
-    probes = runs;
-    for (const place of known.keys()) await oddsAt(place);
-    jump = await narrow(moments, JUMP_MIN);
+  for (const place of samples.filter((_, point) => point % 2 === 0)) await oddsAt(place, probes);
+  // All positions use the same seeds, so equal rates on both sides of a sample mean that the choices around it hardly matter.
+  for (let point = 1; point < samples.length; point += 2) {
+    const [before = 0, place = 0, after = taken.length] = samples.slice(point - 1);
+    if (!stopsWhenClear || changeOf(known, before, after) > 0) await oddsAt(place, probes);
   }
+  if (shareOf(known.get(0)) > 0) await oddsAt(0);
+  const jump = await narrow(moments, JUMP_MIN);
   const odds = moments.flatMap((place) => known.get(place) ?? []);
   if (jump === null) return { odds, jump: null };
   const [first, end] = jump;
   const most = Math.max(JUMP_MIN, changeOf(known, first, end) / 2);
   const all = Array.from({ length: end - first + 1 }, (_, index) => first + index);
-  const within = await narrow(all, most);
+  const within = await narrow(all, most, !stopsWhenClear);
   return {
     odds,
     jump: {
@@ -160,6 +173,14 @@ function largestJump(
 
 function changeOf(known: OddsByChoice, from: number, to: number): number {
   return Math.abs(shareOf(known.get(to)) - shareOf(known.get(from)));
+}
+
+/** Two standard errors of the difference between two failure rates (Agresti and Caffo, 2000). */
+function noiseOf(ends: readonly FailureOdds[]): number {
+  const variances = ends.map(
+    ({ failures, runs }) => ((failures + 1) * (runs - failures + 1)) / (runs + 2) ** 3,
+  );
+  return 2 * Math.sqrt(variances.reduce((sum, each) => sum + each));
 }
 
 function shareOf(odds: FailureOdds | undefined): number {

@@ -86,12 +86,21 @@ describe("the point of no return", () => {
     },
   );
 
-  test("is found by sampling the whole run with a few probes, in under half the runs", async () => {
+  test("is found by sampling the whole run with a few probes, in under a third of the runs", async () => {
     const run: ToyRun = { timesUs: times(200), fails: (values) => (values[99] ?? 1) < 0.1 };
     const [probed, full] = [await found(run, { runs: 10 }), await found(run)];
-    expect(probed.jump).toEqual(full.jump);
-    expect(probed.odds.map(({ fromUs }) => fromUs)).toEqual(full.odds.map(({ fromUs }) => fromUs));
-    expect(probed.redrawn).toBeLessThan(full.redrawn / 2);
+    expect(probed.jump).toEqual({ ...full.jump, after: { fromUs: 1000, failures: 25, runs: 25 } });
+    expect(probed.redrawn).toBeLessThan(full.redrawn / 3);
+  });
+
+  test("names the deciding choice among those of one moment, although clear reruns stop early", async () => {
+    for (const odds of [0.05, 0.5]) {
+      for (let decisive = 0; decisive < 40; decisive++) {
+        const run: ToyRun = { timesUs: times(40, 8), fails: (values) => (values[decisive] ?? 1) < odds };
+        const { jump } = await found(run, { runs: 10 });
+        expect(jump?.decisive?.identity).toBe(`place c${decisive} 0`);
+      }
+    }
   });
 
   test("is found even if its jump is small, whichever choice it is", async () => {
