@@ -22,6 +22,7 @@ import {
   renderChecks,
 } from "../../campaign/report/check/check-report.ts";
 import { checkPage } from "../../campaign/report/check/check-page.ts";
+import { tryJson } from "../../engine/text/try-json.ts";
 import type { CheckFlags } from "../routes/check.ts";
 import { whyUnreadable } from "../../engine/plan/load/load-file.ts";
 import { renderProblem } from "../../engine/plan/load/load-problem.ts";
@@ -175,19 +176,11 @@ function expectationCalled(name: string): Expectation {
 function valueOf(flag: string, text: string): Data {
   try {
     // Try JSON first, because EDN would read the `:1` in `{"a":1}` as a keyword, and `null` as a symbol.
-    return isJson(text) ? parseExactJson(`{"value":${text}}`, 1).value("value") : parseEdn(text, 1);
+    const isJson = tryJson(text) !== undefined;
+    return isJson ? parseExactJson(`{"value":${text}}`, 1).value("value") : parseEdn(text, 1);
   } catch (error) {
     if (!(error instanceof HistoryProblem)) throw error;
     throw new UsageError(`${flag} ${JSON.stringify(text)}: ${error.message}`);
-  }
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
   }
 }
 

@@ -3,6 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
 import { z } from "zod";
+import { tryJson } from "../../engine/text/try-json.ts";
 import { type Computer, locate } from "../../services/backends/installed/software.ts";
 import type { CliProcess } from "../context.ts";
 import { UsageError } from "../usage-error.ts";
@@ -42,7 +43,7 @@ export function findEngine(computer: Computer): Engine {
   for (const program of installedEngines(computer)) {
     const options = { env: computer.env, encoding: "utf8" } as const;
     const { status, stdout, stderr, error } = spawnSync(program, ["info", "--format", "{{json .}}"], options);
-    const info = status === 0 ? infoOf(stdout) : undefined;
+    const info = status === 0 ? infoSchema.safeParse(tryJson(stdout)).data : undefined;
     if (info === undefined || info.ServerErrors?.[0] !== undefined) {
       const why = info?.ServerErrors?.[0] ?? error?.message ?? stderr.trim().split("\n")[0];
       problems.push(`${program} does not answer (${why}): start it, and try again`);
@@ -59,14 +60,6 @@ export function findEngine(computer: Computer): Engine {
     }
   }
   throw new UsageError(problems.length === 0 ? ENGINE_ADVICE : `--container: ${problems.join("; ")}`);
-}
-
-function infoOf(text: string): z.infer<typeof infoSchema> | undefined {
-  try {
-    return infoSchema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
 }
 
 /** Formats the value of `--mount`, which the engine parses as a line of CSV. */

@@ -3,6 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { type Plan, PLAN_FORMAT } from "../contract/plan.ts";
 import { planText } from "../plan/plan-text.ts";
 import { knownSecrets, mapLeaves } from "../text/secrets.ts";
+import { tryJsonObject } from "../text/try-json.ts";
 import { withHostPaths } from "./container.ts";
 import { createCommandEscaper, RUNNER_VARIABLES } from "./log-commands.ts";
 
@@ -18,7 +19,7 @@ export const planRedactors = new Map<string, (plan: Plan) => Plan>();
 /** Redacts the secrets in a text. JSON and markup stay valid, and plans replay as before. */
 export function outputText(text: string): string {
   if (!knownSecrets.isUsed) return text;
-  const data = jsonIn(text);
+  const data = tryJsonObject(text);
   if (data !== undefined) return jsonText(data, text);
   if (!text.startsWith("<")) return knownSecrets.hide(text);
   return text
@@ -31,7 +32,7 @@ export function outputText(text: string): string {
 export function* outputPieces(pieces: Iterable<string>): Generator<string> {
   for (const piece of pieces) {
     if (!knownSecrets.isUsed) yield piece;
-    else yield jsonIn(piece) === undefined ? knownSecrets.hideKnown(piece) : outputText(piece);
+    else yield tryJsonObject(piece) === undefined ? knownSecrets.hideKnown(piece) : outputText(piece);
   }
 }
 
@@ -68,14 +69,6 @@ export function writeLogCommands(stream: NodeJS.WritableStream, commands: string
  */
 export function writeUnchanged(stream: NodeJS.WritableStream, bytes: Uint8Array): void {
   (unguarded.get(stream) ?? (stream.write.bind(stream) as Write))(bytes);
-}
-
-function jsonIn(text: string): object | undefined {
-  try {
-    return /^[[{]/.test(text) ? (JSON.parse(text) as object) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 const isPlan = (data: unknown): data is Plan => (data as Partial<Plan> | null)?.format === PLAN_FORMAT;

@@ -10,6 +10,7 @@ import type { FileKind } from "../plan/load/load-text.ts";
 import type { Plan } from "../contract/plan.ts";
 import { readBytes } from "../plan/load/load-file.ts";
 import { valueAt } from "../plan/load/load-issues.ts";
+import { tryJson } from "../text/try-json.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "./trace-format.ts";
 
 const traceFile: FileKind = {
@@ -62,7 +63,7 @@ export function loadTrace(bytes: Uint8Array, file: string, known: KnownNames): L
   const text = unpack(bytes);
   if ("problem" in text) return failedFile(file, text.problem);
   const headerEnd = text.value.indexOf("\n");
-  const header = parseLine(headerEnd < 0 ? text.value : text.value.slice(0, headerEnd));
+  const header = tryJson(headerEnd < 0 ? text.value : text.value.slice(0, headerEnd));
   const foreign = foreignProblem(header);
   if (foreign !== null) return failedFile(file, foreign, 1);
   if (headerEnd < 0) return failedFile(file, CUT_OFF, 1);
@@ -93,7 +94,7 @@ export function loadTrace(bytes: Uint8Array, file: string, known: KnownNames): L
   }
   const events: TraceEvent[] = [];
   for (const [place, line] of lines.entries()) {
-    const event = eventSchema.safeParse(parseLine(line));
+    const event = eventSchema.safeParse(tryJson(line));
     if (!event.success || event.data.index !== place || event.data.cause >= place) {
       return failedFile(file, `expected event ${place} of the trace: ${WRITE_AGAIN}`, place + 2);
     }
@@ -126,14 +127,6 @@ function unpack(bytes: Uint8Array): { readonly value: string } | { readonly prob
 }
 
 const TOO_LARGE = `larger than ${TEXT_BYTES_MAX / 1_000_000} MB unpacked, the most that a trace may have`;
-
-function parseLine(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch {
-    return undefined;
-  }
-}
 
 function foreignProblem(header: unknown): string | null {
   const [format, version] = [valueAt(header, ["format"]), valueAt(header, ["version"])];

@@ -1,6 +1,7 @@
 /** The copies of databases that `cache-sim record` writes, and the option `data` loads: one line about the copy, then its statements. */
 import { readFileSync } from "node:fs";
 import { hashOf } from "../../engine/files/disk-cache.ts";
+import { tryJson } from "../../engine/text/try-json.ts";
 import { dirname, resolve } from "../nodejs/host/paths.ts";
 import { BackendError } from "./backend-error.ts";
 import type { ServerProfile } from "./settings/profile.ts";
@@ -76,9 +77,5 @@ function readBytes(path: string, name: string): Buffer {
 }
 
 function headOf(line: string): CopyHead | undefined {
-  try {
-    return line.startsWith(MARK) ? (JSON.parse(line.slice(MARK.length)) as CopyHead) : undefined;
-  } catch {
-    return undefined;
-  }
+  return line.startsWith(MARK) ? (tryJson(line.slice(MARK.length)) as CopyHead | undefined) : undefined;
 }

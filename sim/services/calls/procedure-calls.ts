@@ -2,6 +2,7 @@
  * GraphQL posts reads and writes alike, and answers 200 to most errors. A batch of tRPC answers 207. This gives such a call the
  * meaning that a plain HTTP request would have.
  */
+import { tryJson } from "../../engine/text/try-json.ts";
 import { isErrorBody } from "./error-body.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -32,12 +33,9 @@ export const isPostedRead = (kind: string, body?: string): boolean =>
 /** @param body of an HTTP request. @returns undefined if it has no GraphQL document */
 export function graphqlAccess(body: string | undefined): "read" | "write" | undefined {
   if (body?.includes('"query"') !== true) return undefined;
-  let requests: Fields[];
-  try {
-    requests = [JSON.parse(body)].flat().map(fieldsOf);
-  } catch {
-    return undefined;
-  }
+  const parsed = tryJson(body);
+  if (parsed === undefined) return undefined;
+  const requests = [parsed].flat().map(fieldsOf);
   const accesses = requests.map(({ query, operationName }) => {
     const document = typeof query === "string" ? query.replaceAll(/"(?:[^"\\]|\\.)*"|#.*/g, "") : "";
     if (!/^\s*(?:\{|(?:query|mutation|subscription|fragment)\b[^{]*\{)/.test(document)) return undefined;

@@ -1,5 +1,6 @@
 /** Finds the reason for a program's end in its output. The last line is often only a stack frame or a closing brace. */
 import { stripVTControlCharacters } from "node:util";
+import { tryJson } from "../../engine/text/try-json.ts";
 
 /** One write to stdout or stderr. */
 export interface Printed {
@@ -50,15 +51,13 @@ function read(text: string): Entry {
 /** A line of pino, bunyan or winston. Null for anything else. */
 function readJsonLog(text: string): Entry | null {
   if (!text.startsWith("{")) return null;
-  let entry: Readonly<Record<string, unknown>>;
-  try {
-    entry = JSON.parse(text) as Record<string, unknown>;
-  } catch {
-    return null;
-  }
+  const entry = tryJson(text) as Readonly<Record<string, unknown>> | undefined;
+  if (entry === undefined) return null;
   const { level, msg, message, err, error, stack } = entry;
   const cause = (err ?? error) as
-    { readonly message?: unknown; readonly stack?: unknown } | string | undefined;
+    | { readonly message?: unknown; readonly stack?: unknown }
+    | string
+    | undefined;
   const texts = [msg, message, typeof cause === "string" ? cause : cause?.message];
   const distinct = [...new Set(texts.filter((each) => typeof each === "string" && each !== ""))];
   if (distinct.length === 0) return null;

@@ -1,5 +1,6 @@
 /** Extracts the text from the copy of a database, in each of the four formats that `record` writes. */
 import { isUtf8 } from "node:buffer";
+import { tryJsonObject } from "../../../engine/text/try-json.ts";
 import { Input } from "../../../engine/wire/input.ts";
 import { HEAD_BYTES } from "../../wire/mongodb.ts";
 import { readResp } from "../../../engine/wire/resp.ts";
@@ -21,7 +22,7 @@ export function readCopyTexts({ kind, body }: Pick<Copy, "kind" | "body">, sink:
 /** The keys of nested objects count as values, since they may be user names. */
 function readValue(data: unknown, sink: TextSink): void {
   if (typeof data === "string") {
-    const parsed = jsonIn(data);
+    const parsed = tryJsonObject(data);
     if (parsed === undefined) sink.value(data);
     else readValue(parsed, sink);
   } else if (typeof data === "number" || typeof data === "bigint") sink.value(String(data));
@@ -30,14 +31,6 @@ function readValue(data: unknown, sink: TextSink): void {
   } else if (Array.isArray(data)) for (const each of data) readValue(each, sink);
   else if (typeof data === "object" && data !== null)
     readValue("_bsontype" in data ? Reflect.get(data, "buffer") : Object.entries(data), sink);
-}
-
-function jsonIn(text: string): unknown {
-  try {
-    return /^[[{]/.test(text) ? JSON.parse(text) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 function* split(body: Buffer, separator: string): Generator<string> {

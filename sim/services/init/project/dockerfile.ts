@@ -2,6 +2,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import posix from "node:path/posix";
 import { readUserText } from "../../../engine/files/env-file.ts";
+import { tryJson } from "../../../engine/text/try-json.ts";
 import { isFile, type Variables } from "../draft.ts";
 import { commandsIn, expandedWords, matches, UNKNOWN } from "./shell.ts";
 import { basename, dirname, join } from "../../nodejs/host/paths.ts";
@@ -128,11 +129,8 @@ function instructionsOf(text: string): (readonly [string, string])[] {
 }
 
 function jsonWords(text: string): string[] | undefined {
-  try {
-    return (JSON.parse(text) as unknown[]).map(String);
-  } catch {
-    return undefined;
-  }
+  const words = tryJson(text);
+  return Array.isArray(words) ? words.map(String) : undefined;
 }
 
 function filesLike(path: string): string[] {
