@@ -1,6 +1,6 @@
 /** Chooses the version of Node.js for jobs that test only the cache and its policies. */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { readOrEmpty } from "../../engine/files/read-or-empty.ts";
 import { foldersAbove, repositoryRoot } from "./checkout.ts";
 
 const OLDEST_SUPPORTED = 20;
@@ -28,7 +28,7 @@ export function nodeMajorForCache(cwd: string, runningMajor: number): number {
   const pin = above
     .slice(0, above.indexOf(repositoryRoot(cwd)) + 1)
     .flatMap((folder) =>
-      PINS.flatMap(([file, pattern]) => pattern.exec(textOf(join(folder, file)))?.[1] ?? []),
+      PINS.flatMap(([file, pattern]) => pattern.exec(readOrEmpty(join(folder, file)))?.[1] ?? []),
     )
     .find((range) => !isOpenRange(range.trim()));
   if (pin === undefined) return FASTEST;
@@ -39,12 +39,4 @@ export function nodeMajorForCache(cwd: string, runningMajor: number): number {
 /** Whether a version range is only a minimum, such as `>=20.19`, and so pins nothing. */
 function isOpenRange(range: string): boolean {
   return range === "*" || Number(/(?:^|\|\s*)>=?\s*v?(\d+)[.\dx]*$/.exec(range)?.[1]) < FASTEST;
-}
-
-function textOf(file: string): string {
-  try {
-    return readFileSync(file, "utf8");
-  } catch {
-    return "";
-  }
 }

@@ -1,5 +1,4 @@
 /** A call while its run goes on, and how it becomes plain data afterwards. */
-import { readFileSync } from "node:fs";
 import type {
   Call,
   CallAnswer,
@@ -8,6 +7,7 @@ import type {
   CallMoment,
   SourceLine,
 } from "../../engine/contract/call.ts";
+import { readOrEmpty } from "../../engine/files/read-or-empty.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import type { Request } from "./decoder.ts";
@@ -158,7 +158,8 @@ function sourcesOf(calls: readonly LiveCall[]): (call: LiveCall) => SourceLine |
   }
   const files = new Map<string, string[]>();
   function mentions({ file, line }: SourceLine, word: string): boolean {
-    if (!files.has(file)) files.set(file, linesOf(file));
+    // The file may have existed only on a simulated disk.
+    if (!files.has(file)) files.set(file, readOrEmpty(file).split("\n"));
     // The arguments may be on the next line.
     const [own = "", next = ""] = files.get(file)?.slice(line - 1, line + 1) ?? [];
     return (/[(,]\s*$/.test(own) ? own + next : own).toLowerCase().replaceAll("_", "").includes(word);
@@ -176,15 +177,6 @@ function sourcesOf(calls: readonly LiveCall[]): (call: LiveCall) => SourceLine |
     ).replace(/s$/, "");
     return stack.slice(depth, depth + 2).find((frame) => mentions(frame, word)) ?? stack[depth] ?? null;
   };
-}
-
-function linesOf(file: string): string[] {
-  try {
-    return readFileSync(file, "utf8").split("\n");
-  } catch {
-    // It was only on a simulated disk.
-    return [];
-  }
 }
 
 function shown({ summary, headers, body = "" }: CallMessage): CallMessage {

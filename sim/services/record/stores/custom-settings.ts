@@ -1,5 +1,5 @@
 /** PostgreSQL does not list custom settings such as `app.tenant`, so their names are collected from the places that set or read them. */
-import { readFileSync } from "node:fs";
+import { readOrEmpty } from "../../../engine/files/read-or-empty.ts";
 import type { PostgresClient } from "./postgres-client.ts";
 
 const USE = /\b(?:current_setting\s*\(\s*\\?'|show\s+)([a-z_]\w*(?:\.[a-z_]\w*)+)/gi;
@@ -14,20 +14,12 @@ const CONFIGURED = `select name from pg_settings where source <> 'default' and c
 const MAY_READ_FILES = `select has_table_privilege('pg_file_settings', 'select')
   and has_function_privilege('pg_show_all_file_settings()', 'execute')`;
 
-function textOf(file: string): string {
-  try {
-    return readFileSync(file, "utf8");
-  } catch {
-    // A loader may have removed its temporary file.
-    return "";
-  }
-}
-
 /** @param code the files that the service has loaded */
 export async function customSettingNames(client: PostgresClient, code: readonly string[]): Promise<string[]> {
   const column = async (sql: string): Promise<string[]> => (await client.select(sql)).flat();
   const own = code.filter((file) => !/[\\/]node_modules[\\/]/.test(file));
-  const texts = [...(await column(DEFINITIONS)), ...own.map(textOf)];
+  // A loader may have removed its temporary file.
+  const texts = [...(await column(DEFINITIONS)), ...own.map(readOrEmpty)];
   const found = [
     ...texts.flatMap((text) => [...text.matchAll(USE)].map(([, name = ""]) => name)),
     ...(await column(CONFIGURED)),
