@@ -1,5 +1,5 @@
 import { performance } from "node:perf_hooks";
-import { cut } from "../campaign/report/text/visible.ts";
+import { shortened } from "../engine/text/shortened.ts";
 
 /** Shows progress on stderr. On a terminal it updates a single line, and in a pipe or log it prints a line occasionally. */
 export interface StatusLine {
@@ -26,7 +26,7 @@ function liveLine(stderr: NodeJS.WriteStream): StatusLine {
   let isShown = false;
   return {
     show(text) {
-      stderr.write(CLEAR_LINE + cut(text, Math.max(20, stderr.columns - 1)));
+      stderr.write(CLEAR_LINE + shortened(text, Math.max(20, stderr.columns - 1)));
       isShown = true;
     },
     clear() {

@@ -1,7 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { commandLine, replayCommand } from "../../../sim/campaign/report/text/command-line.ts";
-import { cut, visible, visibleAtMost } from "../../../sim/campaign/report/text/visible.ts";
+import { visible, visibleAtMost } from "../../../sim/campaign/report/text/visible.ts";
+import { shortened } from "../../../sim/engine/text/shortened.ts";
 import { anyCharacter } from "../../support/any-character.ts";
 
 describe("text from strangers", () => {
@@ -24,9 +25,9 @@ describe("text from strangers", () => {
   });
 
   test("is cut without breaking a character", () => {
-    expect(cut("abcdef", 6)).toBe("abcdef");
-    expect(cut("abcdefg", 6)).toBe("abcde…");
-    expect(cut("abcd🎉fg", 6)).toBe("abcd…");
+    expect(shortened("abcdef", 6)).toBe("abcdef");
+    expect(shortened("abcdefg", 6)).toBe("abcde…");
+    expect(shortened("abcd🎉fg", 6)).toBe("abcd…");
     expect(visibleAtMost("\n".repeat(100), 7)).toBe("\\n\\n\\n…");
   });
 });

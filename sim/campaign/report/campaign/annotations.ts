@@ -1,4 +1,4 @@
-import { cut } from "../text/visible.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
 import type { PlacedFinding } from "./placed-findings.ts";
 
 /** GitHub shows at most this many annotations of each level per workflow step. */
@@ -21,11 +21,11 @@ export function githubAnnotations(findings: readonly PlacedFinding[]): string {
 }
 
 function annotation(level: string, { place, title, text, command, isKnown }: PlacedFinding): string {
-  const heading = cut(isKnown ? `Known: ${title}` : title, TITLE_MAX);
+  const heading = shortened(isKnown ? `Known: ${title}` : title, TITLE_MAX);
   const properties = `file=${property(place.path)},line=${place.line},title=${property(heading)}`;
   // Truncate the text rather than the replay command, which must stay complete.
   const textLengthMax = MESSAGE_MAX - command.length - 1;
-  return `::${level} ${properties}::${data(textLengthMax < 1 ? command : `${cut(text, textLengthMax)}\n${command}`)}`;
+  return `::${level} ${properties}::${data(textLengthMax < 1 ? command : `${shortened(text, textLengthMax)}\n${command}`)}`;
 }
 
 function data(text: string): string {

@@ -1,10 +1,11 @@
+import { shortened } from "../../../engine/text/shortened.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { type CampaignDocument, documentFindings, type DocumentRow } from "../../search/document/document.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
 import { type Finding, rowVerdict } from "../../search/findings.ts";
 import { count, counted, span } from "../text/units.ts";
-import { cut, visible } from "../text/visible.ts";
+import { visible } from "../text/visible.ts";
 import { findingCommand, findingsIn, scenarioFileOf, shrunkText, type CaseStory, storyOf } from "./cases.ts";
 import { causeSentences } from "./cause-text.ts";
 import { changeSections, testNote } from "./comparison.ts";
@@ -63,9 +64,9 @@ function summaryOf(
       ? []
       : [`### ${heading}`, "", ...all.slice(0, listedMax).flatMap(itemOf), ...andMore(all.length, listedMax)];
   const paragraphs = (texts: readonly string[]): string[] =>
-    texts.flatMap((text) => [`  ${cell(cut(text, textMax))}`, ""]);
+    texts.flatMap((text) => [`  ${cell(shortened(text, textMax))}`, ""]);
   const storyLines = (story: CaseStory): string[] => {
-    const steps = cut(story.steps.map(visible).join("\n"), textMax);
+    const steps = shortened(story.steps.map(visible).join("\n"), textMax);
     return [
       ...paragraphs(shrunkText(story)),
       ...(steps === "" ? [] : [...fenced(steps, "text"), ""]),
@@ -79,7 +80,7 @@ function summaryOf(
     { seeds = "", others, notes = [], story }: ItemDetails = {},
   ) => [
     `- **${cell(name)}**${seeds}  `,
-    `  ${cell(cut(summary, textMax))}${others ? "  " : ""}`,
+    `  ${cell(shortened(summary, textMax))}${others ? "  " : ""}`,
     ...(others ? [`  ${cell(others)}`] : []),
     "",
     ...paragraphs(notes),
@@ -105,7 +106,7 @@ function summaryOf(
     ),
     ...list(comparison.decidingBudgetMs === undefined ? "New" : "Undecided", news, groupItem),
     ...changeSections(comparison).flatMap((section) =>
-      list(section.title, section.items, (text) => [`- ${cell(cut(text, textMax))}`, ""]),
+      list(section.title, section.items, (text) => [`- ${cell(shortened(text, textMax))}`, ""]),
     ),
     ...list("Known", known, groupItem),
     ...testNote(comparison).flatMap((note) => [note, ""]),

@@ -1,11 +1,11 @@
 /** SARIF 2.1.0 (OASIS), with the properties that GitHub's "SARIF support for code scanning" requires, and within its limits. */
 import { posix } from "node:path";
+import { shortened } from "../../../engine/text/shortened.ts";
 import { checkSummary } from "../../trials/built-in-checks.ts";
 import { packageVersion } from "../../../engine/files/package-files.ts";
 import type { BaselineComparison } from "../../search/document/baseline.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
-import { cut } from "../text/visible.ts";
 import {
   type Checkout,
   type FindingLocation,
@@ -72,7 +72,7 @@ export function sarifText(
       ruleId: rule,
       ruleIndex: rules.indexOf(rule),
       level: severity === "failure" ? "error" : "warning",
-      message: message(`${cut(text, MESSAGE_MAX)}\n${command}`),
+      message: message(`${shortened(text, MESSAGE_MAX)}\n${command}`),
       locations: [locationOf(place)],
       // GitHub uses only `primaryLocationLineHash`.
       partialFingerprints: { primaryLocationLineHash: `${id}:1`, "findingId/v1": id },
@@ -99,9 +99,9 @@ function ruleOf(id: string): object {
   const summary = checkSummary(id) ?? PROBLEMS.get(id) ?? `The invariant ${id} holds.`;
   return {
     id,
-    name: cut(id, NAME_MAX),
-    shortDescription: message(cut(`Failed check: ${id}`, DESCRIPTION_MAX)),
-    fullDescription: message(cut(summary, DESCRIPTION_MAX)),
+    name: shortened(id, NAME_MAX),
+    shortDescription: message(shortened(`Failed check: ${id}`, DESCRIPTION_MAX)),
+    fullDescription: message(shortened(summary, DESCRIPTION_MAX)),
     help: message(`${summary} ${HELP}`),
     properties: { tags: ["reliability"] },
   };

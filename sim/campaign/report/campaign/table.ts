@@ -1,4 +1,5 @@
 import { samplingRateText } from "../../../engine/contract/sampling.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
 import { groupFindings, seedsByName } from "../../search/finding-groups.ts";
 import { type Finding, rowVerdict, untestedReasons } from "../../search/findings.ts";
 import type { CampaignRow, RowTiming } from "../../search/ledger.ts";
@@ -7,7 +8,7 @@ import { type Cell, type Column, tableLine, tableWidth } from "../text/columns.t
 import type { Page } from "../text/page.ts";
 import { count, counted, rate, span } from "../text/units.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
-import { cut, visible } from "../text/visible.ts";
+import { visible } from "../text/visible.ts";
 import { hanging, indented, wrap, wrapList } from "../text/wrap.ts";
 
 export interface CampaignTable {
@@ -105,8 +106,8 @@ function nameColumns({ scenarios, subjects, seedCount }: TableShape): readonly T
 
 function nameCells({ scenario, policy, tally }: CampaignRow, { style }: Page): Cell[] {
   return [
-    { text: cut(visible(scenario), NAME_WIDTH_MAX), set: style.strong },
-    { text: cut(visible(subjectName(policy)), NAME_WIDTH_MAX) },
+    { text: shortened(visible(scenario), NAME_WIDTH_MAX), set: style.strong },
+    { text: shortened(visible(subjectName(policy)), NAME_WIDTH_MAX) },
     { text: count(tally.seedCount) },
   ];
 }

@@ -1,6 +1,7 @@
 import type { DrawnOperation, Drawing } from "../../../engine/check/drawing.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
 import { escapeHtml } from "../html/document.ts";
-import { cut, visible } from "../text/visible.ts";
+import { visible } from "../text/visible.ts";
 
 const LANE_HEIGHT = 34;
 const BAR_HEIGHT = 22;
@@ -35,12 +36,12 @@ export function drawHistory({ operations }: Drawing): string {
     return (
       `<g class="op ${kind}"><title>${escapeHtml(`line ${line}, ${visible(process)}: ${visible(what)} (${result})`)}</title>` +
       `<rect x="${x}" y="${y}" width="${(end - x).toFixed(1)}" height="${BAR_HEIGHT}" rx="5"/>` +
-      `<text x="${x + 5}" y="${y + 15}">${escapeHtml(cut(text, Math.max(1, textLengthMax)))}</text></g>`
+      `<text x="${x + 5}" y="${y + 15}">${escapeHtml(shortened(text, Math.max(1, textLengthMax)))}</text></g>`
     );
   });
   const names = lanes.map(
     (processes, lane) =>
-      `<text class="lane" x="4" y="${TOP + lane * LANE_HEIGHT + 15}">${escapeHtml(cut(visible(processes.join(", ")), 18))}</text>` +
+      `<text class="lane" x="4" y="${TOP + lane * LANE_HEIGHT + 15}">${escapeHtml(shortened(visible(processes.join(", ")), 18))}</text>` +
       `<line x1="${LEFT}" x2="${width}" y1="${TOP + lane * LANE_HEIGHT + 28}" y2="${TOP + lane * LANE_HEIGHT + 28}"/>`,
   );
   const label = `${operations.length} operations of ${lanes.flat().length} clients`;

@@ -2,12 +2,13 @@ import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import { expiryAllowanceUs } from "../../../engine/check/operation-times.ts";
 import { wrongOperation } from "../../../engine/check/wrong-operation.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { eventText } from "./event-text.ts";
 import { type IncarnationNames, shortIncarnations } from "../page/short-incarnations.ts";
 import type { Page } from "../text/page.ts";
 import { instant } from "../../../engine/text/time-text.ts";
-import { cut, visible } from "../text/visible.ts";
+import { visible } from "../text/visible.ts";
 import { ownerOf } from "../../../engine/trace/causality.ts";
 
 /** The maximum number of events to print around a violation. */
@@ -43,7 +44,7 @@ export function renderEvents(
     const who = machine === null ? "" : `${"  ".repeat(lanes.get(machine) ?? 0)}${visible(machine)} `;
     const what = shortIncarnations(eventText({ kind, data }, asked.get(ownerOf(event))), incarnations);
     const textWidth = Math.max(textLengthMin, width - place.length - who.length);
-    return style.faint(place) + emphasis(kind, style)(who + cut(what, textWidth));
+    return style.faint(place) + emphasis(kind, style)(who + shortened(what, textWidth));
   });
 }
 

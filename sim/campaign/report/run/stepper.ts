@@ -1,4 +1,5 @@
 import type { Violation } from "../../../engine/contract/invariant.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
 import { eventKeys } from "../../../engine/trace/event-keys.ts";
 import { diffJson } from "../../../engine/trace/json-diff.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
@@ -9,7 +10,7 @@ import type { Page } from "../text/page.ts";
 import { plainStyle } from "../text/style.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { count } from "../text/units.ts";
-import { cut, visible } from "../text/visible.ts";
+import { visible } from "../text/visible.ts";
 import { wrapList } from "../text/wrap.ts";
 
 /** The state of `replay --step`, which maps key presses to events and renders the screen. The caller does all the I/O. */
@@ -85,7 +86,7 @@ function wideEnough(page: Page): Page {
 }
 
 function fitted(lines: readonly string[], { width }: Page): readonly string[] {
-  return width >= WIDTH_MIN ? lines : lines.map((line) => cut(line, Math.max(1, width)));
+  return width >= WIDTH_MIN ? lines : lines.map((line) => shortened(line, Math.max(1, width)));
 }
 
 function after(walk: Walk, place: Place, key: string): Place {
@@ -142,10 +143,10 @@ function screenOf(
   const help = KEYS.map(([names, what]) => `${names.map(keyName).join(" ").padEnd(16)}${what}`);
   const footer =
     note === ""
-      ? style.faint(cut("n next  p previous  m machine  k key  v violation  ? help  q quit", width))
-      : style.notable(cut(note, width));
+      ? style.faint(shortened("n next  p previous  m machine  k key  v violation  ? help  q quit", width))
+      : style.notable(shortened(note, width));
   const body = isHelp
-    ? help.map((line) => cut(line, width))
+    ? help.map((line) => shortened(line, width))
     : [
         ...list,
         rule,
@@ -159,7 +160,7 @@ function screenOf(
         ...outline(here.data, page),
         ...(isStateShown && here.machine !== null ? stateLines(states, here.machine, event, page) : []),
       ];
-  return [style.strong(cut(title, width)), footer, rule, ...body];
+  return [style.strong(shortened(title, width)), footer, rule, ...body];
 }
 
 function stateLines(states: Replay["states"], machine: string, event: number, page: Page): string[] {

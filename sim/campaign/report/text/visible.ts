@@ -1,3 +1,5 @@
+import { shortened } from "../../../engine/text/shortened.ts";
+
 /**
  * Escapes unprintable characters in untrusted text. A control character in a plan's key could otherwise move the cursor, change
  * the window title, or reverse the text direction.
@@ -21,12 +23,5 @@ const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
 
 /** Like `visible`, but truncated to a maximum length. */
 export function visibleAtMost(text: string, lengthMax: number): string {
-  return cut(visible(text), lengthMax);
-}
-
-export function cut(text: string, lengthMax: number): string {
-  if (text.length <= lengthMax) return text;
-  const kept = text.slice(0, Math.max(0, lengthMax - 1));
-  // Do not cut in the middle of a surrogate pair.
-  return `${/[\uD800-\uDBFF]$/.test(kept) ? kept.slice(0, -1) : kept}…`;
+  return shortened(visible(text), lengthMax);
 }
