@@ -1,8 +1,9 @@
 /** All messages to one node are delayed. It must measure staleness from when it sent a request, not from when the response arrived. */
-import { type Clock, ms } from "@phyxius/clock";
+import { ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { type FuzzCall, endOf, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { delayIncoming } from "../harness/skew.ts";
 
 const STALE_MS = 100;
 const DELAY_MS = 40;
@@ -13,14 +14,6 @@ const NEEDED_MS = 600;
 /** Names chosen so that each of them is placed on a different node. */
 const NAMES = ["one", "two", "three", "four"];
 
-function late(transport: Transport, clock: Clock): Transport {
-  return {
-    ...transport,
-    onFrame: (receive) =>
-      transport.onFrame((from, frame) => void clock.sleep(ms(DELAY_MS)).then(() => receive(from, frame))),
-  };
-}
-
 /** A replaced near copy, or a value of a cleared namespace, may be served for at most `staleMsMax`. */
 export async function answerLate(fuzzCall: FuzzCall): Promise<void> {
   const { clock, left } = fuzzCall;
@@ -30,7 +23,8 @@ export async function answerLate(fuzzCall: FuzzCall): Promise<void> {
     // With one replica per key, the reader learns of most values only by requesting them.
     replication: 1,
     nearCopies: { staleMsMax: STALE_MS },
-    connect: (transport: Transport) => (transport.self === "a" ? late(transport, clock) : transport),
+    connect: (transport: Transport) =>
+      transport.self === "a" ? delayIncoming(transport, clock, DELAY_MS) : transport,
   };
   await withOwnCluster(fuzzCall, options, async ({ network, caches: [reader, , writer] }) => {
     const parts = NAMES.map((name) => ({ name, own: reader.namespace(name), other: writer.namespace(name) }));

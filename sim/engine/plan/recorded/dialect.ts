@@ -158,7 +158,7 @@ function tableOf(file: string, tables: readonly Table[], columnCountMin: number)
 
 const REGULAR_SHARE_MIN = 0.9;
 
-function usualWidth(rows: readonly CsvRecord[]): number {
+export function usualWidth(rows: readonly CsvRecord[]): number {
   const counts = countEach(rows.map(({ fields }) => fields.length));
   const [width] = [...counts].reduce((best, next) => (next[1] > best[1] ? next : best), [0, 0]);
   return width;

@@ -1,5 +1,5 @@
 import { createCsvReader, type CsvRecord } from "../../../engine/plan/recorded/csv.ts";
-import { isBlank, withoutSeparatorLine } from "../../../engine/plan/recorded/dialect.ts";
+import { isBlank, usualWidth, withoutSeparatorLine } from "../../../engine/plan/recorded/dialect.ts";
 
 export interface TableColumn {
   /** The column's name, or an empty string if the table has no header. */
@@ -65,12 +65,6 @@ function isTable(rows: readonly CsvRecord[]): boolean {
   const isOneNumber = ({ fields }: CsvRecord): boolean =>
     fields.length === 2 && fields.every((field) => /^\d+$/.test(field));
   return !regular.every((row, index) => isOneNumber(row) || (index === 0 && row.fields.length < 2));
-}
-
-function usualWidth(rows: readonly CsvRecord[]): number {
-  const counts = new Map<number, number>();
-  for (const { fields } of rows) counts.set(fields.length, (counts.get(fields.length) ?? 0) + 1);
-  return [...counts].reduce((best, next) => (next[1] > best[1] ? next : best), [0, 0])[0];
 }
 
 /** Whether a cell holds a number, perhaps with a unit, or a placeholder such as NaN or N/A. */

@@ -1,4 +1,5 @@
 /** What a shell's reader has found: the requests of each `curl` command, and each line that it could not read. */
+import { countWhile } from "../../../../../engine/kernel/collections.ts";
 import { createUnknowns, type RecordedRequest } from "../recorded-request.ts";
 import { NotUnderstood, type ReadFile } from "./options.ts";
 import { requestsOf } from "./requests.ts";
@@ -57,13 +58,5 @@ export const isCurl = (word: string): boolean => /(?:^|[\\/])curl(?:\.exe)?$/i.t
 /** @returns the place of an offset, such as `line 3` */
 export function placesIn(text: string): (offset: number) => string {
   const ends = [...text.matchAll(/\n/g)].map(({ index }) => index);
-  return (offset) => {
-    let [low, high] = [0, ends.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((ends[middle] as number) < offset) low = middle + 1;
-      else high = middle;
-    }
-    return `line ${low + 1}`;
-  };
+  return (offset) => `line ${countWhile(ends, (end) => end < offset) + 1}`;
 }
