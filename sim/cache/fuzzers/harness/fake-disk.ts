@@ -41,7 +41,6 @@ export class FakeDisk implements Disk {
   readonly jobs: Job[] = [];
   /** The number of appends and replacements so far. */
   changeCount = 0;
-  syncCount = 0;
   /** Set once a write or a file replacement has failed, after which syncs no longer make data durable. Null until then. */
   private doubt: "write" | "replacement" | null = null;
   private replacementCount = 0;
@@ -134,7 +133,6 @@ export class FakeDisk implements Disk {
   /** Starts a sync of the file's current contents, and returns the function that completes it. */
   private beginSync(given?: Outcome): () => void {
     const { bytes, replacementCount } = this;
-    this.syncCount++;
     if (this.problem !== "disk-full") this.refuse();
     this.failUnlessDone(given ?? this.nextOutcome(), "write");
     return () => {

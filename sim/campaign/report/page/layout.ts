@@ -13,8 +13,6 @@ export interface Layout {
   readonly changesY: number | null;
   readonly faults: readonly PlacedFault[];
   readonly machineCount: number;
-  readonly clientTop: number;
-  readonly machineTop: number;
   clientY(client: number): number;
   machineY(machine: number): number;
 }
@@ -53,8 +51,6 @@ export function createLayout(payload: PagePayload, width: number): Layout {
     changesY: changes.length === 0 ? null : faultsEnd,
     faults: placed,
     machineCount: machines.length,
-    clientTop,
-    machineTop,
     clientY: (client) => clientTop + (client + 0.5) * CLIENT_ROW,
     machineY: (machine) => machineTop + (machine + 0.5) * MACHINE_ROW,
   };
