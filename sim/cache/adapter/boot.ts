@@ -17,6 +17,7 @@ import { watchAnnouncements } from "../monitors/announcements.ts";
 import { createHoldings } from "../monitors/holdings.ts";
 import { requireKept } from "../monitors/kept-records.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
+import { MachineStopped } from "../../engine/world/machines/hooks.ts";
 import { PRESENT } from "../../engine/world/machines/release.ts";
 import { type Watches, watchIncarnation } from "../monitors/watches.ts";
 import { type Contents, lateNode, nodeOf } from "./cache-node.ts";
@@ -59,9 +60,18 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const { monitor, journal } = watches;
   const ending = createEnding(machine, plan.cluster.transport === "connections");
   const files = sharedFiles(plan, machine);
+  let isPolicyBroken = false;
+  const hasPolicyThrown = (): boolean => isPolicyBroken;
   const observed: Policy = {
     ...watches.policy,
-    create: (kit) => (policyNode = notingWrites(watches.policy.create(kit), plan)),
+    create(kit) {
+      try {
+        return (policyNode = notingWrites(watches.policy.create(kit), plan));
+      } catch (error) {
+        isPolicyBroken = !(error instanceof MachineStopped);
+        throw error;
+      }
+    },
   };
   const { network, mustSuspectAll } = watchIsolation(incarnation, ending.network);
   const given = optionsOf(incarnation, observed, watches, network, files);
@@ -92,7 +102,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     const start = async () =>
       (joined = await join(machine, options, plan, journal ? metered(journal.disk) : undefined));
     return {
-      ...lateNode(machine, plan, contents, performerOf, start),
+      ...lateNode(machine, plan, contents, performerOf, { start, hasPolicyThrown }),
       // Give the handover as much time as the whole run, so that a leaving node whose keys nobody takes over is still up when the
       // run ends.
       leave: () => joined?.leave({ limitMs: Math.ceil(plan.phases.endMs) }) ?? null,
@@ -110,9 +120,9 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
       void journal.folder?.requireOwn();
       return performerOf(cache);
     };
-    const open = (): Promise<Cache> =>
+    const start = (): Promise<Cache> =>
       openFromDisk(metered(journal.disk), machine.disk.number, options, starts);
-    return lateNode(machine, plan, contents, performerAfter, open);
+    return lateNode(machine, plan, contents, performerAfter, { start, hasPolicyThrown });
   }
   const isStartedAsNew = plan.thresholds?.["toldNew"] !== undefined && machine.incarnation === 1;
   const cache = starts.createCache(isStartedAsNew ? { ...options, start: "new" } : options);

@@ -38,13 +38,19 @@ export interface Contents {
   readonly policyNode: () => PolicyNode | undefined;
 }
 
+/** Starts a cache. `hasPolicyThrown` says whether a failure came from the policy's `create`, which is a bug whatever it throws. */
+interface LateStart {
+  readonly start: () => Promise<Cache>;
+  readonly hasPolicyThrown: () => boolean;
+}
+
 /** Creates a node that starts asynchronously, and rejects requests until it has started. */
 export function lateNode(
   machine: MachineEnv,
   plan: Plan,
   contents: Contents,
   performerOf: (cache: Cache) => SystemNode["perform"],
-  start: () => Promise<Cache>,
+  { start, hasPolicyThrown }: LateStart,
 ): SystemNode {
   let cache: Cache | null = null;
   let performing: SystemNode["perform"] | null = null;
@@ -56,7 +62,7 @@ export function lateNode(
       } catch (error) {
         // The node stays down until its operator replaces the disk.
         if (rejectsForeignDisk(error, machine, plan)) return;
-        if (MISTAKES.some((kind) => error instanceof kind)) throw error;
+        if (hasPolicyThrown() || MISTAKES.some((kind) => error instanceof kind)) throw error;
         // Simulate a process that exits because it cannot write to its disk, and is restarted by its supervisor.
         await machine.clock.sleep(ms(RESTART_MS));
       }
