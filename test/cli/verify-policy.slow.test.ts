@@ -11,6 +11,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
+import { cacheSystem } from "../../sim/cache/cache.ts";
 import type { VerifyResult } from "../../sim/campaign/report/run/verify-report.ts";
 import { drawPlan } from "../../sim/cli/library/draw-plan.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
@@ -128,4 +129,10 @@ test("drawPlan gives the plan of the command for a policy file that does not sup
   const { stdout } = await cli(["plan", "protocol-crashes", "--policy", policy, "--seed", "15"], { cwd });
   const { faults, cluster, operations } = JSON.parse(stdout) as Plan;
   expect(drawPlan("protocol-crashes", { policy, seed: 15 })).toMatchObject({ faults, cluster, operations });
+  const { hooks, workload } = cacheSystem;
+  for (const replaced of [{ hooks }, { workload }])
+    expect(drawPlan("protocol-crashes", { policy, seed: 15, ...replaced })).toMatchObject({
+      faults,
+      cluster,
+    });
 });

@@ -13,7 +13,7 @@ import { adaptedInvariants } from "../../engine/registry/adapted-scenario.ts";
 import { findSubject, invariantsOf, namesOf } from "../../engine/registry/registry.ts";
 import { type GivenSystem, systemGiven, workloadGiven } from "../../engine/registry/given-system.ts";
 import { withReleasesGiven } from "../../engine/registry/releases.ts";
-import { cacheSystem } from "../../cache/cache.ts";
+import { cacheSystem, createCacheSystem } from "../../cache/cache.ts";
 import { defaultPolicyOf, type ScenarioGiven, scenarioToDraw } from "../../campaign/testing/scenario-of.ts";
 import { drawInThread } from "./draw-in-thread.ts";
 import { registry } from "./registry.ts";
@@ -68,8 +68,7 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
       if (!isOwn) requireInvariant(typeof invariant === "string" ? invariant : invariant.name, known);
     }
   }
-  const chosen = {
-    ...present,
+  const replaced = {
     workload: workloadGiven(given.workload, present.name) ?? present.workload,
     ...(given.hooks !== undefined && { hooks: given.hooks }),
   };
@@ -85,12 +84,17 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
   const prepared = typeof system === "string" ? { ...adapted, isShipped: false } : adapted;
   const { systems } = registry;
   const choice = { seed, policy, invariants: checked };
-  const isOfFile =
-    system === cacheSystem &&
-    (given.hooks ?? given.workload) === undefined &&
-    isSubjectFile(subjectBaseName(policy));
-  const ofFile = isOfFile ? drawInThread({ ...choice, scenario: prepared, system: chosen.name }) : null;
-  return withFormerNames(ofFile ?? preparePlan(prepared, { ...choice, system: chosen, systems }));
+  const drawFor = (base: System): Plan =>
+    withFormerNames(preparePlan(prepared, { ...choice, system: { ...base, ...replaced }, systems }));
+  if (system !== cacheSystem || !isSubjectFile(subjectBaseName(policy))) return drawFor(present);
+  const request = { ...choice, system: present.name };
+  if ((given.hooks ?? given.workload) === undefined) {
+    const plan = drawInThread({ ...request, scenario: prepared });
+    return plan === null ? drawFor(present) : withFormerNames(plan);
+  }
+  // A workload has functions, which cannot be sent to the thread that loads the policy.
+  const declared = drawInThread({ ...request, scenario: null });
+  return drawFor(declared === null ? present : createCacheSystem([declared]));
 }
 
 /** A placeholder for a system that is given only by name. Its clients perform the cache's operations. */
