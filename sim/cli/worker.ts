@@ -1,7 +1,7 @@
 /** The entry point of worker threads. Code that a campaign does not need is imported by the first task that uses it. */
 import { workerData } from "node:worker_threads";
 import type { BatchTask } from "../campaign/search/batch-task.ts";
-import { reasonOf } from "../campaign/search/findings.ts";
+import { reasonOf } from "../engine/registry/expected-violations.ts";
 import type { TrialTask } from "../campaign/search/require-end.ts";
 import { runBatch } from "../campaign/search/run-batch.ts";
 import type { WorkerSetup } from "../campaign/search/worker-pool.ts";

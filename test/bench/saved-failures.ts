@@ -5,7 +5,7 @@
  *     npm run bench -- edits [--reuse] [BUG | EDIT | fixed]...
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { reasonOf } from "../../sim/campaign/search/findings.ts";
+import { reasonOf } from "../../sim/engine/registry/expected-violations.ts";
 import { verify } from "../../sim/cli/commands/verify-task.ts";
 import { loadJob } from "../../sim/cli/load-replayable.ts";
 import { planText } from "../../sim/engine/plan/plan-text.ts";

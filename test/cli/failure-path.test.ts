@@ -4,13 +4,12 @@ import { firstSeed } from "../support/depth.ts";
 import { COMBINATIONS, followFailurePath } from "../support/failure-path.ts";
 
 // A user's file makes several commands start a thread of their own, which takes too long for this file.
-// `failure-path.full.test.ts` runs every combination.
+// `failure-path.full.test.ts` runs every combination, with its HTML reports.
 const cheap = COMBINATIONS.filter(
   ({ system, failure }) => system === "built-in policy" && (failure === "bound" || failure === "runaway"),
 );
 const drawn = createDraw(firstSeed).int("combination", 0, cheap.length - 1);
 
-test.each(cheap.slice(drawn, drawn + 1))(
-  "every command shows the same failure: $failure, $system",
-  followFailurePath,
+test.each(cheap.slice(drawn, drawn + 1))("every command shows the same failure: $failure, $system", (each) =>
+  followFailurePath(each, false),
 );

@@ -3,11 +3,12 @@ import { beginRun } from "./limited.ts";
 import { basename } from "node:path";
 import { loadRegressions, regressionFiles } from "../../sim/cli/commands/kept-plans.ts";
 import { registry } from "../../sim/cli/known.ts";
-import { expectedViolations, rowFindings } from "../../sim/campaign/search/findings.ts";
+import { expectedViolations } from "../../sim/engine/registry/expected-violations.ts";
+import { rowFindings } from "../../sim/campaign/search/findings.ts";
 import { type JobTally, tallyError, tallyOutcome } from "../../sim/campaign/search/tally.ts";
 import { tuneV8 } from "../../sim/cli/tune-v8.ts";
 import { expectationsFor } from "../../sim/engine/check/measures/expectations.ts";
-import type { Violation } from "../../sim/engine/contract/invariant.ts";
+import { violationsOf } from "../../sim/engine/shrink/failure.ts";
 import { holdGuards } from "../../sim/engine/kernel/guards.ts";
 import { optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
 import { replayRegression } from "../../sim/engine/regressions/regressions.ts";
@@ -44,12 +45,10 @@ async function step(row: number, seed: number): Promise<Done> {
   const startedMs = processorMs();
   const plan = planOf(registry, { ...job, scenario: { monitors: "sampled", ...job.scenario } }, seed);
   const ending = await runToItsEnd(plan, optionsFor(registry, plan));
-  const isFailure = ({ invariant, endedBy }: Violation): boolean =>
-    !isExpected(policy, invariant, replication, endedBy !== undefined);
   const expected = scenario.expect.length === 0 ? [] : expectationsFor(scenario, policy);
   const tally =
     ending.error === null
-      ? tallyOutcome(seed, ending.outcome, isFailure, expected)
+      ? tallyOutcome(seed, ending.outcome, violationsOf(registry, ending.outcome), expected)
       : tallyError(seed, ending.error.name, ending.error.message);
   const result = { scenario: scenario.name, policy, replication, tally, isComplete: false };
   const finding = rowFindings(result, isExpected).find((each) => !each.isExpected);

@@ -103,7 +103,8 @@ function pageText(file: string): string {
   return JSON.stringify({ violations, facts });
 }
 
-export async function followFailurePath(combination: Combination): Promise<void> {
+/** A project that has the combination's bug, and the means to run commands in it. */
+function projectOf(combination: Combination) {
   const { system, failure } = combination;
   let cwd = join(root, "test/fixtures/failure-path");
 
@@ -126,10 +127,6 @@ export async function followFailurePath(combination: Combination): Promise<void>
     return ended.stdout;
   }
 
-  function expectPage(file: string): void {
-    expect.soft(pageText(join(cwd, file)), file).toMatch(FAILURES[failure]);
-  }
-
   plant(failure);
   writeFileSync(join(cwd, "path.yaml"), JSON.stringify(scenarioOf(combination)));
   // What a policy or system throws is recorded in the run, and does not end it. A built-in policy has no bugs to plant.
@@ -138,9 +135,23 @@ export async function followFailurePath(combination: Combination): Promise<void>
     (system === "built-in policy" && failure === "violation") ||
     (system !== "machine file" && failure === "error");
   const subject = [...SYSTEMS[system], ...(hasInvariant ? ["--invariant", "./invariant.mjs"] : [])];
-  const found = await step(["run", "path.yaml", ...subject, "--seed", "1", "--workers", "1", "--html"], 1);
-  const saved = readdirSync(join(cwd, "reports")).find((name) => /^path-.*-1\.plan\.json$/.test(name));
+  const run = ["run", "path.yaml", ...subject, "--seed", "1", "--workers", "1"];
+  return { plant, step, run, pathOf: (file: string): string => join(cwd, file) };
+}
+
+/** @param hasPages false leaves out the HTML reports, whose thread and extra runs take much of the time */
+export async function followFailurePath(combination: Combination, hasPages = true): Promise<void> {
+  const { system, failure } = combination;
+  const { plant, step, run, pathOf } = projectOf(combination);
+
+  function expectPage(file: string): void {
+    if (hasPages) expect.soft(pageText(pathOf(file)), file).toMatch(FAILURES[failure]);
+  }
+
+  const found = await step([...run, ...(hasPages ? ["--html"] : [])], 1);
+  const saved = readdirSync(pathOf("reports")).find((name) => /^path-.*-1\.plan\.json$/.test(name));
   const original = `reports/${saved}`;
+  expect.soft(found).toContain("To check your fix: npx cache-sim verify");
   expectPage(original.replace(".plan.json", ".html"));
   const printed = /npx cache-sim (replay .*)$/m.exec(found)?.[1] ?? "replay";
   await step(printed.replaceAll("'", "").split(" "), 1);
@@ -150,12 +161,15 @@ export async function followFailurePath(combination: Combination): Promise<void>
   const small = isRepeatable ? "small.plan.json" : original;
   await step(["shrink", original, "--candidates", "12", "--out", "small.plan.json"], isRepeatable ? 0 : 1);
   if (isRepeatable) {
-    const { kind = "violation" } = JSON.parse(readFileSync(join(cwd, small), "utf8")).failure;
+    const { kind = "violation" } = JSON.parse(readFileSync(pathOf(small), "utf8")).failure;
     expect.soft(kind).toBe(failure === "leak" ? "nondeterminism" : failure);
   }
   // For a runaway or nondeterminism, `explain` shows the failure, but makes no experiments.
   const isExplainable = ["violation", "bound", "error"].includes(failure);
-  await step(["explain", small, "--runs", "2", "--html", "small.html"], isExplainable ? 0 : 1);
+  await step(
+    ["explain", small, "--runs", "2", ...(hasPages ? ["--html", "small.html"] : [])],
+    isExplainable ? 0 : 1,
+  );
   if (isRepeatable) expectPage("small.html");
   expect.soft(await step(["verify", "--runs", "2"], 1)).toContain("STILL FAILS");
   if (UNFIXABLE[system]?.[failure] !== undefined) return;
@@ -164,4 +178,31 @@ export async function followFailurePath(combination: Combination): Promise<void>
   await step(["verify", small, "--runs", "2", "--save", "kept"], 0, /repaired/);
   plant(failure);
   await step(["replay", "scenarios/regressions/kept.json"], 1);
+}
+
+/** Takes a failure through `run --shrink` and `--corpus`, and from the corpus and a regression to a bare `verify`. */
+export async function followKeptFailure(combination: Combination): Promise<void> {
+  const { plant, step, run, pathOf } = projectOf(combination);
+  const night = [...run, "--corpus", "corpus"];
+  const isRepeatable = combination.failure !== "mismatch";
+  expect
+    .soft(await step([...night, "--shrink"], 1))
+    .toMatch(isRepeatable ? /shrunk to \d+ operation/ : /was not shrunk: two runs of its plan differ/);
+  const kept = readdirSync(pathOf("corpus"));
+  expect(kept).toHaveLength(1);
+
+  const [finding] = readdirSync(pathOf("reports/findings"));
+  cpSync(pathOf(`reports/findings/${finding}`), pathOf("scenarios/regressions/kept.json"));
+  const id = String(finding).replace(".plan.json", "");
+  const { findings } = JSON.parse(await step([...night, "--json"], 1));
+  expect.soft(findings).toMatchObject([{ id, verify: `npx cache-sim verify ${id}` }]);
+  expect.soft(readdirSync(pathOf("corpus"))).toEqual(kept);
+  const verified = JSON.parse(await step(["verify", "--runs", "2", "--json"], 1));
+  const ids = [id, `corpus-${String(kept[0]).replace(".plan.json", "")}`, "regressions-kept"];
+  expect
+    .soft(verified.findings)
+    .toMatchObject(ids.sort().map((each) => ({ id: each, verdict: "still-fails" })));
+
+  plant("none");
+  await step(night, 0, /removed 1 plan \(fixed\)/);
 }

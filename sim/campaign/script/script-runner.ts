@@ -8,7 +8,7 @@ import { optionsFor } from "../../engine/registry/registry.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { kindOfFault } from "../../engine/world/faults/index.ts";
-import { reasonOf } from "../search/findings.ts";
+import { violationsOf } from "../../engine/shrink/failure.ts";
 import { MissedTriggers } from "./missed-triggers.ts";
 import { isTimedByUser } from "./movable-faults.ts";
 import { keepsItsTimes, LATE, placedAt, type PlacedFault, PROVIDER_TROUBLE } from "./placed-fault.ts";
@@ -127,11 +127,13 @@ export class ScriptRunner<Api = unknown> {
   }
 
   /** @returns a function that says why a violation is expected, or returns null if it fails the test */
-  excusesOf({ record }: Outcome): (violation: Violation) => string | null {
+  excusesOf(outcome: Outcome): (violation: Violation) => string | null {
     const { registry, required } = this.setup;
-    const whyExpected = reasonOf(registry, record.plan, false);
-    return (violation) =>
-      [SCRIPT, ...required].includes(violation.invariant) ? null : whyExpected(violation);
+    return (violation) => {
+      if ([SCRIPT, ...required].includes(violation.invariant)) return null;
+      const alone = { ...outcome, plan: outcome.record.plan, violations: [violation] };
+      return violationsOf(registry, alone)[0]?.whyExpected ?? null;
+    };
   }
 
   /**

@@ -1,7 +1,8 @@
 import type { Job, SeedRange } from "../../engine/registry/job.ts";
 import type { Generation } from "./guided/guide.ts";
 import { isInPlaces } from "./failure-places.ts";
-import { type IsExpected, rowFindings } from "./findings.ts";
+import type { IsExpected } from "../../engine/registry/expected-violations.ts";
+import { rowFindings } from "./findings.ts";
 import type { SeedResults } from "./ledger.ts";
 import type { JobTally } from "./tally.ts";
 

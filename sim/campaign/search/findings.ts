@@ -18,8 +18,6 @@ import { isUnchanged, unracedIn } from "../trials/trial-tally.ts";
 import type { FailureExtent } from "./failure-extent.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 
-export { expectedViolations, type IsExpected, reasonOf } from "../../engine/registry/expected-violations.ts";
-
 /**
  * - `violation`: an invariant was broken.
  * - `bound`: an expectation of the scenario was not met.

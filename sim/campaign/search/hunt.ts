@@ -3,7 +3,8 @@ import { type Job, type SeedRange, SEEDS_MAX, type Shard } from "../../engine/re
 import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
 import { type CampaignOptions, runCampaign } from "./campaign.ts";
 import { type CampaignDocument, documentFindings } from "./document/document.ts";
-import { type Finding, type IsExpected, rowFindings } from "./findings.ts";
+import type { IsExpected } from "../../engine/registry/expected-violations.ts";
+import { type Finding, rowFindings } from "./findings.ts";
 import { type CampaignReport, rowOf } from "./ledger.ts";
 import { createSchedule } from "./schedule.ts";
 

@@ -16,8 +16,8 @@ export function pageFileName(run: Run): string {
 }
 
 export function shrunkFileName(run: Run, invariant = ""): string {
-  // Replace slashes, because the name of an invariant may be a file path.
-  const ending = invariant === "" ? "" : `-${invariant.replaceAll(/[/\\]/g, "-")}`;
+  // Replace the characters that a file name cannot have, because the name may be a file path or a bound.
+  const ending = invariant === "" ? "" : `-${invariant.replaceAll(/[/\\]|[\s<>=%:*?"|]+/g, "-")}`;
   return `${fitted(nameOf(run) + ending, run.seed)}.shrunk.plan.json`;
 }
 

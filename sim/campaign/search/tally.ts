@@ -22,8 +22,8 @@ import {
   tallyExpectations,
 } from "./expectations/expectation-tally.ts";
 import { mergeRecoveries, type RecoveryTally, tallyRecovery } from "./recovery-tally.ts";
-import { errorFailure } from "../../engine/shrink/failure.ts";
-import { fingerprintOf, namelessText } from "../../engine/shrink/signature.ts";
+import { errorFailure, type Failure, isUnexpected } from "../../engine/shrink/failure.ts";
+import { namelessText } from "../../engine/shrink/signature.ts";
 import type { Mismatch } from "../../engine/trace/determinism.ts";
 import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
 import { mergeRoutes, mergeTested, type Route, type Tested } from "../../engine/contract/tested.ts";
@@ -163,20 +163,21 @@ export const emptyTally: JobTally = {
 /**
  * Tallies the outcome of one run.
  *
- * @param isFailure whether a violation is of a guarantee; only those get a fingerprint
+ * @param failures the result of `violationsOf`. Only the unexpected violations get a fingerprint.
  * @param expectations the scenario's bounds for this policy
  * @param requested the invariants that the scenario and the command line explicitly ask to test
  */
 export function tallyOutcome(
   seed: number,
   outcome: Outcome,
-  isFailure: (violation: Violation) => boolean = () => false,
+  failures: readonly Failure[] = [],
   expectations: readonly Expectation[] = [],
   requested: Requested = {},
 ): JobTally {
   const { statistics, violations, plan, record } = outcome;
   const shapeOf = (violation: Violation): readonly string[] | undefined =>
-    isFailure(violation) ? fingerprintOf(plan.policy, violation, record.history).shape : undefined;
+    failures.find((each) => each.violation === violation && isUnexpected(each))?.fingerprint.shape;
+  const owed = violations.filter(({ endedBy }) => endedBy === undefined);
   const untested = untestedIn(record);
   const isDemanded = (record.progress?.demanded.size ?? 0) > 0 && plan.invariants.includes("operations-end");
   const warnings = warningsOf(record).map(({ invariant: name, summary }) => ({
@@ -207,12 +208,10 @@ export function tallyOutcome(
     amounts: tallyAmounts(outcome),
     recoveries: tallyRecovery(outcome),
     gates: tallyExpectations(seed, outcome, expectations),
-    violations: problemsOf(
-      seed,
-      violations
-        .filter(({ endedBy }) => endedBy === undefined)
-        .map((each, at) => (at > 0 && record.endings !== undefined ? { ...each, isLater: true } : each)),
-      shapeOf,
+    violations: problemsOf(seed, owed, shapeOf).map((problem) =>
+      problem.example === owed[0] || record.endings === undefined
+        ? problem
+        : { ...problem, example: { ...problem.example, isLater: true } },
     ),
     excused: problemsOf(
       seed,

@@ -54,7 +54,7 @@ import {
   tallyExpectations,
 } from "../search/expectations/expectation-tally.ts";
 import { missedExpectations } from "../search/expectations/missed-expectations.ts";
-import { reasonOf } from "../search/findings.ts";
+import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { keepPage, type PlanStore, testStore } from "../search/plan-store.ts";
 import {
   completeScenarioOf,

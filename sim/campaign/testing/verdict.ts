@@ -12,14 +12,12 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { outputText } from "../../engine/files/output.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
-import { without } from "../../engine/kernel/collections.ts";
-import { failuresOf, isUnexpected } from "../../engine/shrink/failure.ts";
+import { isUnexpected, violationsOf } from "../../engine/shrink/failure.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 
 /** The violations that fail a test: all of them if `isStrict`, and otherwise those of guarantees and unconditional invariants. */
 export function unexpectedIn(outcome: Outcome, registry: Registry, isStrict: boolean): readonly Violation[] {
-  // A property test judges each run alone, so it leaves out the bounds, which are meant for all runs of a scenario.
-  return failuresOf(registry, without(outcome.plan, "expect"), { outcome }, isStrict)
+  return violationsOf(registry, outcome, isStrict)
     .filter(isUnexpected)
     .map(({ violation }) => violation);
 }

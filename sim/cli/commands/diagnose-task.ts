@@ -1,7 +1,7 @@
 /** The worker task that shrinks one finding's plan, reruns it with source tracking, and explains the failure. */
 import { findingStory } from "../../services/explain/finding-story.ts";
 import type { Diagnosis } from "../../campaign/search/diagnosis.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
+import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { workedIn } from "../../engine/check/untested.ts";
 import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
 import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";

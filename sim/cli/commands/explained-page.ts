@@ -1,7 +1,7 @@
 import { explanationOf } from "../../campaign/report/run/explanation.ts";
 import { errorPage, htmlPage } from "../../campaign/report/html/index.ts";
 import type { FailureExplanation } from "../../campaign/explain/explain.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
+import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import type { DescribeEvent, System } from "../../engine/contract/system.ts";
 import { type Registry, optionsFor } from "../../engine/registry/registry.ts";
 import { replay } from "../../engine/trace/replay.ts";

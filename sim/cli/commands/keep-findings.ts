@@ -1,13 +1,17 @@
 /** Saves one plan for each finding of a campaign, whatever its kind and its system, in the folder that `verify` reads. */
-import type { CampaignDocument } from "../../campaign/search/document/document.ts";
+import { basename } from "node:path";
+import type { CampaignDocument, KeptPlan } from "../../campaign/search/document/document.ts";
 import { groupFindings } from "../../campaign/search/finding-groups.ts";
 import type { Finding } from "../../campaign/search/findings.ts";
 import { findingStore, keepPage } from "../../campaign/search/plan-store.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { readPlan } from "../../engine/plan/load/load-file.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import { type Job, originOf, seedsOfShard } from "../../engine/registry/job.ts";
 import { asRegression } from "../../engine/regressions/regressions.ts";
 import { errorKindOf, type FailingPlan, otherFailure, withFailure } from "../../engine/shrink/failure.ts";
+import { printLines } from "../context.ts";
+import { knownNames } from "../known.ts";
 import { writeProblem } from "../write-problem.ts";
 
 /** Draws the plan of a finding, and records the finding in it. Returns null if no plan can show the finding. */
@@ -42,16 +46,39 @@ export function withFinding(
   return withFailure(plan, { kind, fingerprint, violation: shown }, origin);
 }
 
-/** Writes `ID.plan.json` for each finding that fails the campaign. Returns an error message if a file cannot be written. */
-export function keepFindings(reports: string, findings: readonly Finding[], planOf: FailingPlanOf): string[] {
+/**
+ * Writes `ID.plan.json` for each finding that fails the campaign, and a copy of each regression and corpus plan that fails it.
+ * Returns the files by id. Prints an error message if a file cannot be written.
+ */
+export function keepFindings(
+  stderr: NodeJS.WriteStream,
+  reports: string,
+  {
+    findings,
+    failingPlanOf,
+  }: { readonly findings: readonly Finding[]; readonly failingPlanOf: FailingPlanOf },
+  keptPlans: readonly KeptPlan[] = [],
+): ReadonlyMap<string, string> {
   const store = findingStore(reports);
+  const files = new Map<string, string>();
+  function keep(id: string, plan: Plan): void {
+    const file = store.keep(`${id}.plan.json`, plan);
+    keepPage(file, null);
+    files.set(id, file);
+  }
   try {
     for (const { id, finding } of groupFindings(findings.filter(({ isExpected }) => !isExpected))) {
-      const plan = planOf(finding);
-      if (plan !== null) keepPage(store.keep(`${id}.plan.json`, asRegression(plan, "passes", 0)), null);
+      const plan = failingPlanOf(finding);
+      if (plan !== null) keep(id, asRegression(plan, "passes", 0));
     }
-    return [];
+    for (const { from, file } of keptPlans) {
+      const loaded = readPlan(file, knownNames);
+      // A regression that is expected to fail, and no longer does, shows no bug to fix.
+      if (loaded.ok && loaded.value.regression?.expected !== "fails")
+        keep(`${from}-${basename(file).replace(/(?:\.plan)?\.json$/i, "")}`, loaded.value);
+    }
   } catch (error) {
-    return [writeProblem(store.folder, error)];
+    printLines(stderr, [writeProblem(store.folder, error)]);
   }
+  return files;
 }

@@ -14,7 +14,7 @@ import { findingIdentity } from "../../campaign/search/finding-groups.ts";
 import { runWatched, type WatchedRunOptions } from "../../campaign/search/watched-runs.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { corpusStore, regressionStore, STRICT_NAME } from "../../campaign/search/plan-store.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
+import type { Plan, SavedFailure } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import { isSubjectFile, systemFileOf } from "../../engine/contract/subject-file.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
@@ -28,7 +28,14 @@ import {
   type RegressionResult,
 } from "../../engine/regressions/regressions.ts";
 import type { KeptRun } from "../../engine/regressions/run-kept.ts";
-import { isUnexpected } from "../../engine/shrink/failure.ts";
+import {
+  errorFailure,
+  isStuck,
+  isUnexpected,
+  MISMATCH,
+  savedFailureOf,
+  withOwnBound,
+} from "../../engine/shrink/failure.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { registry as known, knownNames } from "../known.ts";
 import { regressionFolder, regressionFolders } from "../scenario-files.ts";
@@ -47,7 +54,7 @@ export interface LoadedPlan<Kept extends Plan = RegressionPlan> {
 
 /** A saved plan from the `--corpus` folder of earlier failures that still fails, perhaps in another way than before. */
 export interface CorpusFailure extends Omit<KeptPlan, "from"> {
-  /** The `findingIdentity` of each violation that the plan causes. */
+  /** The `findingIdentity` of each failure that the plan causes. */
   readonly identities: readonly string[];
 }
 
@@ -197,7 +204,7 @@ export async function runCorpus(
   let fixedCount = 0;
   for (const [loaded, ran] of await replayAll(context, ready, "corpus plan", options)) {
     const { file } = loaded;
-    const failure = ran instanceof Error ? couldNotEnd(file, ran) : failureIn(loaded, ran, isStrict);
+    const failure = ran instanceof Error ? errorIn(loaded, ran) : failureIn(loaded, ran, isStrict);
     if (failure !== null) failing.push(failure);
     // Keep a plan that was added under `--strict` if it would still fail under `--strict`.
     const isStrictOnly = STRICT_NAME.test(file) && "failures" in ran && ran.failures.length > 0;
@@ -235,23 +242,45 @@ export async function runCorpus(
 async function loadCorpusPlan(file: string): Promise<LoadedPlan<Plan> | CorpusFailure> {
   const loaded = readPlan(file, knownNames);
   if (!loaded.ok) return { file, summary: "cannot be read; replay it to see why", identities: [] };
-  const plan = loaded.value;
+  const plan = withOwnBound(loaded.value, savedFailureOf(loaded.value) ?? { invariant: "" });
   return registryFor([plan.policy], { invariants: plan.invariants, releases: [plan.releases] }).then(
     (registry) => ({ file, plan, registry }),
     (error: unknown) => couldNotEnd(file, error),
   );
 }
 
-/** Describes how a saved plan's run failed. Returns null if it has no unexpected violation. */
+/** Describes how a saved plan's run failed. Returns null if it did not fail. */
 function failureIn({ file, plan }: LoadedPlan<Plan>, ran: KeptRun, isStrict: boolean): CorpusFailure | null {
-  const failures = ran.failures.filter(
-    (each) => each.kind === "violation" && (isStrict || isUnexpected(each)),
-  );
-  const { policy, scenario } = plan;
-  const identities = failures.map(({ fingerprint: { invariant: name, shape } }) =>
-    findingIdentity({ kind: "violation", policy, name, shape, scenario }),
-  );
+  const failures = ran.failures.filter((each) => isStrict || isUnexpected(each));
+  const identities = failures.map(({ kind, fingerprint }) => identityOf(plan, { kind, ...fingerprint }));
   return failures[0] === undefined ? null : { file, summary: failures[0].violation.summary, identities };
+}
+
+function errorIn({ file, plan }: LoadedPlan<Plan>, error: Error): CorpusFailure {
+  const saved = savedFailureOf(plan);
+  const { kind, fingerprint } = errorFailure(plan.policy, error);
+  const failure = saved !== undefined && isStuck(saved.invariant) ? saved : { kind, ...fingerprint };
+  return { ...couldNotEnd(file, error), identities: [identityOf(plan, failure)] };
+}
+
+/** The identity of the finding that a campaign would report for this failure. */
+function identityOf(
+  { policy, scenario }: Plan,
+  {
+    kind = "violation",
+    invariant: name,
+    shape,
+  }: Pick<SavedFailure, "kind" | "invariant"> & { readonly shape: readonly string[] },
+): string {
+  if (kind === "bound" || name === MISMATCH)
+    return findingIdentity({
+      kind: name === MISMATCH ? MISMATCH : "bound",
+      policy,
+      name,
+      shape: null,
+      scenario,
+    });
+  return findingIdentity({ kind: kind === "violation" ? kind : "error", policy, name, shape, scenario });
 }
 
 function couldNotEnd(file: string, error: unknown): CorpusFailure {

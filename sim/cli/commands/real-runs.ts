@@ -1,11 +1,11 @@
 /** Runs plans with real processes, prints what happened, and writes pages of the runs. */
 import { join } from "node:path";
 import { useReportFolder } from "../../engine/files/report-folders.ts";
-import type { Violation } from "../../engine/contract/invariant.ts";
+import { isUnexpected, violationsOf } from "../../engine/shrink/failure.ts";
 import { SubjectFileError } from "../../engine/contract/subject-file.ts";
 import { shippedFile } from "../../engine/files/shipped-files.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
+import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { pageFileName } from "../../campaign/search/plan-files.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
@@ -79,7 +79,6 @@ export async function runReal(
     for (const [place, { real, registry, command, html }] of prepared.entries()) {
       if (interrupt.signal.aborted) break;
       const whyExpected = reasonOf(registry, real.plan, flags.strict);
-      const isFailure = (violation: Violation): boolean => whyExpected(violation) === null;
       printLines(stdout, [...(place === 0 ? [] : [""]), ...renderRealIntro(real, flags.programs, page), ""]);
       const results: RealResult[] = [];
       let example: Shown | null = null;
@@ -88,13 +87,11 @@ export async function runReal(
         if (ran === null) break;
         const result = "error" in ran ? ran : { outcome: ran.outcome };
         results.push(result);
-        printLines(stdout, [renderRealResult(result, { index, times: flags.times }, whyExpected, page)]);
-        if ("error" in ran) {
-          worsen(EXIT.violation);
-          continue;
-        }
-        const isFailed = ran.outcome.violations.some(isFailure);
+        const isFailed =
+          "error" in ran || violationsOf(registry, ran.outcome, flags.strict).some(isUnexpected);
+        printLines(stdout, [renderRealResult(result, { index, times: flags.times }, isFailed, page)]);
         if (isFailed) worsen(EXIT.violation);
+        if ("error" in ran) continue;
         if (example === null || (isFailed && !example.isFailed)) example = { replayed: ran, isFailed };
       }
       printLines(stdout, renderRealSummary(results, whyExpected, page));

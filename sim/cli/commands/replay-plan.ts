@@ -27,7 +27,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
+import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { gapsIn, untestedText } from "../../engine/regressions/gaps.ts";
 import { decisiveRun, hasOtherRuns } from "../../engine/regressions/run-kept.ts";
 import {

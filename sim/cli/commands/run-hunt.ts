@@ -14,12 +14,8 @@ import {
 import { pairRows } from "../../campaign/search/document/paired-rows.ts";
 import { hasFewerMonitors } from "../../campaign/search/document/row-checks.ts";
 import type { Executor } from "../../campaign/search/executor.ts";
-import {
-  expectedViolations,
-  findingsOf,
-  untestedFindings,
-  idleReasons,
-} from "../../campaign/search/findings.ts";
+import { expectedViolations } from "../../engine/registry/expected-violations.ts";
+import { findingsOf, untestedFindings, idleReasons } from "../../campaign/search/findings.ts";
 import { groupFindings } from "../../campaign/search/finding-groups.ts";
 import { createHunt, type Hunt } from "../../campaign/search/hunt.ts";
 import { countErrors } from "../../campaign/search/tally.ts";
@@ -125,7 +121,7 @@ async function withDiagnoses(
   isInterrupted: boolean,
 ): Promise<CampaignDocument> {
   const plans = findingPlans(registry, jobs, documentFindings(document));
-  printLines(context.process.stderr, keepFindings(reports, plans.findings, plans.failingPlanOf));
+  keepFindings(context.process.stderr, reports, plans);
   if (isInterrupted || !registry.systems.some(({ machines }) => machines !== undefined)) return document;
   const { diagnoseFindings } = await import("./diagnose-findings.ts");
   const flags = { reports, strict, html: false, shrink: true, shrinkBudget: WARNINGS_MS };

@@ -6,7 +6,8 @@ import { visible } from "../../campaign/report/text/visible.ts";
 import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { isFailure, isOutOfTime } from "../../campaign/report/campaign/verdict.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
-import { expectedViolations, type IsExpected, rowFindings } from "../../campaign/search/findings.ts";
+import { expectedViolations, type IsExpected } from "../../engine/registry/expected-violations.ts";
+import { rowFindings } from "../../campaign/search/findings.ts";
 import { rowOf, type SeedResults } from "../../campaign/search/ledger.ts";
 import { type SeedRange, seedsOfShard } from "../../engine/registry/job.ts";
 import { compareWith, knownIn } from "../../campaign/search/document/baseline.ts";
@@ -83,7 +84,7 @@ export async function runScenarios(
   const searched = campaignDocument(ran, prepared, flags, regressions.length);
   const settings = { ...searched.campaign, runLimitMs: flags.runLimit };
   const plans = findingPlans(registry, prepared.jobs, documentFindings(searched), settings);
-  printLines(stderr, keepFindings(flags.reports, plans.findings, plans.failingPlanOf));
+  const findingFiles = keepFindings(stderr, flags.reports, plans, searched.keptPlans);
   if (flags.corpus !== undefined) addToCorpus(context, plans, ran.corpus, flags.corpus, flags.strict);
   // Save the report now, because rendering pages and shrinking can take minutes, and CI may kill the process meanwhile.
   if (flags.html || flags.shrink || hasServices) {
@@ -99,10 +100,8 @@ export async function runScenarios(
   const document = { ...searched, ...(diagnoses.length > 0 && { diagnoses }) };
   const comparison = compareWith(document, baseline);
   const details = await detailsOf(document);
-  printLines(
-    stdout,
-    renderCampaign({ document, comparison, invariantFiles, isFull: flags.full }, page, details),
-  );
+  const shown = { document, comparison, invariantFiles, findingFiles, isFull: flags.full };
+  printLines(stdout, renderCampaign(shown, page, details));
   const saved = await saveFindings(context, plans, flags);
   const report = { document, comparison, pageFolders: flags.html ? [flags.reports] : [] };
   const index = { format: "html", file: join(flags.reports, "index.html") } as const;
@@ -118,7 +117,7 @@ export async function runScenarios(
   const isWritten = await writeOutputs(context, flags.output ?? [], report);
   if (flags.json) {
     const { runResult } = await import("../../campaign/report/campaign/run-result.ts");
-    const result = runResult(document, comparison, [...untestedNotes(prepared, ran), ...oneSeed], details);
+    const result = runResult(shown, [...untestedNotes(prepared, ran), ...oneSeed], details);
     given.process.stdout.write(`${JSON.stringify(result, null, 2)}\n`);
   }
   if (outOfTime !== null) printLines(stderr, outOfTime);

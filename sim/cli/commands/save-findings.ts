@@ -21,6 +21,8 @@ import type { Finding } from "../../campaign/search/findings.ts";
 import { pageFileName, planFileName, shrunkFileName } from "../../campaign/search/plan-files.ts";
 import { corpusStore, keepPage, type PlanStore, reportStore } from "../../campaign/search/plan-store.ts";
 import { shrinkWatched } from "../../campaign/search/watched-trials.ts";
+import { expectationOf } from "../../engine/check/measures/expectations.ts";
+import { isStuck } from "../../engine/shrink/failure.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { type Registry, planOf } from "../../engine/registry/registry.ts";
@@ -131,16 +133,21 @@ export function addToCorpus(
   isStrict: boolean,
 ): void {
   const kept = new Set(failing.flatMap(({ identities }) => identities));
-  keepPlans({ stderr, store: corpusStore(folder, isStrict), plans }, failuresIn(plans.findings, kept));
+  // One run may cross a bound that its campaign meets, so such a plan could fail forever, even after the fix.
+  const replayable = plans.findings.filter(
+    ({ kind, name, seedsRun }) =>
+      kind !== "bound" || seedsRun === 1 || expectationOf(name).measure.isOfRun === true,
+  );
+  keepPlans({ stderr, store: corpusStore(folder, isStrict), plans }, failuresIn(replayable, kept));
 }
 
 /**
- * Picks one finding for each bug that violates a guarantee.
+ * Picks one finding for each bug that fails the campaign.
  *
  * @param kept the identities of findings to skip; a different finding of the same bug is picked instead
  */
 function failuresIn(findings: readonly Finding[], kept: ReadonlySet<string> = new Set()): Finding[] {
-  const failures = findings.filter(({ isExpected, kind }) => !isExpected && kind === "violation");
+  const failures = findings.filter(({ isExpected, kind }) => !isExpected && kind !== "untested");
   return groupFindings(failures).flatMap((group) => {
     const ways = [group, ...groupFingerprints(group.findings)].map(({ finding }) => finding);
     return ways.find((finding) => !kept.has(findingIdentity(finding))) ?? [];
@@ -201,7 +208,7 @@ export async function keepCauses(
   const next = groups
     .filter(({ findings }) => !findings.some((finding) => store.has(shrunkName(finding))))
     .flatMap((group) => keptOf(group) ?? [])
-    .filter((finding) => finding.kind === "violation" && isLacking(shrunkName(finding)))
+    .filter((finding) => finding.kind !== "untested" && isLacking(shrunkName(finding)))
     .slice(0, SHRUNK_AT_ONCE);
   printLines(stdout, await keepShrunk(saving, next, signal));
   if (!signal.aborted) for (const finding of next) done.add(shrunkName(finding));
@@ -273,6 +280,13 @@ const SHRUNK_MAX = 10;
 /** The run limit for shrinking one finding. It is lower than for `cache-sim shrink`, to take seconds rather than minutes. */
 const CANDIDATES_MAX = 1000;
 
+const NOT_SHRUNK = {
+  passes: "its plan does not show it when it runs alone",
+  nondeterministic: "two runs of its plan differ",
+  interrupted: "interrupted",
+  unfinished: "its run ends with another error",
+};
+
 /** Shrinks and saves the plans of findings. Returns the lines to print about them. */
 async function keepShrunk(
   { store, plans }: SaveContext,
@@ -286,8 +300,13 @@ async function keepShrunk(
     const plan = plans.failingPlanOf(finding);
     if (plan === null) continue;
     const isMeant = ({ invariant }: { readonly invariant: string }): boolean => invariant === finding.name;
-    const shrinking = await shrinkWatched(plan, { registry, isMeant, candidatesMax: CANDIDATES_MAX, signal });
-    if (shrinking.kind !== "shrunk") continue;
+    const options = { registry, isMeant, candidatesMax: CANDIDATES_MAX, signal };
+    const shrinking = isStuck(finding.name) ? null : await shrinkWatched(plan, options);
+    if (shrinking?.kind !== "shrunk") {
+      const why = shrinking === null ? "its run has to be stopped from outside" : NOT_SHRUNK[shrinking.kind];
+      lines.push(visible(`${finding.name} was not shrunk: ${why}`));
+      continue;
+    }
     const { operations, faults } = shrinking.plan;
     const name = shrunkFileName(plan, finding.name);
     const text = `${finding.name} shrunk to ${counted(operations.length, "operation")} and ${counted(faults.length, "fault")}`;

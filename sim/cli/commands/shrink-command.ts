@@ -8,7 +8,7 @@ import { renderShrunk, shrinkProgressText } from "../../campaign/report/run/shri
 import { renderFailedReplay } from "../../campaign/report/run/replay-report.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { counted } from "../../campaign/report/text/units.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
+import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
 import { asRegression } from "../../engine/regressions/regressions.ts";

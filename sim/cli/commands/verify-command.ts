@@ -23,7 +23,7 @@ import { asRegression } from "../../engine/regressions/regressions.ts";
 import type { Verification } from "../../engine/regressions/verification.ts";
 import { WorkerStartError } from "../../engine/threads/worker-start-error.ts";
 import { RunawayError } from "../../engine/kernel/kernel.ts";
-import { errorFailure, isSameFailure, withFailure } from "../../engine/shrink/failure.ts";
+import { errorFailure, isSameFailure, isStuck, withFailure } from "../../engine/shrink/failure.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
@@ -216,7 +216,7 @@ async function perform(
 /** Retests a failure in which a run's thread had to be stopped, or died. Only another thread can see that happen again. */
 async function stillStuck(plan: Plan, signal: AbortSignal): Promise<Verified | null> {
   const { invariant = "", origin } = plan.regression ?? {};
-  if (invariant !== "RunTooLong" && invariant !== "WorkerDied") return null;
+  if (!isStuck(invariant)) return null;
   try {
     await withTrialThread((thread) => requireEndIn(thread, plan, { limitMs: origin?.runLimitMs, signal }));
     return null;

@@ -5,7 +5,7 @@ import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { exportLines as linesOf } from "../../campaign/report/export/index.ts";
 import { EXPORT_KINDS, type ExportKind } from "../../campaign/report/export/kinds.ts";
 import { htmlPage as pageOf, type PageOptions } from "../../campaign/report/html/index.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
+import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { outputPieces } from "../../engine/files/output.ts";
 import { packageVersion } from "../../engine/files/package-files.ts";
 import type { Replay } from "../../engine/trace/replay.ts";

@@ -3,7 +3,7 @@ import type { HandSetChoices } from "../kernel/choices.ts";
 import type { Plan, PlanRegression } from "../contract/plan.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import { withTimeToFinish } from "../shrink/time-to-finish.ts";
-import { type Failure, isSameFailure, type JudgedRun, judgeRun } from "../shrink/failure.ts";
+import { type Failure, isSameFailure, type JudgedRun, judgeRun, savedFailureOf } from "../shrink/failure.ts";
 import type { Registry } from "../registry/registry.ts";
 import { type Gaps, gapsIn } from "./gaps.ts";
 import { variationOf } from "./variations.ts";
@@ -34,7 +34,7 @@ export async function runKept(
     return judgeRun(registry, each, options);
   });
   if (outcome === null) {
-    if (error.name !== plan.regression?.invariant) throw error;
+    if (error.name !== savedFailureOf(plan)?.invariant) throw error;
     const gaps = { phrases: [], isUntested: false };
     return { failures, choices: { appliedCount: 0, notApplied: [] }, gaps, variation };
   }

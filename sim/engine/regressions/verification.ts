@@ -9,11 +9,11 @@ import type { Registry } from "../registry/registry.ts";
 import type { Outcome } from "../run/outcome.ts";
 import {
   type Failure,
-  failuresOf,
   isUnexpected,
   type JudgeOptions,
   judgeRun,
   MISMATCH,
+  violationsOf,
 } from "../shrink/failure.ts";
 import { savedInvariantOf } from "./gaps.ts";
 
@@ -84,8 +84,7 @@ export class VerificationRuns {
     if (outcome === null) throw new FailedRun(plan, failures[0] as Failure);
     const isOwn = ({ violation: { invariant, endedBy } }: Failure): boolean =>
       invariant === own && (endedBy === undefined || this.saved.regression?.isWaived === true);
-    const warned = { outcome: { ...outcome, violations: warningsOf(outcome.record) } };
-    const warnings = failuresOf(registry, { ...plan, expect: [] }, warned);
+    const warnings = violationsOf(registry, { ...outcome, violations: warningsOf(outcome.record) });
     for (const warning of warnings)
       if (!isOwn(warning)) this.notes.add(`Warning: ${warning.violation.summary}`);
     const others = failures.filter((each) => !isOwn(each) && isUnexpected(each));

@@ -97,16 +97,6 @@ export function failuresOf(registry: Registry, plan: Plan, ended: EndedRun, isSt
       ? [otherFailure(policy, "nondeterminism", MISMATCH, mismatch.summary, MISMATCH)]
       : [];
   if (outcome === null) return [...differences, errorFailure(policy, error)];
-  const reasonFor = reasonOf(registry, plan, isStrict);
-  const violations = outcome.violations.map((violation): Failure => ({
-    kind: "violation",
-    violation,
-    // A getter, because computing a fingerprint goes through the whole history, and most callers need at most one.
-    get fingerprint() {
-      return fingerprintOf(policy, violation, outcome.record.history);
-    },
-    whyExpected: reasonFor(violation),
-  }));
   const bounds = (plan.expect ?? []).flatMap((text) => {
     const expectation = expectationOf(text);
     const { value, isBeyond } = measureRun(expectation, outcome);
@@ -114,7 +104,30 @@ export function failuresOf(registry: Registry, plan: Plan, ended: EndedRun, isSt
     const summary = `expected ${text}, measured ${figureText(value, expectation.measure.unit, text)} in this run`;
     return otherFailure(policy, "bound", text, summary, text);
   });
-  return [...differences, ...violations, ...bounds];
+  return [...differences, ...violationsOf(registry, outcome, isStrict, plan), ...bounds];
+}
+
+/**
+ * The part of `failuresOf` that judges violations. Campaigns, studies and tests of many runs need only this part, because they
+ * judge a bound over all their runs together.
+ */
+export function violationsOf(
+  registry: Registry,
+  { violations, record, plan: ran }: Outcome,
+  isStrict = false,
+  plan = ran,
+): Failure[] {
+  if (violations.length === 0) return [];
+  const reasonFor = reasonOf(registry, plan, isStrict);
+  return violations.map((violation) => ({
+    kind: "violation",
+    violation,
+    // A getter, because computing a fingerprint goes through the whole history, and most callers need at most one.
+    get fingerprint() {
+      return fingerprintOf(plan.policy, violation, record.history);
+    },
+    whyExpected: reasonFor(violation),
+  }));
 }
 
 /** Describes the error that ended a run. */
@@ -124,6 +137,9 @@ export function errorFailure(policy: string, { name, message }: Pick<Error, "nam
   const lasting = kind === "runaway" ? (message.split(": ", 1)[0] ?? message) : message;
   return otherFailure(policy, kind, name, message, namelessText(lasting));
 }
+
+/** Whether the failure with this name hangs or kills the thread of its run, so that only another thread can observe it. */
+export const isStuck = (name: string): boolean => name === "RunTooLong" || name === "WorkerDied";
 
 export function errorKindOf(name: string): FailureKind {
   if (name === "RunawayError" || name === "RunTooLong") return "runaway";

@@ -4,7 +4,7 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { holdGuards } from "../../engine/kernel/guards.ts";
 import { optionsFor, type Registry } from "../../engine/registry/registry.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
+import { violationsOf } from "../../engine/shrink/failure.ts";
 import { type OrderCase, scopeOf } from "./cases.ts";
 import { runInOrder } from "./ordered-run.ts";
 import { STATES_MAX, TRANSITIONS_MAX } from "./scope.ts";
@@ -30,7 +30,7 @@ export interface Found {
 export interface Row {
   readonly name: string;
   readonly plan: Plan;
-  /** The first violation of each invariant, with the plan that shows it. */
+  /** The first violation of each invariant, with the plan that shows it. An unexpected one replaces an expected one. */
   readonly broken: ReadonlyMap<string, Found>;
   readonly evidence: () => RunEvidence | undefined;
   readonly soFar: () => OrderSearch;
@@ -50,15 +50,15 @@ export function createRow(
   { registry, transitions, atOnce, isExact }: RowOptions,
 ): Row {
   const options = optionsFor(registry, plan);
-  const reasonFor = reasonOf(registry, plan, false);
   const broken = new Map<string, Found>();
   let evidence: RunEvidence | undefined;
   let wentOn = false;
   const search = searchOrders(scopeOf(plan, { atOnce, isExact }), transitions, async (beginning) => {
     const made = await runInOrder(plan, beginning, options, !isExact);
-    for (const violation of made.outcome.violations) {
-      if (broken.has(violation.invariant)) continue;
-      broken.set(violation.invariant, { violation, plan: made.plan, reason: reasonFor(violation) });
+    for (const { violation, whyExpected: reason } of violationsOf(registry, made.outcome)) {
+      const known = broken.get(violation.invariant);
+      if (known === undefined || (known.reason !== null && reason === null))
+        broken.set(violation.invariant, { violation, plan: made.plan, reason });
     }
     evidence = mergeEvidence(evidence, made.outcome.evidence);
     wentOn ||= made.goesOn;

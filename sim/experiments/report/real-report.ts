@@ -49,7 +49,7 @@ export function renderRealIntro(
 export function renderRealResult(
   result: RealResult,
   { index, times }: { readonly index: number; readonly times: number },
-  whyExpected: WhyExpected,
+  isFailed: boolean,
   { style }: Page,
 ): string {
   const name = times === 1 ? "" : `${`run ${index}`.padEnd(`run ${times}`.length)}  `;
@@ -62,7 +62,6 @@ export function renderRealResult(
     ...(crashCount === 0 ? [] : [`${count(crashCount)} killed`]),
   ].join(", ");
   const names = [...new Set(result.outcome.violations.map(({ invariant }) => invariant))].join(", ");
-  const isFailed = result.outcome.violations.some((violation) => whyExpected(violation) === null);
   const verdict = names === "" ? style.good("no violation") : (isFailed ? style.bad : style.notable)(names);
   return `${name}${answers}; ${verdict}`;
 }

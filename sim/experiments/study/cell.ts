@@ -27,7 +27,7 @@ import { type RegionSamples, samplesByRegion } from "./regions.ts";
 import { type RunTail, endingOf } from "./short-run.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { asHistogram } from "../../engine/check/measures/histogram.ts";
-import { reasonOf } from "../../campaign/search/findings.ts";
+import { isUnexpected, violationsOf } from "../../engine/shrink/failure.ts";
 import { usualNames } from "../../engine/contract/invariant.ts";
 
 /** A worker's task: run a range of seeds of one scenario under one policy. */
@@ -155,15 +155,15 @@ async function runSeed(
       { scenario, draw: (variant) => planOf(registry, { scenario: variant, policy }, seed) },
     );
     const broken = [...new Set(outcome.violations.map(({ invariant }) => invariant))];
-    const whyExpected = reasonOf(registry, plan, false);
-    const failed = new Set(
-      outcome.violations.filter((each) => whyExpected(each) === null).map(({ invariant }) => invariant),
-    );
+    const failed = violationsOf(registry, outcome).filter(isUnexpected);
     return {
       seed,
       figures: figuresOf(outcome, measures),
       broken: broken
-        .map((each) => ({ name: each, isPromised: failed.has(each) }))
+        .map((each) => ({
+          name: each,
+          isPromised: failed.some(({ violation }) => violation.invariant === each),
+        }))
         .sort((a, b) => Number(b.isPromised) - Number(a.isPromised)),
       curves: curvesOf(outcome),
       // Use the planned phase times instead of the actual ones, so that all seeds have the same intervals however long each took

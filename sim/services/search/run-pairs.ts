@@ -14,7 +14,7 @@ import type { RunOptions } from "../../engine/run/run-options.ts";
 import type { Control } from "../../engine/threads/control.ts";
 import { ownStoryOf, type ReportedStory } from "../../campaign/search/diagnosis.ts";
 import { type BatchResult, type BatchTask, hasFailed } from "../../campaign/search/batch-task.ts";
-import { expectedViolations } from "../../campaign/search/findings.ts";
+import { expectedViolations } from "../../engine/registry/expected-violations.ts";
 import {
   emptyTally,
   type JobTally,
@@ -24,6 +24,7 @@ import {
   tallyOutcome,
 } from "../../campaign/search/tally.ts";
 import { mergeRows } from "../../campaign/trials/trial-tally.ts";
+import { violationsOf } from "../../engine/shrink/failure.ts";
 import { pairCounts } from "./pair-counts.ts";
 import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
 import type { PairResult } from "../trials/results.ts";
@@ -35,8 +36,8 @@ const REFUSED_ALONE =
   "Nothing was compared, since a single instance refuses the requests, or they have no data for jobs";
 
 /** Trials count what they have judged in orders and faults, and not in runs. */
-const tallyTrials: typeof tallyOutcome = (seed, outcome, isFailure) => {
-  const tally = without(tallyOutcome(seed, outcome, isFailure), "judged");
+const tallyTrials: typeof tallyOutcome = (seed, outcome, failures) => {
+  const tally = without(tallyOutcome(seed, outcome, failures), "judged");
   const warnings = tally.warnings?.map((each) => ({
     ...each,
     ...storyIn(outcome, ({ summary }) => summary === each.example),
@@ -178,7 +179,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
     };
     return {
       ...(confirmed && isUntested !== true
-        ? tallyTrials(seed, confirmed, () => true)
+        ? tallyTrials(seed, confirmed, violationsOf(registry, confirmed, true))
         : { ...emptyTally, seedCount: 1 }),
       ...(catalog.scenario === SCALE_OUT &&
         isUntested === true && {

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import type { Fault } from "../../../sim/engine/world/faults/index.ts";
-import { reasonOf } from "../../../sim/campaign/search/findings.ts";
+import { reasonOf } from "../../../sim/engine/registry/expected-violations.ts";
 import { systems } from "../../../sim/cache/index.ts";
 import { cachePlan, endings, replayCache } from "../../support/cache-plan.ts";
 

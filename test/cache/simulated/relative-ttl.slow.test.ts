@@ -5,7 +5,7 @@ import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import type { Outcome } from "../../../sim/engine/run/outcome.ts";
 import { run } from "../../../sim/engine/run/run.ts";
-import { reasonOf } from "../../../sim/campaign/search/findings.ts";
+import { reasonOf } from "../../../sim/engine/registry/expected-violations.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import type { Fault } from "../../../sim/engine/world/faults/index.ts";
 import { systems } from "../../../sim/cache/index.ts";

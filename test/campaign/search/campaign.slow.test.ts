@@ -1,13 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import { type CampaignOptions, runCampaign } from "../../../sim/campaign/search/campaign.ts";
-import {
-  expectedViolations,
-  type Finding,
-  findingsOf,
-  rowFindings,
-  verdictOf,
-} from "../../../sim/campaign/search/findings.ts";
+import { expectedViolations } from "../../../sim/engine/registry/expected-violations.ts";
+import { type Finding, findingsOf, rowFindings, verdictOf } from "../../../sim/campaign/search/findings.ts";
 import type { Divergence } from "../../../sim/engine/trace/divergence.ts";
 import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
 import { harnessModule, systems, toyScenario } from "./toy-harness.ts";

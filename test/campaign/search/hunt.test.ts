@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { documentOf } from "../../../sim/campaign/search/document/document.ts";
-import { expectedViolations, findingsOf } from "../../../sim/campaign/search/findings.ts";
+import { expectedViolations } from "../../../sim/engine/registry/expected-violations.ts";
+import { findingsOf } from "../../../sim/campaign/search/findings.ts";
 import { createHunt, type HuntOptions } from "../../../sim/campaign/search/hunt.ts";
 import { harnessModule, invariants, systems, toyScenario } from "./toy-harness.ts";
 import { defined } from "../../support/defined.ts";

@@ -68,7 +68,8 @@ function write(
   planOf: FindingPlans["planOf"] = () => toyPlan(),
 ) {
   const stderr = new PassThrough();
-  const plans = { registry: { systems: [], invariants: [] }, findings, planOf, fileOf: () => "" };
+  const registry = { systems: [], invariants: [] };
+  const plans = { registry, findings, planOf, failingPlanOf: () => null, fileOf: () => "" };
   const saving = { stderr: stderr as unknown as NodeJS.WriteStream, store: reportStore(target), plans };
   return { ...keepPlans(saving, findings), problem: String(stderr.read() ?? "") };
 }

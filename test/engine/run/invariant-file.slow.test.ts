@@ -8,7 +8,7 @@ import { invariantPath } from "../../../sim/cli/user-subjects.ts";
 import { invariantOf } from "../../../sim/engine/contract/invariant-file.ts";
 import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
 import { run } from "../../../sim/engine/run/run.ts";
-import { expectedViolations } from "../../../sim/campaign/search/findings.ts";
+import { expectedViolations } from "../../../sim/engine/registry/expected-violations.ts";
 import { namesOf, optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";
 import { withFilesOf, withInvariantFiles } from "../../../sim/engine/registry/with-files.ts";
 import { planText } from "../../../sim/engine/plan/plan-text.ts";

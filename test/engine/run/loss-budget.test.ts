@@ -6,7 +6,7 @@ import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { planGiven } from "../../../sim/engine/registry/given-plan.ts";
 import { optionsFor } from "../../../sim/engine/registry/registry.ts";
-import { reasonOf } from "../../../sim/campaign/search/findings.ts";
+import { reasonOf } from "../../../sim/engine/registry/expected-violations.ts";
 import { defined } from "../../support/defined.ts";
 
 /**

@@ -1,10 +1,10 @@
 /** The output of `run --json`, short enough for a coding agent to read. Its schema is docs/schemas/run.schema.json. */
 import { z } from "zod";
 import { findingStorySchema } from "../../search/diagnosis.ts";
-import type { BaselineComparison } from "../../search/document/baseline.ts";
-import type { CampaignDocument, ListedWarning } from "../../search/document/document.ts";
+import type { ListedWarning } from "../../search/document/document.ts";
 import { evidenceSchema } from "../../search/document/document-schema.ts";
 import { evidenceBySubject, FINDING_KINDS, untestedReasons } from "../../search/findings.ts";
+import type { TerminalOptions } from "./terminal.ts";
 import { verifyCommand } from "../text/command-line.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { keptPlanCommand } from "./kept-plans.ts";
@@ -48,9 +48,7 @@ export const runResultSchema = z
         ...problemSchema.shape,
         verify: text
           .nullable()
-          .describe(
-            "The command that checks a repair of a service. Null for other findings: pass their id to verify.",
-          ),
+          .describe("The command that checks a repair. Null if no plan shows the finding."),
       }),
     ),
     warnings: z
@@ -67,8 +65,7 @@ export const runResultSchema = z
  * @param notes messages that say which of the service's requests and which regression plans were not tested
  */
 export function runResult(
-  document: CampaignDocument,
-  comparison: BaselineComparison,
+  { document, comparison, findingFiles }: TerminalOptions,
   notes: readonly string[],
   details?: ReportDetails,
 ): z.infer<typeof runResultSchema> {
@@ -90,8 +87,8 @@ export function runResult(
     notTested: [...new Set([...lines.filter(isGap), ...notes, ...untested, ...campaignWarnings(rows)])],
     ...(evidence.length > 0 && { evidence }),
     findings: listedFindings(document, comparison).map((finding) => {
-      const { id, kind, isKnown, diagnosis, scenarios, routes = [] } = finding;
-      const verify = diagnosis?.plan === undefined ? null : verifyCommand(diagnosis.plan, id);
+      const { id, kind, isKnown, scenarios, routes = [] } = finding;
+      const file = findingFiles?.get(id);
       return {
         id,
         kind,
@@ -99,7 +96,7 @@ export function runResult(
         scenarios: [...scenarios],
         routes: [...routes],
         ...problemOf(finding),
-        verify,
+        verify: file === undefined ? null : verifyCommand(file, id),
       };
     }),
     warnings: listedWarnings(document).slice(0, WARNINGS_MAX).map(problemOf),

@@ -35,6 +35,8 @@ export interface TerminalOptions {
   readonly document: CampaignDocument;
   readonly comparison: BaselineComparison;
   readonly invariantFiles?: readonly string[];
+  /** The plans that were saved for `verify`, by the id of their finding. */
+  readonly findingFiles?: ReadonlyMap<string, string>;
   /** Adds every row, a command for each expected violation, the legend, recovery times and coverage. */
   readonly isFull: boolean;
 }
@@ -44,7 +46,7 @@ const SCENARIOS_MAX = 8;
 
 /** Renders the findings with their replay commands, followed by the results table. */
 export function renderCampaign(
-  { document, comparison, invariantFiles, isFull }: TerminalOptions,
+  { document, comparison, invariantFiles, findingFiles, isFull }: TerminalOptions,
   page: Page,
   details?: ReportDetails,
 ): string[] {
@@ -62,7 +64,8 @@ export function renderCampaign(
     ({ finding }) =>
       finding.kind === "violation" && !isTrialScenario(finding.scenario) && !finding.diagnosis?.shrunk,
   )?.finding;
-  const saved = document.diagnoses?.find(({ plan }) => plan !== undefined)?.plan;
+  const [saved = document.diagnoses?.find(({ plan }) => plan !== undefined)?.plan] =
+    findingFiles?.values() ?? [];
   return [
     ...renderFindings(findings, commandOf, page, isFull),
     ...(saved !== undefined ? ["", `To check your fix: ${page.style.command(verifyCommand(saved))}`] : []),

@@ -4,7 +4,8 @@
  */
 import type { Invariant } from "../../../engine/contract/invariant.ts";
 import type { MonitorLevel } from "../../../engine/contract/monitor-level.ts";
-import { type IsExpected, type Finding, rowFindings, untestedFindings } from "../findings.ts";
+import type { IsExpected } from "../../../engine/registry/expected-violations.ts";
+import { type Finding, rowFindings, untestedFindings } from "../findings.ts";
 import { adaptedScenario } from "../../../engine/registry/adapted-scenario.ts";
 import { findSubject } from "../../../engine/registry/registry.ts";
 import type { Job, SeedRange, Shard } from "../../../engine/registry/job.ts";

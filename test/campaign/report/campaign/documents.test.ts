@@ -16,7 +16,7 @@ import { tapText } from "../../../../sim/campaign/report/campaign/tap.ts";
 import { isFailure } from "../../../../sim/campaign/report/campaign/verdict.ts";
 import { runCampaign } from "../../../../sim/campaign/search/campaign.ts";
 import { groupFindings } from "../../../../sim/campaign/search/finding-groups.ts";
-import { expectedViolations } from "../../../../sim/campaign/search/findings.ts";
+import { expectedViolations } from "../../../../sim/engine/registry/expected-violations.ts";
 import { type Shard, seedsOfShard } from "../../../../sim/engine/registry/job.ts";
 import { compareWith } from "../../../../sim/campaign/search/document/baseline.ts";
 import { documentSchema } from "../../../../sim/campaign/search/document/document-schema.ts";

@@ -10,7 +10,7 @@ import { renderOutput } from "../../../../sim/campaign/report/campaign/outputs.t
 import { isFailure } from "../../../../sim/campaign/report/campaign/verdict.ts";
 import { plainStyle } from "../../../../sim/campaign/report/text/style.ts";
 import { runCampaign } from "../../../../sim/campaign/search/campaign.ts";
-import { expectedViolations } from "../../../../sim/campaign/search/findings.ts";
+import { expectedViolations } from "../../../../sim/engine/registry/expected-violations.ts";
 import { seedsOfShard, type Shard } from "../../../../sim/engine/registry/job.ts";
 import { compareWith } from "../../../../sim/campaign/search/document/baseline.ts";
 import { documentSchema } from "../../../../sim/campaign/search/document/document-schema.ts";
