@@ -119,12 +119,19 @@ export async function registryFor(
   );
 }
 
-export function registryOfPlan(
-  { system, policy, invariants, releases }: Plan,
+export async function registryOfPlan(
+  { system, policy, invariants, releases, operations }: Plan,
   file: string,
 ): Promise<Registry> {
   const what = isSubjectFile(system) ? "system" : "policy";
-  return registryFor([policy], { file, what, invariants, releases: [releases] });
+  const own = await registryFor([policy], { file, what, invariants, releases: [releases] });
+  // The operations of a built-in system were checked when the plan was read.
+  const { workload } = (what === "system" && findSubject(own.systems, policy)?.system) || {};
+  const [problem] = workload?.problems?.(operations) ?? [];
+  if (problem === undefined) return own;
+  throw new UsageError(
+    `${file} ${[`operations[${problem.index}]`, ...problem.path].join(".")}: ${problem.message}`,
+  );
 }
 
 /** Prints each system's notes once per command, however often the system is loaded. Worker threads load systems without printing. */

@@ -104,7 +104,7 @@ function pageText(file: string): string {
 }
 
 /** A project that has the combination's bug, and the means to run commands in it. */
-function projectOf(combination: Combination) {
+export function projectOf(combination: Combination) {
   const { system, failure } = combination;
   let cwd = join(root, "test/fixtures/failure-path");
 

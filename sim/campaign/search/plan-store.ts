@@ -39,6 +39,9 @@ export function reportStore(folder: string): PlanStore {
 /** The store for the findings of campaigns. Each `ID.plan.json` records its failure, so it can become a regression. */
 export const findingStore = (reports: string): PlanStore => reportStore(join(reports, "findings"));
 
+/** The store for all plans that have shown a finding, named `ID.RUN.plan.json`. `verify` runs them again. */
+export const failedStore = (reports: string): PlanStore => reportStore(join(reports, "findings", "failed"));
+
 /** The store for regression plans, named `NAME.json`. Each records its expected result. */
 export function regressionStore(folder: string): PlanStore {
   return { ...reportStore(folder), files: () => filesIn(folder, /\.json$/i) };

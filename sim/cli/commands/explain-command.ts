@@ -1,6 +1,6 @@
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
-import { judgeRun } from "../../engine/shrink/failure.ts";
+import { judgeRun, MISMATCH, savedFailureOf } from "../../engine/shrink/failure.ts";
 import { errorPage } from "../../campaign/report/html/index.ts";
 import { tryWrite } from "../write-problem.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
@@ -32,6 +32,8 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   const replayable = await loadReplayable(word, flags, process);
   const { plan, registry } = replayable;
   const wanted = requireInvariant(flags.invariant, process.cwd(), replayable);
+  // A plan whose runs differed must not be explained by some violation that it happens to have too.
+  const meant = wanted ?? (savedFailureOf(plan)?.invariant === MISMATCH ? MISMATCH : undefined);
   const { system } = optionsFor(registry, plan);
   const reporter = await reporterFor<CallReporter>(system);
   const describe = describerOf(system);
@@ -54,7 +56,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
       plan,
       {
         registry,
-        isMeant: ({ invariant }) => wanted === undefined || invariant === wanted,
+        isMeant: ({ invariant }) => meant === undefined || invariant === meant,
         runs: flags.runs,
         signal: interrupt.signal,
         onSteps: flags.json ? undefined : printSteps,

@@ -1,15 +1,22 @@
 /** Saves one plan for each finding of a campaign, whatever its kind and its system, in the folder that `verify` reads. */
-import { basename } from "node:path";
+import { createHash } from "node:crypto";
+import { basename, join } from "node:path";
 import type { CampaignDocument, KeptPlan } from "../../campaign/search/document/document.ts";
-import { groupFindings } from "../../campaign/search/finding-groups.ts";
+import { type FindingGroup, groupFindings } from "../../campaign/search/finding-groups.ts";
 import type { Finding } from "../../campaign/search/findings.ts";
-import { findingStore, keepPage } from "../../campaign/search/plan-store.ts";
+import { failedStore, findingStore, keepPage, type PlanStore } from "../../campaign/search/plan-store.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import { type Job, originOf, seedsOfShard } from "../../engine/registry/job.ts";
 import { asRegression } from "../../engine/regressions/regressions.ts";
-import { errorKindOf, type FailingPlan, otherFailure, withFailure } from "../../engine/shrink/failure.ts";
+import {
+  errorKindOf,
+  type FailingPlan,
+  otherFailure,
+  savedFailureOf,
+  withFailure,
+} from "../../engine/shrink/failure.ts";
 import { printLines } from "../context.ts";
 import { knownNames } from "../known.ts";
 import { writeProblem } from "../write-problem.ts";
@@ -67,9 +74,13 @@ export function keepFindings(
     files.set(id, file);
   }
   try {
-    for (const { id, finding } of groupFindings(findings.filter(({ isExpected }) => !isExpected))) {
-      const plan = failingPlanOf(finding);
-      if (plan !== null) keep(id, asRegression(plan, "passes", 0));
+    for (const group of groupFindings(findings.filter(({ isExpected }) => !isExpected))) {
+      const plan = failingPlanOf(group.finding);
+      if (plan === null) continue;
+      setAside(store, group.id, plan);
+      keep(group.id, asRegression(plan, "passes", 0));
+      if (plan.trials === undefined && plan.failure.kind !== "bound")
+        keepFailed(reports, group, failingPlanOf);
     }
     for (const { from, file } of keptPlans) {
       const loaded = readPlan(file, knownNames);
@@ -81,4 +92,37 @@ export function keepFindings(
     printLines(stderr, [writeProblem(store.folder, error)]);
   }
   return files;
+}
+
+/**
+ * Two bugs can have the same id, because it describes their symptom. So if the saved finding comes from another search than the
+ * new one, it stays a finding of its own, named `ID.SEARCH.plan.json`.
+ */
+function setAside(store: PlanStore, id: string, next: Plan): void {
+  const saved = readPlan(join(store.folder, `${id}.plan.json`), knownNames);
+  if (saved.ok && searchOf(saved.value) !== searchOf(next))
+    store.keep(`${id}.${searchOf(saved.value)}.plan.json`, saved.value);
+  store.remove(join(store.folder, `${id}.${searchOf(next)}.plan.json`));
+}
+
+/** A hash of what a campaign searched: the policy, the scenario as it was then, and for a bound its seeds. */
+function searchOf(plan: Plan): string {
+  const { digest, seeds } = savedFailureOf(plan)?.origin ?? {};
+  const text = JSON.stringify([plan.policy, plan.scenario, digest, seeds]);
+  return createHash("sha256").update(text).digest("hex").slice(0, 8);
+}
+
+/** The most plans that one campaign saves for a finding. */
+const FAILED_PLANS_MAX = 20;
+
+/** Saves the plans that showed a finding: the example, then the first seed of each scenario and symptom, then further seeds. */
+function keepFailed(reports: string, { id, finding, findings }: FindingGroup, planOf: FailingPlanOf): void {
+  const others = findings.filter((each) => each !== finding && each.routes === undefined);
+  const later = [finding, ...others].flatMap((each) =>
+    (each.seeds?.slice(1) ?? []).map((seed) => ({ ...each, seed })),
+  );
+  for (const each of [finding, ...others, ...later].slice(0, FAILED_PLANS_MAX)) {
+    const plan = planOf(each);
+    if (plan !== null) failedStore(reports).keep(`${id}.${searchOf(plan)}-${plan.seed}.plan.json`, plan);
+  }
 }

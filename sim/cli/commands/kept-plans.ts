@@ -14,12 +14,12 @@ import { findingIdentity } from "../../campaign/search/finding-groups.ts";
 import { runWatched, type WatchedRunOptions } from "../../campaign/search/watched-runs.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { corpusStore, regressionStore, STRICT_NAME } from "../../campaign/search/plan-store.ts";
+import { isTrialScenario } from "../../campaign/trials/trials.ts";
 import type { Plan, SavedFailure } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import { isSubjectFile, systemFileOf } from "../../engine/contract/subject-file.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
-import type { Job } from "../../engine/registry/job.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import {
   judgeRegression,
@@ -38,11 +38,12 @@ import {
 } from "../../engine/shrink/failure.ts";
 import { type CliContext, pageFor, printLines } from "../context.ts";
 import { registry as known, knownNames } from "../known.ts";
-import { regressionFolder, regressionFolders } from "../scenario-files.ts";
+import { regressionFolder, regressionFolders, scenarioCalled } from "../scenario-files.ts";
 import { createStatusLine } from "../status-line.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
-import { registryFor, registryOfPlan } from "../user-subjects.ts";
+import { registryOfPlan } from "../user-subjects.ts";
 import { requireWritableFolder, writeProblem } from "../write-problem.ts";
+import type { FileJob } from "./campaign-jobs.ts";
 import type { RunFlags } from "../routes/run.ts";
 
 export interface LoadedPlan<Kept extends Plan = RegressionPlan> {
@@ -88,7 +89,7 @@ async function replayAll<Each extends LoadedPlan<Plan>>(
  * @param words the scenarios named on the command line
  */
 export async function regressionsFor(
-  jobs: readonly Job[],
+  jobs: readonly FileJob[],
   { regressions: wanted, tag = [] }: Pick<RunFlags, "regressions" | "tag">,
   words: readonly string[],
   cwd: string,
@@ -105,8 +106,14 @@ export async function regressionsFor(
   const paths = regressionFiles(folders).filter(
     (path) => !isSelective || !resolve(path).startsWith(shipped) || mayBeOf(scenarios, path),
   );
-  return loadRegressions(paths, ({ policy, scenario }, path) => {
-    if (isSelective && !scenarios.has(scenario)) return false;
+  /** Whether a regression's scenario was renamed or deleted. No selection could name it, so every selection includes it. */
+  function isOrphan({ scenario, regression: { origin: { file } = {} } }: RegressionPlan): boolean {
+    if (file === undefined) return !isTrialScenario(scenario) && scenarioCalled(scenario, cwd) === undefined;
+    return !existsSync(file) || jobs.some((job) => resolve(job.file) === resolve(file));
+  }
+  return loadRegressions(paths, (plan, path) => {
+    const { policy, scenario } = plan;
+    if (isSelective && !scenarios.has(scenario) && !isOrphan(plan)) return false;
     const file = fileOf(policy);
     // A regression plan for a file that has moved would never be selected again, so report it as an error.
     if (file !== null && !existsSync(file)) {
@@ -243,7 +250,7 @@ async function loadCorpusPlan(file: string): Promise<LoadedPlan<Plan> | CorpusFa
   const loaded = readPlan(file, knownNames);
   if (!loaded.ok) return { file, summary: "cannot be read; replay it to see why", identities: [] };
   const plan = withOwnBound(loaded.value, savedFailureOf(loaded.value) ?? { invariant: "" });
-  return registryFor([plan.policy], { invariants: plan.invariants, releases: [plan.releases] }).then(
+  return registryOfPlan(plan, file).then(
     (registry) => ({ file, plan, registry }),
     (error: unknown) => couldNotEnd(file, error),
   );

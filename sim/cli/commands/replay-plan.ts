@@ -8,7 +8,7 @@ import type { KernelStep } from "../../engine/kernel/trace-sink.ts";
 import { reporterOf } from "../../campaign/report/calls/call-reporter.ts";
 import { storyJson } from "../../campaign/report/calls/story-json.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
-import { replayLine } from "../../campaign/report/text/command-line.ts";
+import { commandLine, replayLine } from "../../campaign/report/text/command-line.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { renderPlan } from "../../campaign/report/run/plan-summary.ts";
 import { renderFailedReplay, renderReplay } from "../../campaign/report/run/replay-report.ts";
@@ -169,6 +169,7 @@ export async function replayPlan(
   output.printBounds(failures);
   const gaps = plan.regression === undefined || failures.length > 0 ? null : gapsIn(shown.outcome);
   if (gaps !== null) output.printGaps(gaps);
+  if (gaps?.isUntested === false && written === null && debugging === null) output.printLimits(saved);
   output.printComparisons(shown, reruns);
 
   if (!(await output.writeFiles(replayed, whyExpected, other))) return EXIT.usage;
@@ -250,6 +251,14 @@ class ReplayOutput {
   printBounds(failures: readonly Failure[]): void {
     for (const { kind, violation } of failures)
       if (kind === "bound") this.print(["", ...renderViolation(violation, null, this.page)]);
+  }
+
+  /** Says how little a passing regression proves, since an incomplete fix may pass it. */
+  printLimits({ regression }: Plan): void {
+    if (regression?.expected !== "passes") return;
+    const others = regression.variations ? `, and so do its ${regression.variations} variations` : "";
+    const verify = this.page.style.command(commandLine(["npx", "cache-sim", "verify", this.source]));
+    this.print(["", `The plan passes${others}. To check a fix on other plans too:`, `  ${verify}`]);
   }
 
   /** Says what a passing regression plan no longer exercises. */

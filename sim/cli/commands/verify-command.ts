@@ -12,13 +12,13 @@ import {
 import { span } from "../../campaign/report/text/units.ts";
 import { ownStoryOf } from "../../campaign/search/diagnosis.ts";
 import { requireEndIn, withTrialThread } from "../../campaign/search/require-end.ts";
-import { findingStore } from "../../campaign/search/plan-store.ts";
+import { failedStore, findingStore } from "../../campaign/search/plan-store.ts";
 import { startWorkers, type WorkerPool } from "../../campaign/search/worker-pool.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { readPlan, readScenario } from "../../engine/plan/load/load-file.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
 import { without } from "../../engine/kernel/collections.ts";
-import { type Job, overridesOf } from "../../engine/registry/job.ts";
+import { originOf, overridesOf } from "../../engine/registry/job.ts";
 import { asRegression } from "../../engine/regressions/regressions.ts";
 import type { Verification } from "../../engine/regressions/verification.ts";
 import { WorkerStartError } from "../../engine/threads/worker-start-error.ts";
@@ -65,10 +65,8 @@ async function verifyFindings(
     throw new UsageError(
       `${files[0]} does not record how it failed: shrink it while it fails, and verify the shrunk plan`,
     );
-  const known = all.flatMap((file) => {
-    const loaded = readPlan(file, knownNames);
-    return loaded.ok ? [[idOf(file), loaded.value] as const] : [];
-  });
+  const known = plansIn(all);
+  const failed = plansIn(failedStore(flags.reports).files());
 
   const page = pageFor(stdout, process.env);
   const pool = startWorkers<VerifyTask, Verified>(1);
@@ -83,7 +81,8 @@ async function verifyFindings(
       const others = known.filter(
         ([other, { policy }]) => other !== id && isSameSubject(policy, plan.policy),
       );
-      const task = { kind: "verify", plan, others, original, runsMax: flags.runs } as const;
+      const earlier = failed.filter((each) => hasShown(each, saved)).map(([, each]) => each);
+      const task = { kind: "verify", plan, others, earlier, original, runsMax: flags.runs } as const;
       const verified = withEvidence(plan, await perform(pool, task, flags.timeBudget, interrupt.signal));
       const finding = await written(saved, verified, { reports: flags.reports, regressionFile, problems });
       findings.push(finding);
@@ -100,6 +99,20 @@ async function verifyFindings(
   printLines(stderr, problems);
   const isUnsaved = problems.length > 0 && result.verdict === "repaired";
   return interrupt.exitCode ?? (isUnsaved ? EXIT.usage : EXIT_CODES[result.verdict]);
+}
+
+function plansIn(files: readonly string[]): (readonly [id: string, plan: Plan])[] {
+  return files.flatMap((file) => {
+    const loaded = readPlan(file, knownNames);
+    return loaded.ok ? [[idOf(file), loaded.value] as const] : [];
+  });
+}
+
+/** Whether a plan that failed in a campaign showed this finding. A shrunk plan has no id, so its scenario and failure decide. */
+function hasShown([name, other]: readonly [string, Plan], { id, plan }: Saved): boolean {
+  if (!isSameSubject(other.policy, plan.policy)) return false;
+  const isAlike = other.scenario === plan.scenario && other.failure?.invariant === plan.regression?.invariant;
+  return isAlike || name.startsWith(`${id}.`);
 }
 
 /**
@@ -137,8 +150,7 @@ async function originalJob(
   if (trials !== undefined || flags.scenario === "none") return null;
   const cwd = process.cwd();
   const { origin = {} } = regression ?? {};
-  const load = async (file: string): Promise<Job> =>
-    (await loadJob(file, { policy, ...overridesOf(origin) }, process)).job;
+  const load = async (file: string) => (await loadJob(file, { policy, ...overridesOf(origin) }, process)).job;
   if (flags.scenario !== undefined) return load(scenarioFile(flags.scenario, cwd));
   const nearby = [dirname(planFile), "."].flatMap((folder) =>
     ["yaml", "yml"].map((end) => join(folder, `${scenario}.${end}`)),
@@ -156,10 +168,13 @@ async function originalJob(
   if (file === undefined && scenario === "orders") return null;
   if (file === undefined)
     return `no scenario is called "${scenario}"; name its file with --scenario, or pass --scenario none if it has no file`;
-  return load(file).catch((error: unknown) => {
+  const job = await load(file).catch((error: unknown) => {
     if (error instanceof UsageError) return error.message;
     throw error;
   });
+  if (typeof job === "string" || origin.digest === undefined || origin.digest === originOf(job).digest)
+    return job;
+  return `${file} has changed since it found the failure, so its seeds may no longer show it; restore it, or accept it with --scenario ${file}`;
 }
 
 const idOf = (file: string): string => basename(file).replace(/(?:\.plan)?\.json$/i, "");
@@ -172,8 +187,11 @@ function filesOf(
 ): string[] {
   const { folder } = findingStore(reports);
   const named = words.map((word) => {
-    const file = all.find((each) => idOf(each) === word);
-    if (file !== undefined) return file;
+    // An id also names the findings of other scenarios that have the same id, except for `--save`, which takes one.
+    const same = all.filter(
+      (each) => idOf(each) === word || (save === undefined && idOf(each).startsWith(`${word}.`)),
+    );
+    if (same.length > 0) return same;
     if (existsSync(resolve(word)) || /[./\\]/.test(word)) return word;
     if (all.length === 0) return null;
     throw unknownName(folder, "findings", word, all.map(idOf));

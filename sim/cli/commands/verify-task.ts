@@ -3,7 +3,7 @@ import { type FindingStory, ownStoryOf } from "../../campaign/search/diagnosis.t
 import { verifyBound } from "../../campaign/search/expectations/verify-bound.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
-import { withFilesOf } from "../../engine/registry/with-files.ts";
+import { withFilesOf, withFilesOfPlan } from "../../engine/registry/with-files.ts";
 import {
   type Conclusion,
   FailedRun,
@@ -19,6 +19,7 @@ export interface VerifyTask {
   readonly plan: Plan;
   /** The plans of the same system's other findings, by id. */
   readonly others: readonly (readonly [string, Plan])[];
+  readonly earlier?: VerifyOptions["earlier"];
   readonly runsMax: number;
   readonly original: VerifyOptions["original"];
 }
@@ -30,12 +31,13 @@ export interface Verified {
 }
 
 export async function verify(
-  { plan, others, runsMax, original }: VerifyTask,
+  { plan, others, earlier = [], runsMax, original }: VerifyTask,
   given: Registry,
 ): Promise<Verified> {
-  const registry =
+  let registry =
     original === null || typeof original === "string" ? given : await withFilesOf(given, original);
-  const runs = new VerificationRuns(plan, { registry, others: new Map(others), runsMax, original });
+  for (const each of earlier) registry = await withFilesOfPlan(registry, each);
+  const runs = new VerificationRuns(plan, { registry, others: new Map(others), earlier, runsMax, original });
   const conclusion = await conclude(runs).catch((error: unknown) => {
     if (error instanceof FailedRun) return error.conclusion;
     throw error;

@@ -170,6 +170,8 @@ const opaqueTrials: z.ZodType<Opaque<"plan">, Opaque<"plan">> = z.any();
 const originOfFailureSchema = z.strictObject({
   /** The scenario's file, unless the scenario is built in. */
   file: text.optional(),
+  /** A hash of that scenario's settings, to detect that it was edited later. */
+  digest: text.optional(),
   /** The values of `--strategy`, `--monitors` and `--run-limit`. */
   strategy: text.optional(),
   monitors: z.enum(MONITOR_LEVELS).optional(),

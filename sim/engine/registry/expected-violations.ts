@@ -42,6 +42,8 @@ export function reasonOf(
   const isExpected = expectedViolations(registry, isStrict);
   const beyondSkew = isStrict ? null : clocksBeyondSkew(plan);
   return ({ invariant, endedBy }) => {
+    // A regression demands its invariant, even if the policy no longer guarantees it.
+    if (plan.regression?.expected === "passes" && plan.regression.invariant === invariant) return null;
     if (isExpected(plan.policy, invariant, plan.cluster.replication, endedBy !== undefined)) {
       if (endedBy === undefined) return "the policy does not guarantee this";
       if (endedBy === REAL_TIME)

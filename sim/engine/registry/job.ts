@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import type { MonitorLevel } from "../contract/monitor-level.ts";
 import type { FailureOrigin } from "../contract/plan.ts";
 import type { DroppedFault } from "../plan/draw/draw-plan-faults.ts";
@@ -44,7 +45,11 @@ export interface Job extends ScenarioOverrides {
 
 /** What is needed to draw more plans of a job. A built-in scenario is found by its name. */
 export function originOf(job: Job & { readonly file: string }): FailureOrigin {
-  return { ...(job.scenario.isShipped !== true && !job.trials && { file: job.file }), ...overridesOf(job) };
+  if (job.scenario.isShipped === true || job.trials) return overridesOf(job);
+  const { cluster, network, disk, workload, faults, changes, phases } = job.scenario;
+  const settings = JSON.stringify([cluster, network, disk, workload, faults, changes, phases]);
+  const digest = createHash("sha256").update(settings).digest("hex").slice(0, 8);
+  return { file: job.file, digest, ...overridesOf(job) };
 }
 
 /** A range of seeds, including both ends. */

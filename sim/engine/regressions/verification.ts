@@ -21,6 +21,8 @@ export interface VerifyOptions {
   readonly registry: Registry;
   /** The system's other findings, by id. A violation that only repeats one of them does not count against this finding. */
   readonly others: ReadonlyMap<string, Plan>;
+  /** The plans in which campaigns saw this finding. They are the likeliest to show what an incomplete fix has left. */
+  readonly earlier: readonly Plan[];
   /** The maximum number of runs. It does not apply to plans with `trials`. */
   readonly runsMax: number;
   /** The scenario in which the failure was found, or the reason why it cannot be searched. Null if the plan has none. */
@@ -87,7 +89,7 @@ export class VerificationRuns {
     const warnings = violationsOf(registry, { ...outcome, violations: warningsOf(outcome.record) });
     for (const warning of warnings)
       if (!isOwn(warning)) this.notes.add(`Warning: ${warning.violation.summary}`);
-    const others = failures.filter((each) => !isOwn(each) && isUnexpected(each));
+    const others = failures.filter((each) => each.violation.invariant !== own && isUnexpected(each));
     return { outcome, failures: [...[...failures, ...warnings].filter(isOwn), ...others] };
   }
 

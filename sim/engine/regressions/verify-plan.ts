@@ -57,6 +57,7 @@ class NearbySearch {
       first = await this.attempt(longerPlan, true);
       tried.push("the saved plan, with time for its operations to finish");
     }
+    if (this.failure === null) await this.retryEarlier();
     if (this.failure !== null) return this.failure;
     const gaps = gapsIn(first);
     // Derive the variations from `longerPlan`, which has the timing that really ran, because the recorded protocol steps refer to
@@ -108,6 +109,19 @@ class NearbySearch {
       };
     for (const phrase of gaps.phrases) notes.add(`In the saved plan, ${phrase}`);
     return { verdict: "repaired", plan: this.hitting };
+  }
+
+  private async retryEarlier(): Promise<void> {
+    const { options, tried } = this.runs;
+    let count = 0;
+    for (const each of options.earlier) {
+      if (this.failure !== null) break;
+      const plan = without(each, "expect", "failure");
+      const failure = (await this.runs.run(plan)).failures.find((one) => !this.runs.isOfOtherFinding(one));
+      if (failure !== undefined) this.failure = { verdict: "still-fails", plan, failure };
+      count++;
+    }
+    if (count > 0) tried.push(`${counted(count, "plan")} that failed in campaigns`);
   }
 
   /**

@@ -78,6 +78,18 @@ describe("a run that does not reach its end", () => {
   });
 });
 
+test("a regression that must pass fails by its invariant, even if the policy no longer guarantees it", () => {
+  const violation = { invariant: "linearizable", key: null, summary: "stale", operations: [], notes: [] };
+  const outcome = { ...defined(judged.outcome), violations: [violation] };
+  const naive = { ...plan, policy: "naive", expect: undefined };
+  const [found] = failuresOf(registry, naive, { outcome });
+  const reasonIf = (expected: "passes" | "fails") =>
+    defined(failuresOf(registry, asRegression(withFailure(naive, defined(found)), expected), { outcome })[0])
+      .whyExpected;
+  expect(reasonIf("fails")).toBe("the policy does not guarantee this");
+  expect(reasonIf("passes")).toBeNull();
+});
+
 test("two runs that differ are a failure, unless an installed server caused the difference", () => {
   const outcome = defined(judged.outcome);
   const kindsWith = (extra: { isOutside?: true }): string[] =>

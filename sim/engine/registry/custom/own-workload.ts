@@ -2,6 +2,7 @@ import type { Draw } from "../../kernel/draw.ts";
 import type { Data } from "../../contract/history.ts";
 import type { OperationChoice, Turn, Workload } from "../../contract/workload.ts";
 import { describeError } from "../../text/describe-error.ts";
+import { unknownName } from "../../text/suggest.ts";
 import { isData } from "./own-answer.ts";
 import { type OwnOperation, type OwnSystem, SystemFileError } from "./own-system.ts";
 
@@ -23,6 +24,17 @@ export function createOwnWorkload(
     ...(progress !== undefined && {
       progress: (_plan, id, draw) => progress.operations.map((f) => asked(f, draw, id)),
     }),
+    problems: (planned) =>
+      planned.flatMap(({ f }, index) =>
+        Object.hasOwn(operations, f) || f === audit
+          ? []
+          : {
+              index,
+              path: ["f"],
+              at: "value",
+              message: unknownName("operations", f, Object.keys(operations)),
+            },
+      ),
     evened() {
       const even = choice.map(([f, each]) => [f, { ...each, weight: each.weight === 0 ? 0 : 1 }] as const);
       return createOwnWorkload(file, { ...own, operations: Object.fromEntries(even) });
