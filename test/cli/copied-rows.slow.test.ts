@@ -64,7 +64,7 @@ test.runIf(hasRedis)("copied rows reach no output, and their finding still repla
     runs: [{ results: [{ level: "error" }] }],
   });
 
-  const plan = `reports/findings/${readdirSync(join(reports, "findings"))[0]}`;
+  const plan = `reports/findings/${readdirSync(join(reports, "findings")).find((name) => name.endsWith(".json"))}`;
   const replayed = await cli(["replay", plan, "--trace", "reports/trace.jsonl.gz"], { cwd });
   expect(replayed.stdout, replayed.stderr).toContain("an acknowledged change is lost");
   const files = readdirSync(reports, { recursive: true, encoding: "utf8" }).map((name) =>

@@ -39,6 +39,10 @@ describe("a replay", () => {
     );
     expect(stdout).toMatch(/^FAILED: \d+ unexpected problems?; 1 run/m);
     expect(code).toBe(1);
-    expect(readdirSync(join(cwd, "reports")).toSorted()).toEqual(["large-naive-1.plan.json", "out.json"]);
+    expect(readdirSync(join(cwd, "reports")).toSorted()).toEqual([
+      "findings",
+      "large-naive-1.plan.json",
+      "out.json",
+    ]);
   });
 });

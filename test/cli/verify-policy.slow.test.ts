@@ -99,7 +99,8 @@ describe("a policy that needs its disk, and acknowledges a write before the sync
     await cli(["run", "lost.yaml", ...policy, "--seeds", "1..4", "--workers", "1", "--reports", "lost"], {
       cwd,
     });
-    const finding = join("lost/findings", readdirSync(join(cwd, "lost/findings"))[0] ?? "");
+    const name = readdirSync(join(cwd, "lost/findings")).find((each) => each.endsWith(".json"));
+    const finding = join("lost/findings", name ?? "");
     expect((await cli(["shrink", finding, "--out", "small.json"], { cwd })).code).toBe(0);
     expect(planIn("small.json")).toMatchObject({
       cluster: { durability: "journal" },

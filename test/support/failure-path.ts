@@ -191,7 +191,7 @@ export async function followKeptFailure(combination: Combination): Promise<void>
   const kept = readdirSync(pathOf("corpus"));
   expect(kept).toHaveLength(1);
 
-  const [finding] = readdirSync(pathOf("reports/findings"));
+  const finding = readdirSync(pathOf("reports/findings")).find((name) => name.endsWith(".json"));
   cpSync(pathOf(`reports/findings/${finding}`), pathOf("scenarios/regressions/kept.json"));
   const id = String(finding).replace(".plan.json", "");
   const { findings } = JSON.parse(await step([...night, "--json"], 1));
