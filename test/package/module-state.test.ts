@@ -56,6 +56,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/engine/kernel/guards.ts guards": "does the same whoever made it",
   "sim/engine/kernel/guards.ts guardedModules": "as above",
   "sim/engine/kernel/guards.ts modulesSeen": "as above",
+  "sim/engine/kernel/guards.ts keptGuardCount": "null again whenever the kernel pauses",
   "sim/engine/kernel/guards.ts holderCount": "back at zero after each run",
   "sim/services/nodejs/assertions/declarations.ts byCode": "weak, and by the code",
   "sim/services/nodejs/work/hash-watch.ts listeners":

@@ -1,4 +1,6 @@
 import { syncBuiltinESMExports } from "node:module";
+// oxlint-disable-next-line no-restricted-imports -- The function is only compared, and never called.
+import timers, { setImmediate as importedByName } from "node:timers";
 import { type Guard, guardModule, guardReading, guardUse } from "./guard.ts";
 import { FORBIDDEN_MODULES, FORBIDDEN_TO_READ, FORBIDDEN_TO_USE } from "./real-world.ts";
 
@@ -13,6 +15,8 @@ let areInstalled = false;
 const guards: Guard[] = [];
 const guardedModules = new Set<string>();
 let modulesSeen = 0;
+/** While `keepImportsGuarded` is in effect, the number of guards that have reached named imports. Otherwise null. */
+let keptGuardCount: number | null = null;
 
 /**
  * Installs the guards, unless they are installed already.
@@ -49,20 +53,37 @@ export function resumeGuards(): () => void {
   return remove;
 }
 
+/**
+ * Leaves the guards in the named imports of ES modules when they are removed elsewhere. Updating those imports is slow, and a
+ * guard behaves like the original while no alarm is set. This is for code that installs and removes the guards very often.
+ *
+ * @returns a function that updates the imports again
+ */
+export function keepImportsGuarded(): () => void {
+  keptGuardCount = 0;
+  return () => {
+    keptGuardCount = null;
+    syncBuiltinESMExports();
+  };
+}
+
 function install(): void {
   if (areInstalled) return;
   areInstalled = true;
   makeGuards();
   for (const guard of guards) guard.install();
+  // Other code may have updated the imports while the guards were removed, which any one import shows.
+  if (keptGuardCount === guards.length && importedByName === timers.setImmediate) return;
   // Propagate the guards to ES modules that imported a built-in function by name.
   syncBuiltinESMExports();
+  if (keptGuardCount !== null) keptGuardCount = guards.length;
 }
 
 function remove(): void {
   if (!areInstalled) return;
   areInstalled = false;
   for (const guard of guards) guard.remove();
-  syncBuiltinESMExports();
+  if (keptGuardCount === null) syncBuiltinESMExports();
 }
 
 function makeGuards(): void {

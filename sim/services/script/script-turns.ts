@@ -4,7 +4,7 @@
  * script, the runtime is released and the guards are engaged.
  */
 import type { Host } from "../../engine/contract/host.ts";
-import { resumeGuards } from "../../engine/kernel/guards.ts";
+import { keepImportsGuarded, resumeGuards } from "../../engine/kernel/guards.ts";
 import { createQuiescence } from "../../engine/kernel/quiescence.ts";
 import { createTripwire } from "../../engine/kernel/tripwire.ts";
 
@@ -19,6 +19,8 @@ export function createScriptTurns(programs: Runtime): ScriptTurns {
   const script = { tripwire: createTripwire(() => null), quiescence: createQuiescence() };
   /** Null outside of the script's turns. */
   let removeGuards: (() => void) | null = null;
+  /** Set from the script's first turn until the kernel pauses. */
+  let restoreImports: (() => void) | null = null;
 
   function endTurn(): void {
     script.tripwire.release();
@@ -29,6 +31,7 @@ export function createScriptTurns(programs: Runtime): ScriptTurns {
   return {
     beginTurn() {
       programs.tripwire.release();
+      restoreImports ??= keepImportsGuarded();
       removeGuards = resumeGuards();
       script.tripwire.engage();
     },
@@ -38,6 +41,8 @@ export function createScriptTurns(programs: Runtime): ScriptTurns {
       release() {
         endTurn();
         programs.tripwire.release();
+        restoreImports?.();
+        restoreImports = null;
       },
     },
     quiescence: {

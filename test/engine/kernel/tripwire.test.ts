@@ -14,6 +14,7 @@ import dns, { lookup } from "node:dns";
 import fs, { existsSync, promises, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { request } from "node:http";
+import { syncBuiltinESMExports } from "node:module";
 import net, { connect, isIP } from "node:net";
 import os, { hostname } from "node:os";
 import { performance as importedPerformance } from "node:perf_hooks";
@@ -26,7 +27,7 @@ import { getHeapStatistics } from "node:v8";
 import { Worker } from "node:worker_threads";
 import { gzip, gzipSync } from "node:zlib";
 import { beforeAll, describe, expect, test } from "vitest";
-import { holdGuards } from "../../../sim/engine/kernel/guards.ts";
+import { holdGuards, keepImportsGuarded } from "../../../sim/engine/kernel/guards.ts";
 import { createTripwire, type Leak, NondeterminismError } from "../../../sim/engine/kernel/tripwire.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import type { RunOptions } from "../../../sim/engine/run/run-options.ts";
@@ -248,6 +249,21 @@ describe("the tripwire", () => {
     } finally {
       letGo();
     }
+  });
+
+  test("keeps named imports guarded between two uses, and guards them again after other code has updated them", () => {
+    const original = existsSync;
+    const isImportGuarded = (): boolean => existsSync !== original;
+    const seen: boolean[] = [];
+    const restoreImports = keepImportsGuarded();
+    holdGuards()();
+    seen.push(isImportGuarded(), fs.existsSync === original);
+    syncBuiltinESMExports();
+    holdGuards()();
+    seen.push(isImportGuarded());
+    restoreImports();
+    expect(seen).toEqual([true, true, true]);
+    expect(isImportGuarded()).toBe(false);
   });
 
   test("puts back what others had put there, and leaves what they put there meanwhile", () => {

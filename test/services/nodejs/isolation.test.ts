@@ -108,6 +108,44 @@ test.each([
   expect(Reflect.get(WeakSet.prototype, when)).toBe(own);
 });
 
+const failingGetter = (): never => {
+  throw new Error("not readable");
+};
+
+test.each<[string, PropertyDescriptor | undefined, PropertyDescriptor]>([
+  ["a new property that is not enumerable", undefined, { value: 2, writable: true }],
+  ["another value", { value: 1, writable: true }, { value: 2 }],
+  ["another read-only value", { value: 1 }, { value: 2 }],
+  ["another getter", { get: () => 1 }, { get: () => 2 }],
+  ["a value replaced by a getter that throws", { value: 1, writable: true }, { get: failingGetter }],
+])("%s between two waits is restored after a program has patched it", async (_, first, second) => {
+  const define = (property: PropertyDescriptor): unknown =>
+    Object.defineProperty(WeakSet, "own", { ...property, configurable: true });
+  onTestFinished(() => void Reflect.deleteProperty(WeakSet, "own"));
+  if (first !== undefined) define(first);
+  const text = "setTimeout(() => Object.defineProperty(WeakSet, 'own', { value: 77 }), 75)";
+  const warnings = await warningsOfWaits(text, async (index) => {
+    if (index !== 5) return;
+    await setImmediate();
+    define(second);
+  });
+  expect(warnings).toEqual([]);
+  expect(Object.getOwnPropertyDescriptor(WeakSet, "own")).toMatchObject(second);
+});
+
+test("a wait in which no program runs does not read the shared objects", async () => {
+  const machines = createMachines({ programs: { n1: await program("setTimeout(() => {}, 500)") } });
+  await machines.kernel.run(100_000);
+  await setImmediate();
+  const record = vi.spyOn(Baseline.prototype, "record");
+  onTestFinished(() => record.mockRestore());
+  await machines.kernel.run(200_000);
+  expect(record).not.toHaveBeenCalled();
+  await machines.kernel.run(600_000);
+  machines.stop();
+  expect(record).toHaveBeenCalledOnce();
+});
+
 test("a run finds nothing of the last one in Node's pools", async () => {
   // Node 26 aligns its pool to 64 bytes of real memory, so the low bits of an offset are random.
   const n1 = await program(`const { parsers } = require("_http_common");

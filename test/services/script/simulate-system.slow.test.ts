@@ -147,6 +147,19 @@ test("the script has virtual time and seeded randomness, and sees no patch of a 
   expect(new Set(seen.map(String)).size).toBe(2);
 });
 
+test("a function that the script imports by name has virtual time in every turn, and is the real one afterwards", async () => {
+  const original = sleep;
+  await once(bare, async (sim) => {
+    for (let turn = 0; turn < 3; turn++) {
+      await textAt(sim, "add");
+      const startMs = sim.now();
+      await sleep(1000);
+      expect(sim.now() - startMs).toBeCloseTo(1000, 0);
+    }
+  });
+  expect(sleep).toBe(original);
+});
+
 test("a violated invariant of the file fails with a seed and a report", async () => {
   const script = (sim: SystemSim) => sim.call("add").then(() => sim.crash("api"));
   const failure = (await once(counter, script, { report: `${counter}.reports` }).catch(

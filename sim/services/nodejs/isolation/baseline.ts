@@ -34,11 +34,32 @@ const isOurs = ({ owner, key }: Slot): boolean =>
     ? owner === globalThis || key.description === "kCapture"
     : key === "constructor" && owner === (Date.prototype as object);
 
+/** The recorded properties of one shared object. */
+interface Snapshot {
+  readonly keys: readonly PropertyKey[];
+  /** The properties that an assignment can change. */
+  readonly values: readonly Slot[];
+  /** Accessors and read-only properties. A program changes them only by `defineProperty`, which is seen when it happens. */
+  readonly others: readonly Slot[];
+}
+
+const hasOriginalValue = ({ owner, key, original }: Slot): boolean => is(owner[key], original?.value);
+
+const hasSameKeys = (snapshot: Snapshot, keys: readonly PropertyKey[]): boolean =>
+  keys.length === snapshot.keys.length && keys.every((key, index) => key === snapshot.keys[index]);
+
+function hasSameProperties({ values, others }: Snapshot): boolean {
+  try {
+    return values.every(hasOriginalValue) && others.every((slot) => isOriginal(slot, readSlot(slot)));
+  } catch {
+    // A value was replaced by a getter that throws.
+    return false;
+  }
+}
+
 export class Baseline {
   private readonly slots = new Map([...SHARED.keys()].map((owner) => [owner, new Map<PropertyKey, Slot>()]));
-  private readonly counts = new Map<Shared, number>();
-  /** Accessors change only by `defineProperty`, which is seen when it happens. */
-  private values: Slot[] = [];
+  private readonly snapshots = new Map<Shared, Snapshot>();
   private comparisonCount = 0;
 
   slot(owner: Shared, key: PropertyKey): Slot {
@@ -48,17 +69,20 @@ export class Baseline {
     return slot;
   }
 
-  /** Takes all that is there now for the original. */
+  /** Takes all that is there now for the original. Comparing an object is cheaper than recording it, so only changed ones are recorded. */
   record(): void {
-    this.values = [];
     for (const [owner, slots] of this.slots) {
       const keys = ownKeys(owner);
-      this.counts.set(owner, keys.length);
+      const snapshot = this.snapshots.get(owner);
+      if (snapshot !== undefined && hasSameKeys(snapshot, keys) && hasSameProperties(snapshot)) continue;
       for (const key of keys) this.slot(owner, key);
-      for (const slot of slots.values()) {
-        slot.original = readSlot(slot);
-        if (slot.original?.writable === true) this.values.push(slot);
-      }
+      const all = [...slots.values()];
+      for (const slot of all) slot.original = readSlot(slot);
+      this.snapshots.set(owner, {
+        keys,
+        values: all.filter(({ original }) => original?.writable === true),
+        others: all.filter(({ original }) => original?.writable !== true && original?.configurable === true),
+      });
     }
   }
 
@@ -66,15 +90,12 @@ export class Baseline {
   changes(known: readonly Slot[]): Slot[] {
     const number = ++this.comparisonCount;
     for (const slot of known) slot.skippedIn = number;
-    const found = this.values.filter(
-      (slot) => slot.skippedIn !== number && !is(slot.owner[slot.key], slot.original?.value),
-    );
-    for (const [owner, count] of this.counts) {
+    const found: Slot[] = [];
+    for (const [owner, snapshot] of this.snapshots) {
+      for (const slot of snapshot.values)
+        if (slot.skippedIn !== number && !hasOriginalValue(slot)) found.push(slot);
       const keys = ownKeys(owner);
-      // What is added comes last among the names, and may hide from the count that another is gone.
-      const last = keys.findLast((key) => typeof key === "string");
-      if (keys.length === count && (last === undefined || this.slot(owner, last).original !== undefined))
-        continue;
+      if (hasSameKeys(snapshot, keys)) continue;
       const slots = keys.map((key) => this.slot(owner, key));
       found.push(...slots.filter((slot) => slot.original === undefined && slot.skippedIn !== number));
     }

@@ -36,6 +36,8 @@ export class Isolation {
   private hasLoaded = false;
   /** Whether another program has run since all properties were compared. */
   private isMixed = false;
+  /** Whether the baseline includes all changes that were made outside the run, for example by a script. */
+  private isRecorded = false;
 
   /**
    * A run begins, or goes on after a pause.
@@ -45,7 +47,8 @@ export class Isolation {
   engage(isUnchanged: boolean): void {
     // oxlint-disable-next-line typescript/no-this-alias
     active = this;
-    if (!isUnchanged) this.baseline.record();
+    this.isRecorded &&= isUnchanged;
+    if (this.strays.watched.size > 0) this.record();
     this.defaults = readSettings();
     putOn(this.strays);
   }
@@ -61,6 +64,7 @@ export class Isolation {
   switchTo(instance: ProgramInstance | null): void {
     const [before, next] = [this.current, instance === null ? null : this.viewOf(instance)];
     if (before === next) return;
+    this.record();
     const settings = readSettings();
     if (before !== null) {
       if (this.hasLoaded) this.compareAll();
@@ -85,6 +89,12 @@ export class Isolation {
   watch(owner: Shared, key: PropertyKey): void {
     const slot = this.baseline.slot(owner, typeof key === "symbol" ? key : String(key));
     if (!this.strays.watched.has(slot)) this.current?.watched.add(slot);
+  }
+
+  /** Deferred until the first patch can be made, because a script often has several turns in a row. */
+  private record(): void {
+    if (!this.isRecorded) this.baseline.record();
+    this.isRecorded = true;
   }
 
   private viewOf(instance: ProgramInstance): View {
