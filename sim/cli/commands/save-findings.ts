@@ -20,7 +20,6 @@ import {
 import type { Finding } from "../../campaign/search/findings.ts";
 import { pageFileName, planFileName, shrunkFileName } from "../../campaign/search/plan-files.ts";
 import { corpusStore, keepPage, type PlanStore, reportStore } from "../../campaign/search/plan-store.ts";
-import { shrinkWatched } from "../../campaign/search/watched-trials.ts";
 import { expectationOf } from "../../engine/check/measures/expectations.ts";
 import { isStuck } from "../../engine/shrink/failure.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -293,6 +292,7 @@ async function keepShrunk(
   findings: readonly Finding[],
   signal: AbortSignal,
 ): Promise<string[]> {
+  const { shrinkWatched } = await import("../../campaign/search/watched-trials.ts");
   const { registry } = plans;
   const lines: string[] = [];
   for (const finding of findings.slice(0, SHRUNK_MAX)) {
