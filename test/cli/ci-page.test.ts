@@ -18,7 +18,7 @@ test("the page on continuous integration has every format", () => {
 });
 
 test("it has every exit code of a campaign", () => {
-  // Of the others one is of `check` alone, and for the other there is nobody left to read it.
-  const codes = [EXIT.ok, EXIT.violation, EXIT.usage, EXIT.internal, EXIT.sigint, EXIT.sigterm];
+  // The code for a closed output pipe is left out, because a CI job never gets it.
+  const codes = [EXIT.ok, EXIT.violation, EXIT.usage, EXIT.unknown, EXIT.internal, EXIT.sigint, EXIT.sigterm];
   expect(firstCells("code")).toEqual(codes.map(String));
 });

@@ -12,6 +12,7 @@ import {
   redrawnAfter,
   type TakenChoice,
 } from "../../../sim/campaign/explain/taken-choices.ts";
+import { defined } from "../../support/defined.ts";
 
 /** A run of choices, of which each takes place at a time of its own or shares one, and that fails if its values do. */
 interface ToyRun {
@@ -107,7 +108,7 @@ describe("the point of no return", () => {
     for (let decisive = 1; decisive < 40; decisive++) {
       const run: ToyRun = { timesUs: times(40), fails: (values) => (values[decisive] ?? 1) < 0.7 };
       const [probed, full] = [await found(run, { runs: 10 }), await found(run)];
-      expect(probed.jump?.atUs, `choice ${decisive}`).toBe(full.jump?.atUs);
+      expect(probed.jump?.atUs, `choice ${decisive}`).toBe(defined(full.jump).atUs);
     }
   });
 

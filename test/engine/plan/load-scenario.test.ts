@@ -149,7 +149,7 @@ describe("what is wrong with a field is one line: where, what was expected, what
     [
       "an unknown key at the top",
       "fault: []\n",
-      's.yaml:3:1 fault: unknown key: expected tags, config, cache, cluster, network, disk, cpu, origin, application, workload, faults, changes, budget, detours, swarm, phases, weight, worlds, monitors, timing, thresholds, invariants, strategy, measure, expect or policies; did you mean "faults"?',
+      's.yaml:3:1 fault: unknown key: expected tags, config, cache, cluster, network, disk, cpu, origin, application, workload, faults, changes, budget, detours, swarm, phases, weight, worlds, monitors, eventBudget, timing, thresholds, invariants, strategy, measure, expect or policies; did you mean "faults"?',
     ],
     [
       "an unknown key of one kind of fault",
