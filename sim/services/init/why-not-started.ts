@@ -1,5 +1,6 @@
 /** The question for a program that does not start. Each names the command or the variable that lifts it, as far as it is known. */
 import { ignoredAmong } from "../../engine/files/git-ignore.ts";
+import { MISSING_ADDON } from "../machine-file/last-words.ts";
 import { inputsSoFar, readFiles } from "../nodejs/files/inputs.ts";
 import { type Draft, isFile } from "./draft.ts";
 import { MISSING_TABLE, UNLOADED_SQLITE3 } from "./kinds.ts";
@@ -34,12 +35,7 @@ const sqlite3: Cause = ({ root, apps: [app] }, problem) => {
 };
 
 const missingAddon: Cause = ({ root, apps: [app] }, problem) => {
-  if (
-    !/bindings file|loading it crashes|No native build|NODE_MODULE_VERSION|Cannot find module '[^']*\.node'/.test(
-      problem,
-    )
-  )
-    return undefined;
+  if (!MISSING_ADDON.test(problem)) return undefined;
   const [, name] =
     /(?:node_modules\/|native addon (?=[\w@][^ ]*\/))((?:@[\w.-]+\/)?\w[\w.-]*)/.exec(problem) ?? [];
   const manager = [root, app.folder].some((each) => isFile(join(each, "pnpm-lock.yaml"))) ? "pnpm" : "npm";

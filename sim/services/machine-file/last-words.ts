@@ -9,6 +9,10 @@ export interface Printed {
   readonly atUs: number;
 }
 
+/** Matches the errors of a native addon that is not built for this Node.js. */
+export const MISSING_ADDON =
+  /bindings file|loading it crashes|No native build|NODE_MODULE_VERSION|Cannot find module '[^']*(?:\.node'|\/build\/(?:Release|Debug)\/)/;
+
 /** An error that was printed this long before the last output is another matter. */
 const RELATED_US = 1_000_000;
 const STACK_FRAME = /^\s+at /;
@@ -55,7 +59,9 @@ function readJsonLog(text: string): Entry | null {
   if (entry === undefined) return null;
   const { level, msg, message, err, error, stack } = entry;
   const cause = (err ?? error) as
-    { readonly message?: unknown; readonly stack?: unknown } | string | undefined;
+    | { readonly message?: unknown; readonly stack?: unknown }
+    | string
+    | undefined;
   const texts = [msg, message, typeof cause === "string" ? cause : cause?.message];
   const distinct = [...new Set(texts.filter((each) => typeof each === "string" && each !== ""))];
   if (distinct.length === 0) return null;

@@ -3,6 +3,7 @@ import { memoized } from "../../engine/kernel/collections.ts";
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 import type { BuiltWorld } from "../../engine/world/world.ts";
 import type { Definition } from "../machine-file/assemble.ts";
+import { MISSING_ADDON } from "../machine-file/last-words.ts";
 import { runWithoutFaults } from "../machine-file/without-faults.ts";
 import { STARTUP_MS } from "../workloads/listening.ts";
 
@@ -12,6 +13,8 @@ export type PortCounts = ReadonlyMap<string, number>;
 /** The start is over when no port has opened or closed for this long. */
 const QUIET_MS = { allListen: 10_000, otherwise: 30_000 };
 const POLL_MS = 500;
+const ADDON_ADVICE =
+  '\nA native addon is not built for this Node.js. Run "npm rebuild", or load JavaScript in place of its package: program(file, { replace: { "package-name": "./substitute.cjs" } })';
 
 const known = new WeakMap<Definition, Map<string, Promise<PortCounts>>>();
 
@@ -67,7 +70,8 @@ async function observeStart(
   );
   if (failure === undefined) return counts;
   const { machine, how, lastWords } = failure;
+  const advice = MISSING_ADDON.test(lastWords) ? ADDON_ADVICE : "";
   throw new Error(
-    `${deployment.file}: ${machine} did not start: it ended ${how}${lastWords ? `: ${lastWords}` : ""}`,
+    `${deployment.file}: ${machine} did not start: it ended ${how}${lastWords ? `: ${lastWords}` : ""}${advice}`,
   );
 }

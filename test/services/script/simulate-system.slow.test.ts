@@ -192,6 +192,13 @@ test("a concurrent test finds its file while programs run", async () => {
   await Promise.all([first, once(other, async (sim) => expect(await textAt(sim, "add")).toBe("1"))]);
 });
 
+test("suggests replace for a native addon that is not built, and prints its whole path", async () => {
+  fileOf("addon.cjs", 'require("./build/Release/binding");');
+  await expect(once(systemWith('machines: { api: program("./addon.cjs") }'), () => {})).rejects.toThrow(
+    /Cannot find module '.\/build\/Release\/binding'.*\nA native addon is not built.*npm rebuild.*replace:/,
+  );
+});
+
 test("names a file or a program that cannot be used", async () => {
   const broken = fileOf("broken.mjs", 'console.error("PORT is not set"); process.exit(2);');
   await expect(once(systemWith('machines: { api: program("./broken.mjs") }'), () => {})).rejects.toThrow(
