@@ -88,6 +88,14 @@ test.each([
   expect(faultText(fault)).toBe(text);
 });
 
+test.each([
+  [{ kind: "crash", machine: "n1", keepsDisk: true, keepsKernel: true }, "kill the process on n1"],
+  [{ kind: "partition", shape: "isolate-one", left: ["n1"], right: ["n3"] }, "partition: n1 | n3"],
+  [{ kind: "partition", shape: "one-way", left: ["n1"], right: ["n3"] }, "partition one-way: n1 > n3"],
+])("the description of %j names only what the fault does", (fault, text) => {
+  expect(faultText(fault)).toBe(text);
+});
+
 test("a long message body keeps its outer fields", () => {
   expect(briefData({ log: Array.from({ length: 90 }, () => ({ key: "k" })), view: 2 })).toBe(
     "{log=[90 items] view=2}",

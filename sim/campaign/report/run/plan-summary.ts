@@ -228,7 +228,7 @@ function quantityText(name: string, value: number): string {
   return name === "ppm" ? `${value} ppm` : `${name} ${value}`;
 }
 
-/** A fault without its times: "partition halves: n1 n2 | n3", "crash machine n3 (disk kept)". */
+/** A fault without its times: "partition: n1 n2 | n3", "crash machine n3 (disk kept)". */
 export function faultText(fault: { readonly kind: string }, hasDisks = true): string {
   const { leader } = fault as Fault;
   if (leader !== undefined)
@@ -240,6 +240,8 @@ export function faultText(fault: { readonly kind: string }, hasDisks = true): st
   if (kind === "partition") {
     return visible(partitionText(fault as Extract<Fault, { kind: "partition" }>) + condition);
   }
+  if (kind === "crash" && rest["keepsKernel"] === true && rest["keepsDisk"] === true)
+    return visible(`kill the process on ${String(rest["machine"])}${condition}`);
   // Always show whether the disk is kept. A plan omits the field when the disk is lost, which is the default.
   const settings = canLoseDisk(kind) ? { ...rest, keepsDisk: rest["keepsDisk"] === true } : rest;
   const fields = Object.entries(settings).map(([name, value]) => {
@@ -363,7 +365,9 @@ function partitionText({
   const sides = right.length === 0 ? "" : ` ${shape === "one-way" ? ">" : "|"} ${names(right)}`;
   const both = bridge === undefined ? "" : `, both reach ${bridge}`;
   const period = periodMs === undefined ? "" : `, on and off every ${exactSpan(periodMs)}`;
-  return `partition ${shape}: ${names(left)}${sides}${both}${period}`;
+  // These two shapes only say how the sides were chosen. A script may leave machines out of both sides, so the names would mislead.
+  const label = shape === "isolate-one" || shape === "halves" ? "" : ` ${shape}`;
+  return `partition${label}: ${names(left)}${sides}${both}${period}`;
 }
 
 function names(machines: readonly string[]): string {
