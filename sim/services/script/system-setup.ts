@@ -64,6 +64,9 @@ export async function setUpSystemScript(
       ...(base !== undefined && base.expect.length > 0
         ? [`a script ignores these parts of ${base.name}: expect`]
         : []),
+      ...(base?.faults.some(({ kind }) => kind === "bit-rot") === true
+        ? [`the bit-rot faults of ${base.name} are ordinary crashes, because programs keep their synced data`]
+        : []),
     ],
     planFor: (seed) => scriptPlan(withInvariantNames(planOf(registry, job, seed), names)),
     instantiate: (request) => new SystemUnderScript(prepared, request),
@@ -122,7 +125,8 @@ function scriptScenario(
   return {
     ...own,
     cluster,
-    faults,
+    // No program claims to survive a flipped bit. The budget would remove such a fault, or else the sweep would flip the bit.
+    faults: faults.map((spec) => (spec.kind === "bit-rot" ? { ...spec, kind: "crash", disk: "kept" } : spec)),
     budget,
     phases,
     disk,
