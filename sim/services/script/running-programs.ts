@@ -64,6 +64,8 @@ export class RunningPrograms {
 
   /** A program without TCP ports has only its top-level `await` to show that it is not ready. That may also last for ever. */
   isStarting(name: string): boolean {
+    // A supplied server is ready when its port is open. Its top-level `await` lasts until it shuts down.
+    if (this.deployment.machines.some((each) => each.name === name && each.port !== null)) return false;
     const { kernel, world } = this.simulation();
     const isRecent = kernel.nowUs - world.machine(name).bootedAtUs < STARTING_US_MAX;
     return this.deployment.isInline === true && isRecent && this.stateOf(name).instance === undefined;

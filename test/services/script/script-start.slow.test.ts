@@ -1,0 +1,13 @@
+import { expect, test } from "vitest";
+import { program, simulate } from "../../../sim/cli/entries/index.ts";
+import { cache } from "../../../sim/cli/entries/node.ts";
+
+test("the script of an inline system begins as soon as cache() listens", async () => {
+  const machines = {
+    n: program("../../fixtures/exports/store.ts", { env: { START_MS: 0 } }),
+    store: cache(),
+  };
+  await simulate({ system: { machines }, seeds: 1, report: false }, (sim) => {
+    expect(sim.now()).toBeLessThan(2000);
+  });
+});
