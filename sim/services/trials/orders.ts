@@ -164,7 +164,8 @@ function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, include
   const conflicting = calls.filter((call) => conflictsWith(call, other));
   const last = conflicting.at(-1);
   // Until the commit, others do not see a write.
-  const isUncommitted = last?.transaction !== null && (last?.request.access?.writes.length ?? 0) > 0;
+  const open = conflicting.filter(({ transaction: id }) => id !== null && id === last?.transaction);
+  const isUncommitted = open.some((call) => namesIn(call, "writes").length > 0);
   const points = conflicting.slice(0, isUncommitted ? undefined : -1);
   // The last reads before a write are the checks that it relies on.
   const firstWrite = points.findIndex(({ request }) => (request.access?.writes.length ?? 0) > 0);
