@@ -2,7 +2,7 @@
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { Damage } from "../../../campaign/trials/trials.ts";
 import { type TrialResponse, answersOf, hasFailed, hasHung, onlyReads, type Order } from "../observation.ts";
-import { patternOf } from "../orders.ts";
+import { namesIn, patternOf, touches } from "../orders.ts";
 import { MISSING, type Outcome, textOf } from "../outcome.ts";
 import type { Controls, LimitCounts } from "./controls.ts";
 import {
@@ -10,6 +10,7 @@ import {
   differencesOf,
   differencesOfNewRows,
   fieldDifferences,
+  GENERATED,
   mixtureOf,
   placeOf,
 } from "./differences.ts";
@@ -248,13 +249,32 @@ function orphan(race: Outcome, controls: Controls): InRows {
   return isVisible ? shownBy(surplusesIn(race, controls)[0]) : null;
 }
 
-function otherState(race: Outcome, controls: Controls): InRows {
+/** A failure if a client can tell the state from that of each order, and otherwise a warning. */
+function otherState(race: Outcome, controls: Controls) {
   if (endsAsAnOrder(race, controls)) return null;
   const { orders } = controls;
-  return shownBy(
+  const difference =
     differencesOf(race, orders)[0] ??
-      differencesOfNewRows(race, orders)[0] ??
-      mixtureOf(race, orders[0] as Outcome),
+    differencesOfNewRows(race, orders)[0] ??
+    mixtureOf(race, orders[0] as Outcome);
+  // The hash in a new id also covers the columns that no read shows.
+  const shownIn = ({ reads }: Outcome): string => reads.map(textOf).join().replaceAll(GENERATED, "new");
+  const isRead = !onlyReads(race.observation) && !orders.map(shownIn).includes(shownIn(race));
+  return { difference, isVisible: isRead || keepsSession(race, controls) };
+}
+
+/** Whether a login that one order rejects has left a row in the table in which the other request first looks up its own session. */
+function keepsSession(race: Outcome, controls: Controls): boolean {
+  const reads = race.observation.calls.filter((call) => call.from !== CLIENTS && namesIn(call, "reads")[0]);
+  const lookups = answersIn(race).flatMap(
+    (each) => reads.find((call) => call.activity === each.operation) ?? [],
+  );
+  // The session of a deleted account is of no use.
+  return surplusesIn(race, controls).some(
+    ({ table }) =>
+      controls.orders.some(refusesOne) &&
+      lookups.filter((call) => touches(call, "reads", table)).length === 1 &&
+      race.rows.every((row) => row.after !== null || row.table === table),
   );
 }
 

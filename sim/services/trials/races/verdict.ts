@@ -16,7 +16,8 @@ export interface Suspect {
 /** Short TTLs have run out by then, and jobs have had their retries. */
 export const LONG_SETTLE_MS = 35_000;
 
-export const isWarning = ({ kind }: Verdict): boolean => RULES[kind].level === "warning";
+export const isWarning = (verdict: Verdict): boolean =>
+  RULES[verdict.kind].level === "warning" && !("isVisible" in verdict && verdict.isVisible);
 
 export const needsReads = ({ kind }: Verdict): boolean => "needsReads" in RULES[kind];
 
