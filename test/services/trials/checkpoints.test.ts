@@ -7,6 +7,7 @@ import { chooseRepeats } from "../../../sim/services/trials/repeated-requests.ts
 import { TrialRunner } from "../../../sim/services/trials/trial-runner.ts";
 import type { Client, WorkloadCall } from "../../../sim/services/workloads/generated-workload.ts";
 import { fieldsOf } from "../../../sim/services/workloads/openapi/json.ts";
+import { MADE_UP_PASSWORD } from "../../../sim/services/workloads/recorded/replay/inputs.ts";
 import { type Template, templateOf } from "../../../sim/services/workloads/recorded/replay/template.ts";
 import { createTrialClient } from "../../../sim/services/workloads/recorded/replay/trial-client.ts";
 import { createRecordedRequests } from "../../../sim/services/workloads/recorded/replay/trial-requests.ts";
@@ -18,6 +19,7 @@ import {
   referenceTo,
   type Repeat,
   type RequestSource,
+  USUAL_CHOICE,
 } from "../../../sim/services/workloads/request-source.ts";
 import { stateBefore } from "../../../sim/services/workloads/recorded-tests/choose.ts";
 import { defined } from "../../support/defined.ts";
@@ -674,4 +676,58 @@ test("the first login of a new account is raced, since later logins insert no se
   const signIn = ["signup", "login"].map((name) => post(name, { name: "{{user.name}}" }, { isSignIn: true }));
   const catalog = await racesOf(routes, ...signIn, post("parcel"));
   expect(rivalsIn(catalog, "login")).toEqual([expect.stringMatching(/signup: login \+ login$/)]);
+});
+
+/** Whether `friend` sends a request of one of the pairs, and why rivals are missing. */
+async function rivalsFromFriend(routes: Routes, ...steps: Template[]) {
+  const join = post("join", {}, { isSignIn: true, account: "friend" });
+  const catalog = await racesOf({ ...routes, join: () => Promise.resolve(409) }, join, ...steps);
+  return {
+    isRaced: catalog.operations.some(({ input }) => fieldsOf(input)["$as"] === "friend"),
+    unraced: defined(catalog.obligations).flatMap(({ why }) => (why?.includes("other rows") ? why : [])),
+  };
+}
+
+const NO_RIVAL = "it decides by other rows than it writes, and no request was found that changes those";
+
+test.each([
+  [true, []],
+  [false, [NO_RIVAL]],
+])(
+  "the other administrator is the rival of one who leaves, if that one may leave: %s",
+  async (mayLeave, unraced) => {
+    const routes: Routes = {
+      async team({ write }) {
+        for (const id of [1, 2]) await write({ admins: { id } });
+      },
+      async leave({ body, find, remove }) {
+        const own = body["$as"] === "friend" ? 2 : 1;
+        if (own === 2 && !mayLeave) return 403;
+        return (await find("admins", { id: 3 - own })) ? remove("admins", { id: own }) : 409;
+      },
+    };
+    const steps = [post("team", { with: "{{join.body.id}}" }), post("leave")];
+    expect(await rivalsFromFriend(routes, ...steps)).toEqual({ isRaced: mayLeave, unraced });
+  },
+);
+
+test("a like is raced with the like in return, which the recording lacks", async () => {
+  const like: Routes[string] = async ({ body, find, write }) => {
+    const own = body["$as"] === "friend" ? 2 : 1;
+    await write({ likes: { id: own } });
+    if (await find("likes", { id: 3 - own })) await write({ matches: { id: 1 } });
+  };
+  const rivals = await rivalsFromFriend({ like }, post("like", { whom: "{{join.body.id}}" }));
+  expect(rivals).toEqual({ isRaced: true, unraced: [] });
+});
+
+test("a change of the password sends another password than the current one", () => {
+  const change = post("change", { old: "{{user.password}}", new: "{{password}}" }, { isSignOut: true });
+  const request = createRecordedRequests(serviceOf([change]), new Map(), false).request(
+    "change",
+    USUAL_CHOICE,
+  );
+  const input = fieldsOf(defined(request).input);
+  expect(input).toEqual({ new: expect.any(String) });
+  expect(input["new"]).not.toBe(MADE_UP_PASSWORD);
 });

@@ -33,6 +33,9 @@ export interface Handling {
   readonly insert: (table: string, row: Row) => Promise<void>;
   /** A query whose result the search can see. */
   readonly query: (table: string, compute: (rows: Row[]) => number) => Promise<number>;
+  /** Whether a row has these values. The search can see the values and the result. */
+  readonly find: (table: string, where: Row) => Promise<boolean>;
+  readonly remove: (table: string, where: Row) => Promise<void>;
   /** One statement that changes the first row with these values. @returns whether there is one */
   readonly swap: (table: string, where: Row, set: Row) => Promise<boolean>;
   readonly post: (path: string, body: Row) => Promise<void>;
@@ -58,6 +61,8 @@ export const BOOT = "boot";
 
 /** The rows of this table count as keys with a TTL. */
 export const EXPIRING = "expiring";
+
+const NO_ROWS = "no rows";
 
 const ROLES: Record<string, Role> = { clients: "clients", api: "program", db: "store", out: "provider" };
 
@@ -85,6 +90,8 @@ export function scriptedSite(routes: Routes): ScriptedSite {
   }
   const boot = (): void => void routes[BOOT]?.(handlingOf("api/boot", {}, undefined)).catch(() => {});
   const rowsIn = (table: string): Effect[] => stored.filter((each) => each.table === table);
+  const rowsWith = (table: string, where: Row): Effect[] =>
+    rowsIn(table).filter(({ row }) => Object.keys(where).every((name) => row[name] === where[name]));
 
   function store(...effects: Effect[]): void {
     stored = netOf([...stored, ...effects]);
@@ -143,6 +150,7 @@ export function scriptedSite(routes: Routes): ScriptedSite {
       isError: false,
       summary: to === "db" && typeof result === "number" ? `{"n":${result}}` : "OK",
     };
+    if (result === NO_ROWS) call.answer = { ...call.answer, summary: NO_ROWS, noChange: "no-match" };
     call.answeredAt = moment();
     if ((await travel(call, true)) === "lose") fail("lost");
     call.end = { at: moment(), fate: "answered", problem: null };
@@ -190,11 +198,17 @@ export function scriptedSite(routes: Routes): ScriptedSite {
       ),
     query: (table, compute) =>
       exchange(id, "db", sql("select", [table], []), () => compute(rowsIn(table).map(({ row }) => row))),
+    async find(table, where) {
+      const request = { ...sql("select", [table], []), body: JSON.stringify(where) };
+      return (await exchange(id, "db", request, () => rowsWith(table, where)[0] ?? NO_ROWS)) !== NO_ROWS;
+    },
+    remove: (table, where) =>
+      exchange(id, "db", sql("delete", [], [table]), () =>
+        store(...rowsWith(table, where).map((each) => ({ ...each, count: -1 }))),
+      ),
     swap: (table, where, set) =>
       exchange(id, "db", sql("update", [], [table]), () => {
-        const old = rowsIn(table).find(({ row }) =>
-          Object.keys(where).every((name) => row[name] === where[name]),
-        );
+        const old = rowsWith(table, where)[0];
         if (old) store({ ...old, count: -1 }, { ...old, row: { ...old.row, ...set } });
         return old !== undefined;
       }),

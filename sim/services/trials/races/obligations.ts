@@ -65,7 +65,7 @@ function showsStageEarly(of: Candidate, row: TouchedRow, other: Candidate): bool
   return at < 0 ? of.rows.size > 1 : later.some((call) => conflictsWith(call, other));
 }
 
-const racersOf = ({ candidates }: ListedPair): [Candidate, Candidate] =>
+export const racersOf = ({ candidates }: ListedPair): [Candidate, Candidate] =>
   candidates.slice(0, 2) as [Candidate, Candidate];
 
 /** These requests, and the steps that they link to, directly or not. */

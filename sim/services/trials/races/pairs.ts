@@ -18,6 +18,7 @@ import { type Candidate, hasEffect, referencesOf, singleNumberChanges, type Surv
 import { meetObligations, type Obligation, owesEveryRow, type RivalOptions } from "./obligations.ts";
 import { readsOfOwners } from "./owned-data.ts";
 import { findRival } from "./stored-fields.ts";
+import { meetReadObligations } from "./write-skew.ts";
 
 const updatedRowsOf = ({ rows }: Candidate): string =>
   [...rows.keys()]
@@ -108,6 +109,7 @@ export class PairList {
       for (const each of options.userCount > 1 ? waiting : []) await this.addOtherUser(each);
     } else await this.addOfTests(survey.ofTests);
     const obligations = await meetObligations(survey, { ...options, pairs, add });
+    obligations.push(...(await meetReadObligations(survey, { ...options, pairs, add })));
     // The same request twice shows the most, so those pairs come first.
     return { pairs: [...new Set([...pairs.filter(({ pair }) => pair.isTriedAlone), ...pairs])], obligations };
   }

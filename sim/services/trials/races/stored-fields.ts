@@ -15,6 +15,7 @@ import type { Candidate, Surveyed } from "../surveyed.ts";
 import { exposureOf } from "./likelihood.ts";
 
 const FIELDS_MAX = 6;
+const [DATE, CLOCK] = [/^\d{4}-\d\d-\d\d/, /(?<=^|^[\d-]{10}[T ])\d\d:\d\d/];
 const FORMS = Object.entries({
   email: /^\S+@\S+$/,
   url: /^https?:/,
@@ -24,34 +25,65 @@ const FORMS = Object.entries({
 });
 
 /** Keeps only the form of the value, which may be private. */
-function otherValue(value: string | number, seed: string): string | number {
+export function otherValue(value: string | number, seed: string): string | number {
   if (typeof value === "number") return value === 2 ? 1 : 2;
   return madeUp(FORMS.find(([, pattern]) => pattern.test(value))?.[0] ?? "word", seed);
 }
 
-/** The operation with another value in one body field, for each field that it stores. Equal seeds give equal values. */
-export function withOtherFields(of: Surveyed, seed: string): Surveyed[] {
-  const { source, seen, isRemembered } = of;
-  const { withField } = source;
-  if (withField === undefined) return [];
+/** The body fields of a request with their values, if its source can set them. */
+export function bodyFieldsOf({ source, seen }: Surveyed): BodyField[] {
+  if (source.withField === undefined) return [];
   const text = sentCallsIn(seen)[0]?.request.body ?? "";
   const body = /^\s*\{/.test(text) ? fieldsOf(jsonOf(text)) : Object.fromEntries(new URLSearchParams(text));
-  const stored = new Set(
-    seen.effects.flatMap(({ row, count }) => (count > 0 ? valuesIn(row).map(String) : [])),
-  );
   const fields: BodyField[] = [];
   mapData(body, { part: "body", path: [], name: "" }, (value, { path, isKey }) => {
-    if (isKey !== true && (isRemembered || stored.has(String(value))))
-      fields.push({ path, value: otherValue(value, seed) });
+    if (isKey !== true) fields.push({ path, value });
     return value;
   });
-  return fields.slice(0, FIELDS_MAX).map((field) => {
-    const request: RequestSource["request"] = (...choice) => {
-      const usual = source.request(...choice);
-      return usual && { ...usual, input: withField(usual.input ?? null, field) };
-    };
-    return { ...of, source: { ...source, request } };
-  });
+  return fields;
+}
+
+export function withFields(of: Surveyed, fields: readonly BodyField[]): Surveyed {
+  const { source } = of;
+  const request: RequestSource["request"] = (...choice) => {
+    const usual = source.request(...choice);
+    const input = fields.reduce(
+      (data, field) => source.withField?.(data, field) ?? data,
+      usual?.input ?? null,
+    );
+    return usual && { ...usual, input };
+  };
+  return { ...of, source: { ...source, request } };
+}
+
+/** The operation with another value in one body field, for each field that it stores. Equal seeds give equal values. */
+export function withOtherFields(of: Surveyed, seed: string): Surveyed[] {
+  const stored = new Set(
+    of.seen.effects.flatMap(({ row, count }) => (count > 0 ? valuesIn(row).map(String) : [])),
+  );
+  return bodyFieldsOf(of)
+    .filter(({ value }) => of.isRemembered || stored.has(String(value)))
+    .slice(0, FIELDS_MAX)
+    .map(({ path, value }) => withFields(of, [{ path, value: otherValue(value, seed) }]));
+}
+
+/** The operation with its period moved by half, widened, and begun earlier. The last two suit a service that has fixed slots. */
+export function withOverlappingTimes(of: Surveyed): Surveyed[] {
+  const fields = bodyFieldsOf(of).map(({ path, value }) => ({ path, text: String(value) }));
+  const form = fields.some(({ text }) => CLOCK.test(text)) ? CLOCK : DATE;
+  const msOf = (text: string): number =>
+    Date.parse(`${DATE.exec(text)?.[0] ?? "2000-01-01"}T${CLOCK.exec(text)?.[0] ?? "00:00"}Z`);
+  const times = fields.filter(({ text }) => form.test(text) && !Number.isNaN(msOf(text)));
+  const startMs = Math.min(...times.map(({ text }) => msOf(text)));
+  const lengthMs = Math.max(...times.map(({ text }) => msOf(text))) - startMs || 3_600_000;
+  const movedBy = (start: number, end: number): BodyField[] =>
+    times.map(({ path, text }) => {
+      const iso = new Date(msOf(text) + lengthMs * (msOf(text) === startMs ? start : end)).toISOString();
+      return { path, value: text.replace(DATE, iso.slice(0, 10)).replace(CLOCK, iso.slice(11, 16)) };
+    });
+  return [movedBy(0.5, 0.5), movedBy(-1, 1), movedBy(-1, 0)]
+    .filter((moved) => moved.some(({ value }, at) => value !== times[at]?.text))
+    .map((moved) => withFields(of, moved));
 }
 
 /** Two plain inserts leave two rows, which equal requests show too. */

@@ -13,7 +13,7 @@ import {
 import { madeUp } from "../made-up.ts";
 import type { Parts } from "../response-parts.ts";
 import { linkText } from "../script/script.ts";
-import { formattedLike, inputOf, locate, recordedNumbersOf } from "./inputs.ts";
+import { formattedLike, inputOf, locate, MADE_UP_PASSWORD, recordedNumbersOf } from "./inputs.ts";
 import { optionalFields } from "./optional-fields.ts";
 import { swappedAccount } from "./other-sender.ts";
 import { inherited, lineageOf, linksTo, type Resource, shiftOf, sourcesOf } from "./sources.ts";
@@ -193,6 +193,9 @@ export class RequestBuilder {
     for (const { key, content } of template.step.isSignIn && style > 0 ? template.slots : [])
       if (content.kind === "user" && content.field !== "password")
         input[key] = madeUp(content.field === "name" ? "word" : content.field, `new user ${values}`);
+    // All made-up passwords are equal, so a change of the password would leave the old one valid.
+    for (const { key, content } of template.step.isSignOut === true && style === 0 ? template.slots : [])
+      if (content.kind === "made-up" && content.form === "password") input[key] = `N${MADE_UP_PASSWORD}`;
     if (choice.half !== undefined)
       input["$omit"] = this.optionalFieldsOf(template).filter((_, at) => at % 2 !== choice.half);
     return { f: template.step.name, key: "k1", input, ...(choice.user === 2 && { user: 2 }) };

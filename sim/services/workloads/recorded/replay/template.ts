@@ -53,7 +53,7 @@ export interface Template {
   readonly isRefused?: boolean;
 }
 
-/** The values of the slots by their keys. `$omit` lists fields of the body that are left out; or `$set` replaces one. `$as` names another sender. */
+/** The values of the slots by their keys. `$omit` lists fields of the body that are left out; or `$set` replaces some. `$as` names another sender. */
 export type Input = Readonly<Record<string, Data>>;
 
 export const isNumeric = (value: Id): boolean => typeof value === "number" || /^-?\d+(?:\.\d+)?$/.test(value);
@@ -182,8 +182,8 @@ export function filled(
     const slot = slots[at++] as Slot;
     return converted(valueOf(slot), slot.content.as);
   });
-  if ("$set" in input)
-    return { ...request, body: withFieldSet(request.body as Data, input["$set"] as BodyField) };
+  const replaced = [input["$set"] ?? []].flat() as BodyField[];
+  if (replaced.length > 0) return { ...request, body: replaced.reduce(withFieldSet, request.body as Data) };
   const omitted = [input["$omit"] ?? []].flat();
   if (omitted.length === 0) return request;
   return {

@@ -1,4 +1,5 @@
 /** The requests of trials from a recorded session. The setup only signs in, and each request is searched from its checkpoint. */
+import type { Data } from "../../../../engine/contract/history.ts";
 import { fieldsOf } from "../../openapi/json.ts";
 import { logInUsers, type RequestSource, SETUP_VALUES, USUAL_CHOICE } from "../../request-source.ts";
 import { isListener } from "../../sockets/methods.ts";
@@ -69,7 +70,10 @@ export function createRecordedRequests(
       others.map(({ step }) => [step.name, isMeantToFail(step) ? (step.status as number) : null]),
     ),
     styleCount: STYLE_COUNT,
-    withField: (input, field) => ({ ...fieldsOf(input), $set: field }),
+    withField(input, field) {
+      const earlier = fieldsOf(input)["$set"] as Data | undefined;
+      return { ...fieldsOf(input), $set: earlier === undefined ? field : [earlier, field].flat() };
+    },
     numbersOf: (f) =>
       [...recordedNumbersOf(service.templates.get(f) as Template)].map(([key, value]) => [
         key,

@@ -1,0 +1,137 @@
+/**
+ * Write skew: a request decides by a read that another request changes, although the two write different rows. Such a read is owed a
+ * rival that changes its result. A rival counts only if that happens when the two are sent one after the other.
+ */
+import type { LiveCall } from "../../calls/live-call.ts";
+import { namesIn, patternOf, type Profile, profileOf, touches } from "../orders.ts";
+import type { Survey } from "../survey.ts";
+import type { Candidate, Surveyed } from "../surveyed.ts";
+import { wordsIn } from "../touched-rows.ts";
+import { type Obligation, racersOf, type RivalOptions } from "./obligations.ts";
+import { bodyFieldsOf, otherValue, withFields, withOverlappingTimes } from "./stored-fields.ts";
+
+/** The number of rivals of each kind that are tried for one read. */
+const RIVALS_MAX = 6;
+
+/** The reads that one operation makes in one table. */
+type Reads = RivalOptions & { readonly survey: Survey; readonly of: Surveyed; readonly table: string };
+/** A request with its confirmed rival, or why the rival is missing. Undefined if none is owed. */
+type Found = [Candidate, Candidate] | string | undefined;
+
+const readsOf = ({ calls }: Profile, table: string): LiveCall[] =>
+  calls.filter((call) => touches(call, "reads", table) && namesIn(call, "writes").length === 0);
+
+const tablesOf = ({ rows }: Candidate) => new Set([...rows.values()].map(({ effect }) => effect.table));
+
+/** Omits ids and times, which differ between two runs anyway. */
+const resultOf = ({ answer }: LiveCall): string =>
+  `${answer?.summary} ${answer?.body}`.replaceAll(/[\w:.-]{5,}/g, (word) => (/\d/.test(word) ? "" : word));
+
+/** For each read of `own`, whether it has another result after `rival`. The list ends at the first read that is not reached. */
+async function changedReads(reads: Reads, own: Candidate, rival: Candidate): Promise<boolean[]> {
+  const { survey, table, isIgnored } = reads;
+  if (survey.skips(reads.of)) return [];
+  await survey.afterEffects.enter(rival.before.length > own.before.length ? rival.before : own.before);
+  const seen = await survey.afterEffects.observe([rival.request, own.request]);
+  const usual = readsOf(own, table).map(resultOf);
+  const later = seen.answers[1] === undefined ? [] : readsOf(profileOf(seen, 1, isIgnored), table);
+  return later.slice(0, usual.length).map((read, at) => resultOf(read) !== usual[at]);
+}
+
+/** A read is about other rows if it finds nothing even after the request, or if it precedes the deletion of a row that it does not show. */
+async function readsOtherRows(reads: Reads): Promise<boolean> {
+  const { of, table } = reads;
+  const effects = of.seen.effects.filter((each) => each.table === table);
+  const keys = wordsIn(effects.map(({ row, keyFields }) => keyFields.map((name) => row[name])));
+  const writeAt = of.calls.findIndex((call) => touches(call, "writes", table));
+  for (const [at, read] of readsOf(of, table).entries()) {
+    const [isAbsence, isCheck] = [read.answer?.noChange === "no-match", of.calls.indexOf(read) < writeAt];
+    const showsRow = keys.every((key) => wordsIn([read.answer?.summary, read.answer?.body]).includes(key));
+    if (!isAbsence && (!isCheck || showsRow || effects.some(({ count }) => count > 0))) continue;
+    // A repeated sign-up is rejected at its first check, and never reaches the others.
+    if (!((await changedReads(reads, of, of))[at] ?? (isAbsence && isCheck))) return true;
+  }
+  return false;
+}
+
+/** Two administrators leave a team, or two users like each other. */
+async function forOtherRows(reads: Reads): Promise<Found> {
+  const { survey, of, table, pairs } = reads;
+  const accountsOf = ({ source, request }: Surveyed) => source.session?.accountsOf(request.f) ?? [];
+  const senders = of.isOnlyForRaces ? [] : [of, ...survey.operations].map(accountsOf);
+  for (const sender of senders[0]?.length ? [...new Set(senders.flat())].slice(1, 1 + RIVALS_MAX) : []) {
+    const rival = await survey.variant(of, { sender });
+    if (rival !== null && (await changedReads(reads, of, rival)).includes(true)) return [of, rival];
+  }
+  if (!(await readsOtherRows(reads))) return undefined;
+  const listed = [...pairs.map(racersOf), ...pairs.map((pair) => racersOf(pair).reverse())].filter(
+    ([a, b]) => a?.request.f === of.request.f && a.request !== b?.request && b?.writes.has(patternOf(table)),
+  );
+  for (const pair of listed.slice(0, RIVALS_MAX) as [Candidate, Candidate][])
+    if ((await changedReads(reads, ...pair)).includes(true)) return pair;
+  return "it decides by other rows than it writes, and no request was found that changes those";
+}
+
+/** The first of these pairs whose requests are accepted alone, but not both. @param why the reason if no pair is accepted */
+async function firstExclusive({ survey }: Reads, pairs: [Surveyed, Surveyed][], why: string): Promise<Found> {
+  let isAccepted = pairs.length === 0;
+  for (const [own, other] of pairs.slice(0, RIVALS_MAX)) {
+    const [a, b] = await survey.atSharedCheckpoint(own, other);
+    if (a === null || b === null) continue;
+    if ((await survey.variant(other, {}, [...a.before, a.request])) === null) return [a, b];
+    isAccepted = true;
+  }
+  return isAccepted ? undefined : why;
+}
+
+/** Bookings from 10 to 12 and from 11 to 13. A unique index may stop equal requests, and so hide that the check is unsafe. */
+async function forOverlap(reads: Reads): Promise<Found> {
+  const { survey, of } = reads;
+  const pairs = withOverlappingTimes(of).map((other): [Surveyed, Surveyed] => [of, other]);
+  if (pairs.length === 0 || (await survey.variant(of, {}, [...of.before, of.request]))) return undefined;
+  return firstExclusive(reads, pairs, "no request for an overlapping time was accepted");
+}
+
+/** The text fields that a request looks up in the table `checked`, and stores in the table `stored`. */
+function namesClaimedBy(of: Surveyed, checked: string, stored: string) {
+  const rows = of.seen.effects.filter(({ table, count }) => table === stored && count > 0);
+  const texts = [rows.map(({ row }) => row), readsOf(of, checked).map(({ request }) => request.body)];
+  return bodyFieldsOf(of).filter(
+    ({ value }) => typeof value === "string" && texts.every((each) => JSON.stringify(each).includes(value)),
+  );
+}
+
+/** A user and an organization take one name. Each route checks the table in which the other stores it. */
+function forSameName(reads: Reads, other: Surveyed): Promise<Found> {
+  const { of, table, labelOf } = reads;
+  const pairs: [Surveyed, Surveyed][] = [];
+  for (const own of labelOf(of.request.f) === labelOf(other.request.f) ? [] : tablesOf(of))
+    for (const a of namesClaimedBy(of, table, own))
+      for (const b of namesClaimedBy(other, own, table)) {
+        const value = otherValue(a.value, "same name");
+        pairs.push([withFields(of, [{ ...a, value }]), withFields(other, [{ ...b, value }])]);
+      }
+  return firstExclusive(reads, pairs, `no name was accepted by both it and ${labelOf(other.request.f)}`);
+}
+
+/** Lists the obligations of reads, and adds a pair for each rival that `options.pairs` lacks. */
+export async function meetReadObligations(survey: Survey, options: RivalOptions): Promise<Obligation[]> {
+  const obligations: Obligation[] = [];
+  const writes = survey.ofTests === undefined ? survey.operations.filter(({ isRead }) => !isRead) : [];
+  for (const [at, of] of writes.entries())
+    for (const other of writes.slice(at))
+      for (const table of tablesOf(other)) {
+        if (options.isIgnored(table) || readsOf(of, table).length === 0) continue;
+        for (const find of other === of ? [forOtherRows, forOverlap] : [forSameName]) {
+          const found = await find({ ...options, survey, of, table }, other);
+          if (typeof found === "string") obligations.push({ f: of.request.f, table, pairs: [], why: found });
+          if (typeof found !== "object") continue;
+          options.add(...found);
+          const pairs = options.pairs.filter(({ pair }) =>
+            found.every(({ request }) => pair.requests.includes(request.id)),
+          );
+          obligations.push({ f: of.request.f, table, pairs, why: undefined });
+        }
+      }
+  return obligations;
+}
