@@ -42,6 +42,9 @@ export const NO_SUCH_FAULT: Readonly<Record<UntriedFault["outcome"], string>> = 
   "is late": "the scenario has no fault that can delay the call",
 };
 
+/** Replaces those messages for a call that waits for no other machine, because the scenario may well have faults of the network. */
+export const NO_LOCAL_FAULT = "the call waits for no message, and no other fault of the scenario fits";
+
 const PLACES_SHOWN = 5;
 
 export function coverageOf(total: number, untried: readonly UntriedFault[]): SimulationCoverage {
@@ -59,7 +62,9 @@ export function coverageOf(total: number, untried: readonly UntriedFault[]): Sim
  * not fail a test.
  */
 export function withinScenario(coverage: SimulationCoverage): SimulationCoverage {
-  const untried = coverage.untried.filter(({ outcome, reason }) => reason !== NO_SUCH_FAULT[outcome]);
+  const untried = coverage.untried.filter(
+    ({ outcome, reason }) => ![NO_SUCH_FAULT[outcome], NO_LOCAL_FAULT].includes(reason),
+  );
   return { ...coverage, untried };
 }
 

@@ -125,8 +125,11 @@ function networkCommands(run: ScriptRun, nodes: readonly string[]): NetworkComma
         ...links("sim.hold", a, b, options).map((link) => ({ kind: "clog" as const, ...link })),
       ),
     release(a, b, options) {
-      for (const { from, to } of links("sim.release", a, b, options))
-        faults.stopWhere((fault) => fault.kind === "clog" && fault.from === from && fault.to === to);
+      const released = links("sim.release", a, b, options);
+      faults.stopWhere((fault) => {
+        const held = fault.kind === "clog" ? fault : faults.actions.get(fault)?.held;
+        return released.some(({ from, to }) => held?.from === from && held.to === to);
+      }, `sim.release found no hold between ${a} and ${b}.`);
     },
     heal: () => faults.stopWhere(isNetworkFault),
   };
@@ -136,8 +139,8 @@ function machineCommands(run: ScriptRun, target: ScriptTarget<unknown>): Machine
   const { simulation, loop, faults, scenarioFaults, calls } = run;
   const { plan, kernel, world } = simulation;
   const known = (method: string, name: string): string => knownNode(plan.cluster.machines, method, name);
-  const stopOn = (name: string, kind: Fault["kind"]): void =>
-    faults.stopWhere((fault) => fault.kind === kind && "machine" in fault && fault.machine === name);
+  const stopOn = (name: string, kind: Fault["kind"], problem?: string): void =>
+    faults.stopWhere((fault) => fault.kind === kind && "machine" in fault && fault.machine === name, problem);
 
   /** Whether each node will be up after its pending crashes and restarts, which take effect only when the script next waits. */
   const willBeUp = new Map<string, boolean>();
@@ -188,7 +191,7 @@ function machineCommands(run: ScriptRun, target: ScriptTarget<unknown>): Machine
     },
     pause: (name, lastsMs) =>
       start(run, "sim.pause", { kind: "pause", machine: known("sim.pause", name), lastsMs }),
-    resume: (name) => stopOn(known("sim.resume", name), "pause"),
+    resume: (name) => stopOn(known("sim.resume", name), "pause", `sim.resume found no pause of ${name}.`),
     skew(name, ms) {
       stopOn(known("sim.skew", name), "clock-offset");
       return start(run, "sim.skew", { kind: "clock-offset", machine: name, offsetMs: wholeMicros(ms) });

@@ -38,7 +38,9 @@ export async function runScript<Api>(
   } else await runListedFaults(runner, options.faults);
 
   const missing = missingEvidence(withRequested(runner.evidence, { invariants: required, isShipped }));
-  const missedTriggers = runner.triggers.gaps(scenario.faults.length > 0);
+  // Property tests without a `system` generate idle faults, and often fail on anything that their `onUnchecked` receives.
+  const omitsHarmless = options.onUnchecked !== undefined && !("system" in options);
+  const missedTriggers = runner.triggers.gaps(scenario.faults.length > 0, omitsHarmless);
   const [gap] = runner.reportGaps([...(setup.gaps?.() ?? []), ...missedTriggers]);
   const reason = missing.length > 0 ? missingEvidenceText("The script", subject, missing) : gap;
   if (reason !== undefined) throw untestedError(setup, reason);

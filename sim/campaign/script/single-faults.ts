@@ -15,7 +15,7 @@ import { createPlaces, machinesAt } from "../../engine/world/network/places.ts";
 import type { Range } from "../../engine/world/quantities/quantity-text.ts";
 import { redirected, userTimesOf } from "./movable-faults.ts";
 import { type FaultPlace, LATE, placedAt, type PlacedFault, withoutTimes } from "./placed-fault.ts";
-import type { MessageEffect, TrackedCall } from "./tracked-call.ts";
+import { isLocalCall, type MessageEffect, type TrackedCall } from "./tracked-call.ts";
 
 export type CallOutcome = "fails" | "loses its response" | "is late";
 
@@ -114,8 +114,7 @@ export class SingleFaults {
    * response. To get the same result, a fault loses the last message that the node waits for.
    */
   private forCall(call: TrackedCall): Record<CallOutcome, () => Candidate[][]> {
-    // A call that took only one microsecond was served by its node alone, without any message.
-    const isLocal = (call.end?.atUs ?? 0) - call.startUs <= 1;
+    const isLocal = isLocalCall(call);
     const at = (effect: Effect, moment: FaultPlace["moment"], afterMs = 0): Candidate[] =>
       moment === "last-message" && isLocal
         ? []

@@ -7,12 +7,12 @@ import { memoized } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { namelessText } from "../../engine/shrink/signature.ts";
 import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
-import { coverageOf, NO_SUCH_FAULT, type SimulationCoverage } from "./coverage.ts";
+import { coverageOf, NO_LOCAL_FAULT, NO_SUCH_FAULT, type SimulationCoverage } from "./coverage.ts";
 import type { PlacedFault } from "./placed-fault.ts";
 import { type FinishedRun, withExactTime } from "./script-runner.ts";
 import { type CallOutcome, type Candidate, clamped, type SingleFaults } from "./single-faults.ts";
 import { siteLines, userLines } from "./timeline.ts";
-import { anchorText, type CallEnd, findCall, type TrackedCall } from "./tracked-call.ts";
+import { anchorText, type CallEnd, findCall, isLocalCall, type TrackedCall } from "./tracked-call.ts";
 
 /**
  * A fault to inject in one run. `placed` may be timed by an event (`last-message`), and `exact` is the same fault with a fixed
@@ -57,6 +57,7 @@ const REASONS = {
   budget: "the scenario's budget allows no further fault at that moment",
   gone: "the call did not happen when the script ran again (create its state inside the script)",
   calm: "the call came after sim.calm(), which began while calls or timers were open (let that work finish first)",
+  local: NO_LOCAL_FAULT,
   ...NO_SUCH_FAULT,
 };
 
@@ -158,7 +159,8 @@ export class Sweep {
       const allowed = variants
         .map((each) => each.filter(isAllowed).slice(0, CANDIDATES_MAX))
         .filter((each) => each.length > 0);
-      const reason = REASONS[allowed.length > 0 ? "runs" : variants.length > 0 ? "budget" : outcome];
+      const lacking = call.isExport === true && isLocalCall(call) ? "local" : outcome;
+      const reason = REASONS[allowed.length > 0 ? "runs" : variants.length > 0 ? "budget" : lacking];
       const of: Case = { ...fields, outcome, reason };
       // To save runs, try further faults on a retry only if the first one did not produce the intended outcome.
       for (const candidates of allowed) queue.push({ of, candidates, queue, isFallback: isRetry });

@@ -41,6 +41,8 @@ export class Timeline {
 
   /** @param at where the script started the fault. Undefined for a fault of the scenario */
   fault(fault: Fault, to: "start" | "stop", at: Error | undefined, what?: string): void {
+    if (at !== undefined && fault.kind === "clog" && fault.from && fault.to)
+      what = `hold from ${fault.from} to ${fault.to}`;
     if (to === "stop") Object.assign(this.activeFaults.get(fault) ?? {}, { endUs: this.kernel.nowUs });
     else
       this.activeFaults.set(

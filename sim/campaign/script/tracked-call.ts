@@ -74,3 +74,6 @@ export function findCall(
 ): TrackedCall | undefined {
   return calls.find((each) => each.nth === nth && each.call === call);
 }
+
+/** A call that took only one microsecond was served by its node alone, without any message. */
+export const isLocalCall = ({ startUs, end }: TrackedCall): boolean => (end?.atUs ?? 0) - startUs <= 1;

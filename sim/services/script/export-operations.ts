@@ -1,9 +1,11 @@
 /** Turns the calls of `sim.program` into operations of the history, and reports what those calls have left untested. */
-import { inspect } from "node:util";
+import { inspect, isDeepStrictEqual } from "node:util";
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
+import type { Settled } from "../../campaign/script/timeline.ts";
 import type { Model } from "../../engine/check/models/model.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { isData } from "../../engine/registry/custom/own-answer.ts";
 import { DEFAULT_KEY } from "./script-call.ts";
@@ -28,6 +30,11 @@ export class ExportOperations {
   private readonly succeeded = new Map<string, ExportOperation>();
   /** The last error of each export that was called, or null if it has had none. */
   private readonly errors = new Map<string, string | null>();
+  /** For an export on a machine, a description of its programming error, or null once it has returned. */
+  private readonly bugs = new Map<string, string | null>();
+  /** The current run's operations by key. For a lock, these are only the acquisitions that have not failed or been released. */
+  private readonly earlier = new Map<string, Set<ExportOperation>>();
+  private hasConflict = false;
 
   constructor(model: Model | null, isKeyed: boolean) {
     this.model = model;
@@ -47,7 +54,7 @@ export class ExportOperations {
       );
     const f = kind === undefined ? path.join(".") : last;
     this.errors.set(f, this.errors.get(f) ?? null);
-    return {
+    const operation: ExportOperation = {
       f,
       key: String(key),
       input: dataOf(values.length > 1 ? values : values[0]),
@@ -58,11 +65,36 @@ export class ExportOperations {
           ? { result: "fail", error: "returned false" }
           : { result: "ok", error: null, output: dataOf(value) },
     };
+    if (kind !== undefined && !this.hasConflict) this.hasConflict = this.conflicts(operation, kind);
+    return operation;
   }
 
-  ended(operation: ExportOperation, { result, error }: OperationAnswer): void {
+  /** Whether an earlier operation on the same key restricts the result of this one, so that the model can reject it. */
+  private conflicts(operation: ExportOperation, kind: string): boolean {
+    const earlier = memoized(this.earlier, operation.key, () => new Set());
+    const others = [...earlier];
+    const released =
+      kind === "release" && others.find(({ input }) => isDeepStrictEqual(input, operation.input));
+    if (released) earlier.delete(released);
+    else if (kind !== "release") earlier.add(operation);
+    return (
+      !released && others.some(({ isRead }) => isRead !== operation.isRead || !this.model?.queries?.length)
+    );
+  }
+
+  ended(operation: ExportOperation, machine: string, answer: OperationAnswer, settled: Settled): void {
+    const { result, error } = answer;
     if (result === "ok") this.succeeded.set(operation.f, operation);
     else this.errors.set(operation.f, error);
+    if (result !== "ok" && this.model?.name === "lock") this.earlier.get(operation.key)?.delete(operation);
+    const call = `${operation.f} on ${machine}`;
+    if ("value" in settled) this.bugs.set(call, null);
+    else if (!this.bugs.has(call) && isProgrammingError(settled.error))
+      this.bugs.set(call, `${call} worked in no seed, and threw ${String(settled.error)}`);
+  }
+
+  endRun(): void {
+    this.earlier.clear();
   }
 
   get hasSuccess(): boolean {
@@ -84,6 +116,8 @@ export class ExportOperations {
             ),
           }),
       }));
+    for (const bug of this.bugs.values())
+      if (bug !== null) gaps.push({ unchecked: `an export, because ${bug}`, failure: untested(bug) });
     const judged = [...succeeded.values()].filter(({ isJudged }) => isJudged);
     if (model === null || succeeded.size === 0) return gaps;
     const known = `the model ${model.name}, whose operations are ${Object.keys(model.names).join(", ")}`;
@@ -95,9 +129,18 @@ export class ExportOperations {
         unchecked: `any result against ${known}`,
         failure: untested(`no call returned a result to check against ${known}`),
       });
+    else if (!this.hasConflict && !hasOtherSuccess) {
+      const advice = this.isKeyed ? ". If calls have no key, add isKeyed: false to the system" : "";
+      const reason = `no two calls ${model.name === "lock" ? "competed for" : "wrote and read"} the same key${advice}`;
+      gaps.push({ unchecked: `the model ${model.name}, because ${reason}`, failure: untested(`${reason}.`) });
+    }
     return gaps;
   }
 }
+
+/** `fetch` reports a network failure as a TypeError too, but gives it a cause. */
+const isProgrammingError = (error: unknown): boolean =>
+  (error instanceof TypeError || error instanceof ReferenceError) && error.cause === undefined;
 
 /** JSON would make all maps equal, so other values become their text. */
 function dataOf(value: unknown): Data {

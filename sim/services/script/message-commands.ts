@@ -43,7 +43,6 @@ const patternText = (matching: RegExp | string): string =>
 function selectingCommands(context: Context): Omit<MessageSim, ProcessCommand | WaitCommand> {
   const { base, simulation, loop, faults, traffic } = context;
   const { kernel, plan } = simulation;
-  const holds: { from: string; to: string; fault: ActiveFault }[] = [];
 
   /** Starts a fault for each direction. Returns undefined if the options select no messages by content. */
   function select(
@@ -68,9 +67,10 @@ function selectingCommands(context: Context): Omit<MessageSim, ProcessCommand | 
         hasHit ||= fate !== undefined;
         return fate;
       }
-      const fault = faults.startAction(verb === "drop" ? "lose" : "delay", {
+      return faults.startAction(verb === "drop" ? "lose" : "delay", {
         what: `${verb} ${pattern} from ${from} to ${to}`,
         pattern,
+        held: verb === "hold" ? { from, to } : undefined,
         hasHit: () => hasHit,
         problem: () =>
           [
@@ -83,8 +83,6 @@ function selectingCommands(context: Context): Omit<MessageSim, ProcessCommand | 
           hold.release();
         },
       });
-      if (verb === "hold") holds.push({ from, to, fault });
-      return fault;
     });
     return { stop: () => started.forEach((fault) => fault.stop()) };
   }
@@ -95,11 +93,7 @@ function selectingCommands(context: Context): Omit<MessageSim, ProcessCommand | 
         message.hold?.(hold);
         return "held";
       }) ?? base.hold(a, b, options),
-    release(a, b, options) {
-      base.release(a, b, options);
-      for (const link of linksBetween(plan.cluster.machines, "sim.release", a, b, options))
-        for (const { from, to, fault } of holds) if (from === link.from && to === link.to) fault.stop();
-    },
+    release: (a, b, options) => base.release(a, b, options),
     delay(a, b, ms, options) {
       const delayUs = Math.round(1000 * duration("sim.delay", ms));
       const selected = select("delay", [a, b, options], (message) => {

@@ -4,7 +4,7 @@ import type { CallProgress, ScriptCall, Settled } from "../../campaign/script/sc
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
 import { valueText } from "../../campaign/script/timeline.ts";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
-import { framesOf } from "../../engine/run/script/script-loop.ts";
+import { framesOf, placeOf } from "../../engine/run/script/script-loop.ts";
 import { unknownName } from "../../engine/text/suggest.ts";
 import { DURATION_MS_MAX } from "../../engine/world/quantities/quantity-text.ts";
 import type { Definition } from "../machine-file/assemble.ts";
@@ -44,7 +44,7 @@ const mistakeOf = (what: string, problem: string): Error =>
   new RangeError(`sim.program: ${what}: ${problem}`);
 
 export function createProgram(run: ProgramRun, { deployment }: Definition): SystemSim["program"] {
-  const { calls, mistakes, operations } = run;
+  const { calls, faults, mistakes, operations } = run;
   const machines = deployment.machines.flatMap(({ name, file }) => (file === null ? [] : name));
 
   function call(callee: Callee, machine: string, path: string[], given?: unknown[]): Promise<unknown> {
@@ -69,14 +69,33 @@ export function createProgram(run: ProgramRun, { deployment }: Definition): Syst
   }
 
   /** Calling a member calls it in the program, and awaiting it reads its value. */
-  function member(machine: string, path: string[]): unknown {
-    const invoke = (...args: unknown[]): unknown => call(invoke, machine, path, args);
-    const then: Promise<unknown>["then"] = (...handlers) => call(then, machine, path).then(...handlers);
+  function member(machine: string, path: string[], at: { stack?: string } = {}): unknown {
+    let isUsed = false;
+    function use(): string[] {
+      isUsed = true;
+      return path;
+    }
+    // Without `await`, an assertion would compare this proxy instead of the value.
+    if (path.length > 0)
+      faults.triggers.push({
+        at,
+        pattern: `${path.join(".")} ${placeOf(at)}`,
+        miss: "a member of a program that went unused",
+        hasHit: () => isUsed,
+        problem: () => `${path.join(".")} was read, but neither awaited nor called. Add await.`,
+        isFatal: () => true,
+      });
+    const invoke = (...args: unknown[]): unknown => call(invoke, machine, use(), args);
+    const then: Promise<unknown>["then"] = (...handlers) => call(then, machine, use()).then(...handlers);
+    function get(_: unknown, name: string | symbol): unknown {
+      if (name === "then") return path.length === 0 ? undefined : then;
+      if (typeof name === "symbol") return undefined;
+      const read = {};
+      Error.captureStackTrace(read, get);
+      return member(machine, [...use(), name], read);
+    }
     return new Proxy(path.length === 0 ? {} : invoke, {
-      get(_, name) {
-        if (name === "then") return path.length === 0 ? undefined : then;
-        return typeof name === "symbol" ? undefined : member(machine, [...path, name]);
-      },
+      get,
       set() {
         throw new TypeError("sim.program: to change a value, export a function that sets it");
       },
@@ -85,6 +104,7 @@ export function createProgram(run: ProgramRun, { deployment }: Definition): Syst
 
   return (machine) =>
     mistakes.validate(() => {
+      faults.isStrict = true;
       if (machines.includes(machine)) return member(machine, []) as never;
       throw new RangeError(`sim.program: ${unknownName("machines with a program", machine, machines)}`);
     });
@@ -161,8 +181,9 @@ function send(
   const request = { machine, tracked, f, key, isJudged, input: () => input, perform };
   clients.send(simulation.clients, { ...request, deadlineMs: DURATION_MS_MAX }, (answer) =>
     loop.schedule(RESPONSE_MS, () => {
-      operations.ended(operation, answer);
-      done(settledOf(answer), answer);
+      const settled = settledOf(answer);
+      operations.ended(operation, machine, answer, settled);
+      done(settled, answer);
     }),
   );
 }

@@ -121,6 +121,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     const { kernel, world } = (this.simulation = simulation);
     const { system, portCounts, startupMs, routes, operations } = this.prepared;
     const { clients, mistakes, programs } = this;
+    world.sockets.wire.mergesReads = true;
     loop.beginTurn = this.turns?.beginTurn;
     const nodes = [...portCounts.keys()];
     const backends = system.definition.deployment.machines.flatMap(({ name, file }) =>
@@ -177,7 +178,10 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
         if (lingers) await kernel.run(kernel.nowUs + LINGER.ms * 1000);
       },
       history: () => simulation.clients.history(),
-      close: () => programCalls?.finish(),
+      close() {
+        programCalls?.finish();
+        operations.endRun();
+      },
     };
   }
 

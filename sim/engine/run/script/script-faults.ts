@@ -34,18 +34,24 @@ export interface ActiveFault {
 /** A fault of the script that does nothing unless it finds something to hit. */
 export interface FaultTrigger {
   /** The stack of the code that started the fault. */
-  readonly at: Error;
+  readonly at: { readonly stack?: string | undefined };
+  /** What a warning calls a miss. Default: "a fault that hit nothing". */
+  readonly miss?: string;
   /** Tells apart the faults that one line of code starts. */
   readonly pattern?: string;
   readonly hasHit: () => boolean;
   /** Explains that the fault has hit nothing. */
   readonly problem: () => string;
+  /** Set if a miss can be harmless. It is then reported only if every run misses, and fails the test only if this returns true. */
+  readonly isFatal?: () => boolean;
 }
 
 /** An `aimed` fault whose target no plan can name, such as the messages that match a pattern. */
 interface FaultAction extends Omit<FaultTrigger, "at"> {
   /** The fault's text in the timeline. */
   readonly what: string;
+  /** The link whose `sim.release` ends the fault. */
+  readonly held?: { readonly from: string; readonly to: string } | undefined;
   readonly start: () => void;
   readonly stop?: () => void;
 }
@@ -55,10 +61,12 @@ const INSTANT: ReadonlySet<FaultEffect> = new Set(["lose", "fail", "deadlock"]);
 const STEPS_SHOWN = 20;
 
 export interface ScriptFaults {
-  readonly triggers: readonly FaultTrigger[];
+  readonly triggers: FaultTrigger[];
   readonly actions: ReadonlyMap<Fault, FaultAction>;
   /** Whether the script has started an `aimed` fault that waits for a step. */
   hasAimed: boolean;
+  /** Whether the script has used `sim.program`. A command without any effect then fails the test, instead of causing a warning. */
+  isStrict: boolean;
   startAction(effect: FaultEffect, action: FaultAction): ActiveFault;
   readonly all: Fault[];
   /** The faults that the script itself has started, each with the stack of the code that did. */
@@ -68,7 +76,8 @@ export interface ScriptFaults {
   start(...faults: readonly Fault[]): ActiveFault;
   /** Starts a fault of the scenario, which only `stopAll` can end early. */
   startInBackground(fault: Fault): void;
-  stopWhere(matches: (fault: Fault) => boolean): void;
+  /** @param problem what to report if no fault matches */
+  stopWhere(matches: (fault: Fault) => boolean, problem?: string): void;
   stopAll(): void;
 }
 
@@ -133,19 +142,15 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
       triggers.push({ ...action, at });
       loop.outside(action.start);
     } else if (fault.kind === "aimed") aim(fault, at);
-    else if (fault.kind === "reset")
-      triggers.push({
-        at,
-        hasHit: () => world.sockets.wasBrokenBy(fault),
-        problem: () =>
-          "sim.fault: reset broke no connection. It hits only those that send: for idle ones, use sim.disconnect.",
-      });
+    else if (kindOfFault(fault).impairsNetwork && fault.kind !== "kill-process")
+      triggers.push({ at, ...triggerOf(simulation, scriptFaults, fault) });
   }
 
   const scriptFaults: ScriptFaults = {
     triggers,
     actions,
     hasAimed: false,
+    isStrict: false,
     startAction(effect, action) {
       const times = { startMs: kernel.nowUs / 1000, endMs: simulation.plan.phases.healMs, lastsMs: 0 };
       const fault: Fault = { kind: "aimed", effect, target: action.what, number: 1, ...times };
@@ -163,10 +168,32 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
       return { stop: () => faults.forEach(stop) };
     },
     stopAll: () => [...active.keys()].forEach(stop),
-    stopWhere: (matches) =>
-      [...active.keys()].filter((fault) => own.has(fault) && matches(fault)).forEach(stop),
+    stopWhere(matches, problem) {
+      const found = [...active.keys()].filter((fault) => own.has(fault) && matches(fault));
+      found.forEach(stop);
+      if (problem === undefined) return;
+      const [at, isFatal] = [new Error("only for its stack"), () => scriptFaults.isStrict];
+      triggers.push({ at, pattern: "stop", hasHit: () => found.length > 0, problem: () => problem, isFatal });
+    },
   };
   return scriptFaults;
+}
+
+function triggerOf({ world }: Simulation, faults: ScriptFaults, fault: Fault): Omit<FaultTrigger, "at"> {
+  if (fault.kind === "reset")
+    return {
+      hasHit: () => world.sockets.wasBrokenBy(fault),
+      problem: () =>
+        "sim.fault: reset broke no connection. It hits only those that send: for idle ones, use sim.disconnect.",
+    };
+  return {
+    hasHit: () => fault.endMs > fault.startMs && world.network.routes.conditions.wasMet.get(fault) !== false,
+    problem: () =>
+      fault.endMs > fault.startMs
+        ? "no message met this fault. Check the names of its machines, and that it lasts until they send."
+        : "this fault ended at the instant at which it began. Await a call or sim.sleep before ending it.",
+    isFatal: () => faults.isStrict && fault.endMs <= fault.startMs,
+  };
 }
 
 function parseFault({ plan, kernel }: Simulation, method: string, given: ScriptFault): Fault {

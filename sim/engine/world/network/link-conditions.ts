@@ -60,10 +60,13 @@ export const QUEUE_BYTES_DEFAULT = 64_000;
 export class LinkConditions {
   /** Changes whenever a condition is imposed or lifted. */
   version = 0;
+  /** For each owner, whether a link has been used under its condition. */
+  readonly wasMet = new WeakMap<object, boolean>();
   private readonly inForce = new Map<object, LinkCondition>();
 
   impose(owner: object, condition: LinkCondition): void {
     this.inForce.set(owner, condition);
+    this.wasMet.set(owner, this.wasMet.get(owner) ?? false);
     this.version++;
   }
 
@@ -89,8 +92,9 @@ export class LinkConditions {
     link.jitterUs = 0;
     link.bytesPerSecond = settings.bytesPerSecond;
     link.queueBytes = settings.queueBytes;
-    for (const condition of this.inForce.values()) {
+    for (const [owner, condition] of this.inForce) {
       if (!condition.matches(link.from.id, link.to.id)) continue;
+      this.wasMet.set(owner, true);
       if (condition.isBlocked === true) link.isBlocked = true;
       if (condition.isClogged === true) link.isClogged = true;
       link.loss = orIndependent(link.loss, condition.loss ?? 0);

@@ -15,7 +15,7 @@ export class Routes {
   readonly transit: Transit;
   private readonly indexOf: ReadonlyMap<string, number>;
   private readonly settingsOf: (from: string, to: string) => LinkSettings;
-  private readonly conditions = new LinkConditions();
+  readonly conditions = new LinkConditions();
   /** The links, indexed by the sending machine's number (its `lane`) and then by the receiver's name. */
   private readonly links: (Map<string, Link> | undefined)[] = [];
 

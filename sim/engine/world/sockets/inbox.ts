@@ -2,6 +2,7 @@ import type { Cause } from "../../kernel/cause.ts";
 import type { Kernel } from "../../kernel/kernel.ts";
 import { mixInt } from "../../kernel/mix.ts";
 import { countOf, isCounted } from "./counted-bytes.ts";
+import { joined } from "./in-order.ts";
 import type { SocketProblem } from "./port.ts";
 
 /** An event that the operating system reports to its program: data, the end of the stream, or an error. */
@@ -21,6 +22,7 @@ export interface InboxOptions {
   readonly read: (item: Item) => void;
   /** The rate at which the program reads, or Infinity if no fault limits it. */
   readonly bytesPerSecond: () => number;
+  readonly mergesReads: boolean;
 }
 
 /** The most bytes that a program reads at a time while a fault limits its read rate. */
@@ -50,7 +52,7 @@ export class Inbox {
   put(item: Item): void {
     this.waiting.push({ item, cause: this.kernel.cause });
     if (this.hasTurn || !this.isReading) return;
-    if (this.waiting.length > 1 || this.busyUs(item) > 0) this.turnLater();
+    if (this.options.mergesReads || this.waiting.length > 1 || this.busyUs(item) > 0) this.turnLater();
     else {
       this.hasTurn = true;
       this.options.enter(() => this.turn());
@@ -75,7 +77,8 @@ export class Inbox {
     const { item, cause } = this.waiting[0] as Waiting;
     this.hasTurn = true;
     const dueUs = kernel.nowUs + this.busyUs(item);
-    const tie = mixInt(options.lane, dueUs);
+    // A merged read comes last, so that it includes everything that arrives at this instant, as when a hold ends.
+    const tie = options.mergesReads ? Number.MAX_SAFE_INTEGER : mixInt(options.lane, dueUs);
     kernel.schedule(dueUs, tie, options.lane, cause, () => options.enter(() => this.turn()));
   }
 
@@ -91,7 +94,14 @@ export class Inbox {
   private take(): Item | null {
     const first = this.waiting.shift();
     if (first === undefined) return null;
-    const { item, cause } = first;
+    const { cause } = first;
+    let { item } = first;
+    while (this.options.mergesReads && item.kind === "bytes" && this.busyUs(item) === 0) {
+      const next = this.waiting[0]?.item;
+      if (next?.kind !== "bytes") break;
+      item = { kind: "bytes", bytes: joined(item.bytes, next.bytes) };
+      this.waiting.shift();
+    }
     if (item.kind !== "bytes" || item.bytes.length <= SLOW_BYTES || isCounted(item.bytes)) return item;
     if (this.options.bytesPerSecond() === Infinity) return item;
     this.waiting.unshift({ item: { kind: "bytes", bytes: item.bytes.subarray(SLOW_BYTES) }, cause });

@@ -68,6 +68,7 @@ export class SimulatedSocket implements Socket, FlowEnd {
       enter: (work) => host.enter(work),
       read: (item) => this.read(item),
       bytesPerSecond: readBytesPerSecond,
+      mergesReads: wire.mergesReads,
     });
   }
 

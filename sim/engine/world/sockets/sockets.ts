@@ -28,7 +28,7 @@ export class WorldSockets {
   readonly deadEnds = new DeadEnds();
   private readonly kernel: Kernel;
   private readonly routes: Routes;
-  private readonly wire: Wire;
+  readonly wire: Wire;
   private readonly corruption: Corruption;
   private readonly impairments = new SocketImpairments();
   private readonly ports: Ports;

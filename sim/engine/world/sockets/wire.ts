@@ -52,6 +52,8 @@ const LOSSES_MAX = 10;
 export class Wire {
   readonly kernel: Kernel;
   readonly routes: Routes;
+  /** Whether one read returns several waiting writes. Only scripts set this, so that saved plans replay unchanged. */
+  mergesReads = false;
   private readonly journeys: Journeys | null;
 
   constructor(kernel: Kernel, routes: Routes, journeys: Journeys | null) {
