@@ -101,6 +101,7 @@ describe("a disk that cannot be written to", () => {
     ]);
     expect(readOnly.code).toBe(1);
     expect(linesOf(readOnly.stderr)).toEqual([
+      "cannot write disk/findings: the disk is read-only",
       expect.stringMatching(
         /^cannot write disk: the disk is read-only; the commands above work without the report files/,
       ),
@@ -118,7 +119,8 @@ describe("a disk that cannot be written to", () => {
     expect(stderr).toMatch(/^cannot write file\/out\.json: /);
     expect(readFileSync(join(cwd, "file"), "utf8")).toBe("a file, no folder");
     expect(readFileSync(join(cwd, "out.xml"), "utf8")).toContain("<failure ");
-    expect(readdirSync(join(cwd, "plans"))).toHaveLength(2);
+    expect(readdirSync(join(cwd, "plans")).filter((name) => name !== "findings")).toHaveLength(2);
+    expect(readdirSync(join(cwd, "plans/findings"))).not.toEqual([]);
   });
 
   test("refuses a corpus that is no folder before anything is run", async () => {
