@@ -81,8 +81,9 @@ const longer = (name: string, include: string, ...exclude: string[]) =>
     ...PATIENCE,
   });
 
-/** The slow tests that start services or commands. They run in the second job of CI. */
-const INTEGRATION = "{test/cli,test/services,test/docs,examples}/**/*.slow.test.ts";
+/** The slow tests that start services, commands, server processes or studies. They run in the second job of CI. */
+const INTEGRATION =
+  "{test/cli,test/services,test/docs,test/cache/processes,test/experiments,examples}/**/*.slow.test.ts";
 
 /** Names the file to which the CPU time of each test file is written. It needs Linux. */
 const CPU_TIMES = process.env["CPU_TIMES"];
