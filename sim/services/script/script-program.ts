@@ -127,6 +127,7 @@ function send(
   const { kernel, world } = simulation;
   let result: ExportResult | undefined;
   let hasBegun = false;
+  const downText = (): string => `${machine} ${hasBegun ? "stopped during the call" : "is down"}`;
   tracked.isExport = true;
 
   const perform = (): Promise<OperationAnswer> =>
@@ -153,17 +154,17 @@ function send(
         stopped(exports) {
           const mistake = exports && whyNotExported(exports, path[0] ?? "");
           if (mistake !== undefined) result = { mistake };
-          resolve(
-            hasBegun
-              ? unknownOutcome(`${machine} stopped during the call`)
-              : { result: "fail", error: `${machine} is down` },
-          );
+          resolve(hasBegun ? unknownOutcome(downText()) : { result: "fail", error: downText() });
         },
       });
     });
 
   function settledOf({ error }: OperationAnswer): Settled {
-    if (result === undefined) return { error: withScriptFrames(new Error(`${what} failed: ${error}`)) };
+    if (result === undefined) {
+      // A power loss also stops the machine of the clients, whose own error would not name the cause.
+      const cause = world.machine(machine).isUp ? error : downText();
+      return { error: withScriptFrames(new Error(`${what} failed: ${cause}`)) };
+    }
     if ("value" in result) return { value: deserialize(result.value) };
     if ("thrown" in result)
       return { error: withScriptFrames(deserializeThrown(result.thrown), SIMULATOR_FRAMES) };
