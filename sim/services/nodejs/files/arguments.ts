@@ -1,4 +1,4 @@
-/** What programs may give to functions of `node:fs`. With all else Node says what is wrong, in its own words. */
+/** Parses the arguments of `node:fs` functions. Invalid arguments are passed to Node, so that it throws its own errors. */
 import fs from "node:fs";
 import { inspect } from "node:util";
 import { pathOfUrl } from "../host/paths.ts";
@@ -31,7 +31,7 @@ export function flagsOf(flags: string | number | null = "r"): number {
   return way | (text.includes("x") ? O_EXCL : 0) | (text.includes("s") ? O_SYNC : 0);
 }
 
-/** Many functions take an encoding, or options with one. */
+/** Many `fs` functions accept either an encoding or an options object. */
 export function optionsOf<T extends object>(options: unknown): T & { readonly encoding?: BufferEncoding } {
   if (typeof options === "string") return { encoding: options } as T & { readonly encoding: BufferEncoding };
   return { ...(options as T) };
@@ -52,13 +52,13 @@ function nameOf(value: unknown): string {
   return `type ${typeof value} (${inspect(value)})`;
 }
 
-/** Which of the 12 bits of a mode somebody gives, as a number or in octal digits. */
+/** Parses a file mode, given as a number or an octal string, and keeps its 12 permission bits. */
 export function modeOf(mode: number | string | null | undefined, usual: number): number {
   const bits = typeof mode === "string" ? Number.parseInt(mode.replace(/^0o/, ""), 8) : (mode ?? usual);
   return bits & 0o7777;
 }
 
-/** In milliseconds. Node takes seconds as numbers. */
+/** Converts a `Date` or a number of seconds to milliseconds. */
 export function timeOf(time: unknown): number {
   return time instanceof Date ? time.getTime() : Number(time) * 1000;
 }

@@ -1,4 +1,4 @@
-/** The functions of `node:fs` that read and write files, as they do it at once. */
+/** The synchronous functions of `node:fs` that read and write file contents. */
 import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { bytesOf, flagsOf, modeOf, optionsOf, pathOf, timeOf } from "./arguments.ts";
@@ -8,7 +8,7 @@ import type { OpenFiles } from "./open-files.ts";
 import { statsOf } from "./stats.ts";
 import { fsConstants } from "../host/constants.ts";
 
-/** Loggers write to their standard output and error by number. */
+/** The streams behind file descriptors 1 and 2, which loggers write to directly. */
 export type StandardStreams = Readonly<
   Record<"stdout" | "stderr", { write(data: string | Uint8Array): unknown }>
 >;
@@ -50,7 +50,7 @@ export function createByteFunctions(instance: ProgramInstance, files: OpenFiles,
     }
   }
 
-  /** The rest of the arguments of `read` and `write` comes as options, or one by one. */
+  /** Parses the offset, length and position of `read` and `write`, given as an options object or as separate arguments. */
   function partOf(bytes: Uint8Array, given: readonly unknown[]): [part: Uint8Array, position: number | null] {
     const [first, length, at] = given;
     const range: Range =
@@ -153,7 +153,7 @@ export function createByteFunctions(instance: ProgramInstance, files: OpenFiles,
     fchown: (fd: number): void => void files.entryOf(fd, "fchown"),
   };
 
-  /** The whole machine waits for its disk. */
+  /** A synchronous fsync blocks the whole simulated machine until the disk has finished. */
   function fsync(fd: number): void {
     if (instance.isOver) return;
     const entry = files.entryOf(fd, "fsync");
@@ -191,7 +191,7 @@ export function createByteFunctions(instance: ProgramInstance, files: OpenFiles,
   return { now: { ...own, fsync, fdatasync: fsync }, syncLater };
 }
 
-/** Other names of the standard streams, which loggers use. */
+/** Maps the device paths of the standard streams to their file descriptors. Loggers open these paths. */
 const STANDARD: Readonly<Record<string, number>> = { "/dev/stdin": 0, "/dev/stdout": 1, "/dev/stderr": 2 };
 
 const PART_BYTES = 65_536;
@@ -200,7 +200,7 @@ function positionOf(position: unknown): number | null {
   return typeof position === "number" || typeof position === "bigint" ? numberOf(position) : null;
 }
 
-/** A negative one stands for where the file was left. */
+/** A negative position means the current file position, which is represented as null. */
 function numberOf(position: number | bigint): number | null {
   return position < 0 ? null : Number(position);
 }

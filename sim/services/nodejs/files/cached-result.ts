@@ -1,4 +1,4 @@
-/** Keeps on disk what it took a run of programs to find out. It holds for as long as all that its thread had read is unchanged. */
+/** Stores results of simulation runs on disk. A stored result is valid until a file that its thread had read changes. */
 import { randomUUID } from "node:crypto";
 import { type EntryKey, readEntry, writeEntry } from "../../../engine/files/disk-cache.ts";
 import { watchForFullDisk } from "../../../engine/files/full-disk.ts";
@@ -19,7 +19,7 @@ import {
 interface Entry {
   readonly id: string;
   readonly inputs: Inputs;
-  /** Reports must hide the same, whether the runs took place or not. */
+  /** Stored with the result so that reports redact the same secrets whether the result is reused or recomputed. */
   readonly readFiles: ReadonlySet<string>;
   readonly givenSecrets: ReadonlySet<string>;
   readonly secrets: ReadonlySet<string>;
@@ -27,27 +27,27 @@ interface Entry {
 }
 
 export interface ResultOptions<T> {
-  /** Objects that the caller makes anew each time, in the same order. The result may refer to them. */
+  /** Objects that a stored result may refer to. The caller must recreate them in the same order for each call. */
   readonly shared?: readonly object[] | undefined;
-  /** False if it runs no program. Then it depends only on the key, and on what is read while it is computed. */
+  /** False if the computation runs no program, so that the result depends only on the key and the files it reads. */
   readonly readsFiles?: boolean;
-  /** Computes it in any case, for a caller that watches the work. */
+  /** Recomputes the result even if one is stored, for callers that need to observe the computation. */
   readonly isRenewed?: boolean;
-  /** Whether a kept result will do. */
+  /** Returns whether a stored result may be reused. */
   readonly accepts?: ((result: T) => boolean) | undefined;
-  /** Gets a kept result whose files have changed. @returns the result as it is now, or undefined to have it computed */
+  /** Updates a stored result whose input files have changed, or returns undefined to have it recomputed. */
   readonly renew?: ((earlier: T, changedPaths: readonly string[]) => Promise<T | undefined>) | undefined;
-  /** Whether a result is only for this process. */
+  /** Returns whether the result is valid only until this process exits. */
   readonly isTemporary?: (result: T) => boolean;
 }
 
-/** The ids of the entries that this thread has written or used. */
+/** The ids of the stored results that this thread has written or reused. */
 export const usedEntries = new Set<string>();
 
-/** Those that another thread has just checked or written for this one. They count even if a file has been saved meanwhile. */
+/** The ids of stored results that another thread has just validated or written. They are reused even if a file has changed since. */
 export const trustedEntries = new Set<string>();
 
-/** What programs can learn from Node.js itself, such as the default locale. */
+/** Environment variables that can affect a result, for example through the default locale. */
 const VARIABLES = ["TZ", "LANG", "LC_ALL", "LC_MESSAGES", "NODE_OPTIONS", "CACHE_SIM_SHOW_SECRETS"];
 
 export const variablesKey = (): EntryKey => VARIABLES.map((name) => process.env[name]);
@@ -61,10 +61,9 @@ export function hasCachedResult(key: EntryKey): boolean {
 }
 
 /**
- * A result with functions or instances of classes is not kept, and neither is an error. Work that makes a result of an error calls
- * `noteUnknownInput`.
- *
- * @throws FullDiskError in place of any result
+ * Returns the stored result for `key`, or computes and stores it. Errors and results that contain functions or class instances
+ * are not stored. If `compute` turns an error into a result, it must call `noteUnknownInput`.
+ * @throws FullDiskError if the disk was full
  */
 export async function cachedResult<T>(
   key: EntryKey,
@@ -122,8 +121,9 @@ function resultIn({ result }: Entry, shared: readonly object[]): unknown {
 }
 
 /**
- * @param copies what takes the place of some objects; it gets the others too, so that what was one object stays one
- * @throws TypeError for what would come back from the disk as something else
+ * Deep-copies plain data.
+ * @param copies maps objects to their replacements. Each copy is added, which preserves shared references.
+ * @throws TypeError for a value that would not survive serialization
  */
 function copyOf(value: unknown, copies: Map<unknown, unknown>): unknown {
   if (copies.has(value)) return copies.get(value);
@@ -147,7 +147,7 @@ function copyOf(value: unknown, copies: Map<unknown, unknown>): unknown {
   }
   if (kind !== Array.prototype && kind !== Object.prototype) throw new TypeError("it is no plain data");
   const fields = begin(kind === Array.prototype ? [] : {});
-  // An assignment would lose a field that is called `__proto__`.
+  // A plain assignment would lose a field named `__proto__`.
   for (const [name, inner] of Object.entries(value))
     Object.defineProperty(fields, name, {
       value: copy(inner),

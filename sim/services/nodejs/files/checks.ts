@@ -1,6 +1,6 @@
 /**
- * Node's own functions say what is wrong with arguments, in their own words. They are asked about a place where nothing can be, so that they
- * do nothing else.
+ * Validates `fs` arguments by calling Node's real functions, so that the errors match Node's. The calls use a path or file
+ * descriptor that cannot exist, so they have no side effects.
  */
 import fs from "node:fs";
 import { pathOfUrl } from "../host/paths.ts";
@@ -9,7 +9,7 @@ type Work = (...args: readonly unknown[]) => unknown;
 
 const real = fs as unknown as Readonly<Record<string, Work | undefined>>;
 
-/** There is nothing below a file, and so many are never open. */
+/** A path that cannot exist, because its parent is a file, and a file descriptor too high to be open. */
 const NOWHERE = `${process.execPath}/nowhere`;
 const NO_FILE = 2_147_483_647;
 
@@ -17,7 +17,7 @@ const BY_NUMBER: ReadonlySet<string> = new Set(
   "read readv write writev close fstat ftruncate futimes fchmod fchown fsync fdatasync".split(" "),
 );
 const BY_EITHER: ReadonlySet<string> = new Set(["readFile", "writeFile", "appendFile", "truncate"]);
-/** Their second argument may not be left out. */
+/** The `fs` functions whose second argument is required. */
 const WITH_MORE: ReadonlySet<string> = new Set(
   "read readv write writev writeFile appendFile utimes lutimes futimes chmod lchmod fchmod chown lchown fchown rename link copyFile cp".split(
     " ",
@@ -42,7 +42,7 @@ const isFlushOption = (value: unknown): boolean =>
   typeof (Object(value) as { flush?: unknown }).flush === "boolean" &&
   Object.keys(value as object).length === 1;
 
-/** What most calls have: they are not worth a question. */
+/** Recognizes common, valid argument lists, which need no validation by Node. */
 function isUsual(name: string, [place, first, ...rest]: readonly unknown[]): boolean {
   if (!isPlace(name, place)) return false;
   const isText = first === undefined || first === "utf8" || first === "utf-8";
@@ -66,7 +66,7 @@ function isUsual(name: string, [place, first, ...rest]: readonly unknown[]): boo
 function harmless(name: string, args: readonly unknown[]): unknown[] {
   const places = WITH_TWO_PATHS.has(name) ? 2 : 1;
   return args.map((value, index) => {
-    // It is to be asked about the files that are there, and no others.
+    // Remove the `filter` option of `cp`, so that the program's filter is never called with the dummy path.
     const isFiltering = name === "cp" && typeof (Object(value) as { filter?: unknown }).filter === "function";
     if (isFiltering && index >= places) return { ...(value as object), filter: undefined };
     if (index >= places || !isPlace(name, value)) return value;
@@ -74,7 +74,7 @@ function harmless(name: string, args: readonly unknown[]): unknown[] {
   });
 }
 
-/** @throws what Node throws for arguments that it does not take */
+/** @throws the error that Node throws if the arguments are invalid */
 export function checkArguments(name: string, args: readonly unknown[]): void {
   if (isUsual(name, args)) return;
   // This one looks for the file before the length.
@@ -87,7 +87,7 @@ export function checkArguments(name: string, args: readonly unknown[]): void {
   }
 }
 
-/** @throws what Node throws when the callback is missing */
+/** @throws the error that Node throws if the callback is missing */
 export function refuseMissingCallback(name: string, args: readonly unknown[]): void {
   real[name]?.(...harmless(name, args));
 }

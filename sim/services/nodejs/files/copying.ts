@@ -1,4 +1,4 @@
-/** `fs.cp`: copies files and folders with all that is in them. A filter may say of each whether it is wanted, also later, as a promise. */
+/** Implements `fs.cp`, which copies files and folders recursively. Its `filter` option may return a boolean or a promise. */
 import { dirname, join, resolve, sep } from "node:path/posix";
 import { isPromise } from "node:util/types";
 import { Folder } from "../../../engine/world/disks/file-tree.ts";
@@ -37,7 +37,7 @@ export function createCopying(
   walk: TreeWalk,
   names: Pick<ReturnType<typeof createNameFunctions>, "copyFile" | "mkdir" | "unlink">,
 ) {
-  /** Yields what the filter says, and is resumed with whether that means yes. */
+  /** Yields each result of the filter, so that the caller can await it if needed and pass it back as a boolean. */
   function* copy(source: string, target: string, options: CopyOptions): Generator<unknown, void, boolean> {
     const { recursive = false, force = true, filter, mode } = options;
     if (filter !== undefined && !(yield filter(source, target))) return;

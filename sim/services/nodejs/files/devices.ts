@@ -1,8 +1,7 @@
-/** The devices in `/dev` that programs use as files. This computer's own are never read: some of them have no end. */
+/** Simulates the `/dev` devices that programs use as files. The host's devices are never read, because some are endless. */
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
 import { fsConstants } from "../host/constants.ts";
 
-/** @param random gives a number in [0, 1) */
 type Source = (count: number, random: () => number) => Uint8Array;
 
 const randomBytes: Source = (count, random) =>
@@ -17,7 +16,7 @@ export const DEVICES: ReadonlyMap<string, Source> = new Map<string, Source>([
 
 export const DEVICE_MODE = fsConstants.S_IFCHR | 0o666;
 
-/** It keeps nothing of what it is given. */
+/** A device file, which discards everything written to it. */
 export class Device extends StoredFile {
   readonly source: Source;
 
@@ -29,7 +28,7 @@ export class Device extends StoredFile {
   override truncate(): void {}
 }
 
-/** A file of `MachineIdentity`. It has one line. */
+/** A one-line file that identifies the simulated machine (see `MachineIdentity`). */
 export class IdentityFile extends StoredFile {
   constructor(line: string, attributes: Attributes) {
     super(attributes);
@@ -38,7 +37,7 @@ export class IdentityFile extends StoredFile {
   }
 }
 
-/** The file to which programs write assertions for Antithesis. No fault of the disk affects it. */
+/** The file to which the Antithesis SDK writes a program's assertions. Disk faults do not affect it. */
 export class CaptureFile extends Device {
   constructor(attributes: Attributes) {
     super(() => new Uint8Array(0), attributes);

@@ -105,10 +105,10 @@ export function createEntryFunctions(instance: ProgramInstance, walk: TreeWalk) 
   };
 }
 
-/** The permissions of the owner, as which programs run, stand before those of others. */
+/** The bit offset of the owner's permissions in a file mode. Programs run as the owner of every file. */
 const OWNER_BITS = 6;
 
-/** That of a usual disk with much room. */
+/** The result of `statfs`: a typical disk with plenty of free space. */
 const FILE_SYSTEM = {
   type: 61_267,
   bsize: 4096,
@@ -120,7 +120,7 @@ const FILE_SYSTEM = {
 };
 const FILE_SYSTEM_CLASS = Object.getPrototypeOf(fs.statfsSync("/")) as object;
 
-/** Those for which a path below a file is one where nothing is. Versions of Node differ. */
+/** The stat functions for which `throwIfNoEntry: false` also suppresses ENOTDIR. This varies between Node versions. */
 const QUIET_BELOW_FILES: ReadonlySet<string> = new Set(
   (["stat", "lstat"] as const).filter((name) => {
     try {

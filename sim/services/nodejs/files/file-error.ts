@@ -15,7 +15,7 @@ export type FileProblem =
   | "ENOTEMPTY"
   | "EPERM";
 
-/** Node removes or copies a folder only with `recursive`. */
+/** The error that Node throws when a folder is removed or copied without `recursive`. */
 export function folderError(syscall: "rm" | "cp", path: string): Error {
   const what =
     syscall === "rm" ? "Path is a directory" : "Recursive option not enabled, cannot copy a directory";
@@ -23,7 +23,7 @@ export function folderError(syscall: "rm" | "cp", path: string): Error {
   return Object.assign(error, { code: "ERR_FS_EISDIR", errno: osConstants.errno.EISDIR, syscall, path });
 }
 
-/** What an operating system says of files, in Node's format. */
+/** Creates a file system error in Node's format. */
 export function fileError(code: FileProblem, syscall: string, path?: string, dest?: string): Error {
   const errno = -osConstants.errno[code];
   const what = SYSTEM_ERRORS.get(errno)?.[1] ?? "";

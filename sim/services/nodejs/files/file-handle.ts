@@ -1,4 +1,4 @@
-/** What `fs.promises.open` gives. */
+/** The simulated `FileHandle` that `fs.promises.open` returns. */
 import { EventEmitter } from "node:events";
 import { createInterface, type Interface } from "node:readline";
 import { Readable, Writable } from "node:stream";
@@ -14,7 +14,7 @@ export interface HandleParts {
   readonly createWriteStream: Stream;
 }
 
-/** Functions that take the number of a file, by what a handle calls them. */
+/** Maps `FileHandle` methods to the equivalent `fs` functions that take a file descriptor. */
 const BY_NUMBER: Readonly<Record<string, string>> = {
   stat: "fstat",
   truncate: "ftruncate",
@@ -84,7 +84,7 @@ export class FileHandle extends EventEmitter {
   }
 
   readableWebStream(): object {
-    // It leaves the file open.
+    // Unlike the other streams, a web stream leaves the file open when it ends.
     const { fd, fs } = this.forStream() as { readonly fd: number; readonly fs: object };
     const stream = this.parts.createReadStream(null, { fd, fs, autoClose: false });
     return Readable.toWeb(stream as Readable);
@@ -101,20 +101,20 @@ export class FileHandle extends EventEmitter {
     return this.close();
   }
 
-  /** A stream that ends closes the handle, and not only the number. */
+  /** Returns stream options that make the stream close this handle when it ends, not just the file descriptor. */
   forStream(): object {
     const close = (_fd: number, callback: (error?: unknown) => void): void =>
       void this.close().then(callback, callback);
     return { fd: this.fd, fs: { ...this.parts.callbacks, close } };
   }
 
-  /** The stream ends with the handle, since the next file gets its number. */
+  /** Registers a stream to be ended when the handle closes, because the next opened file reuses the descriptor. */
   adopt(stream: Readable | Writable): void {
     this.streams.add(stream);
   }
 
   private async closeOnce(): Promise<void> {
-    // What they were given is still written.
+    // Let the write streams flush their buffered data first.
     const writers = [...this.streams].filter(isWriting);
     if (writers.length > 0) await Promise.all(writers.map(finish));
     await this.call("close");
@@ -127,7 +127,7 @@ export class FileHandle extends EventEmitter {
   }
 }
 
-/** Where to begin may be left open. */
+/** Defaults the offset to 0 if a length follows it. */
 const rangeOf = ([offset, ...rest]: readonly unknown[]): readonly unknown[] =>
   rest.length > 0 ? [offset ?? 0, ...rest] : [offset];
 
@@ -136,6 +136,6 @@ const isWriting = (stream: Readable | Writable): stream is Writable =>
 
 async function finish(stream: Writable): Promise<void> {
   const error = await new Promise((resolve) => stream.end(resolve));
-  // One that has failed reports its error itself.
+  // A stream that has failed emits its own error, so leave it alone.
   if (!(error instanceof Error)) stream.destroy();
 }

@@ -1,6 +1,7 @@
 /**
- * `node:fs` of one instance: the project's files, which are the same in each run, and whatever the program writes to its machine's disk. Node
- * works on files in other threads; here it is done at once, and the callback runs in the next turn.
+ * The simulated `node:fs` of one program instance. It shows the project's files, which are the same in each run, plus the files
+ * written to the simulated disk. Node does file I/O in a thread pool. Here it happens immediately, and the callback runs in the
+ * next event loop turn.
  */
 import fs from "node:fs";
 import { resolve } from "node:path/posix";
@@ -35,10 +36,10 @@ type Later = (...args: readonly unknown[]) => Promise<unknown>;
 type Callback = (error: unknown, ...results: readonly unknown[]) => void;
 type Ask = (args: readonly unknown[], callback: Callback) => void;
 
-/** Whoever reads into bytes, or writes them, gets these back too. */
+/** The functions whose callback receives the buffer as well as the byte count. */
 const WITH_BYTES: ReadonlySet<string> = new Set(["read", "readv", "write", "writev"]);
 
-/** The writes at which a trial can put a fault, each with its system call and its error. */
+/** The write operations at which a fault can be injected, each with the system call and error code to report. */
 const STEPS: Readonly<Record<string, readonly [string, FileProblem]>> = {
   open: ["open", "ENOSPC"],
   writeFile: ["open", "ENOSPC"],
@@ -50,7 +51,7 @@ const STEPS: Readonly<Record<string, readonly [string, FileProblem]>> = {
   rm: ["unlink", "EIO"],
 };
 
-/** What Node calls each question to the disk. */
+/** Node's resource name for a pending file system request. */
 const REQUEST = "FSReqCallback";
 
 const real = fs as unknown as Readonly<Record<string, Work>>;
@@ -82,7 +83,6 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     };
   }
 
-  /** A power cut in a blocking sync unwinds the program's stack. Its `catch` and `finally` blocks must not reach the disk. */
   const isCutOff = (): boolean => instance.isOver && walk.tree.isStrict;
 
   function later(finish: () => void): void {
@@ -93,7 +93,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     });
   }
 
-  /** A trial holds a write before it is done, and a read afterwards. */
+  /** Makes a synchronous operation asynchronous. The race search can delay a write before it takes effect, or a read after it has. */
   const inTurn =
     (name: string, work = now[name] as Work): Ask =>
     (args, callback) => {
@@ -115,9 +115,10 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
       });
     };
 
-  /** The disk reports that it is done, in an event of its own. */
+  /** Asynchronous fsync. The callback runs in a separate simulator event, when the disk has finished. */
   const sync: Ask = ([fd], callback) => {
-    // A logger waits for its thread to close a file.
+    // The process may be blocked on this thread, as when a logger waits for its worker to close a file. Do not wait for the disk
+    // then.
     if (isProcessBlocked(instance)) {
       inTurn("fsync")([fd], callback);
       return;
@@ -132,7 +133,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     bytes.syncLater(fd as number).then(() => finish(null), finish);
   };
 
-  /** Syncs a file that was written with `flush`, before it is closed. */
+  /** Implements the `flush` option, which syncs the file before closing it. */
   const flushing =
     (name: string, usualFlag: string): Ask =>
     ([file, data, options], callback) => {
@@ -187,7 +188,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
       });
       return undefined;
     };
-    // `promisify` finds the names of the results there, as with Node's own functions.
+    // Copy the properties of Node's function, because `promisify` reads the result names from one of them.
     Object.defineProperties(own, Object.getOwnPropertyDescriptors(real[name] ?? own));
     return [name, withNative(name, own)];
   };
@@ -213,7 +214,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
 
   const callbacks = Object.fromEntries(Object.entries(asks).map(withCallback));
   const promised = Object.fromEntries(Object.entries(asks).map(asPromise));
-  // Packages put functions of their own into the module, and streams are to use them.
+  // Streams call the module's current functions, because packages may have patched them.
   const own = () => ({ fs: module });
   const ReadStream = streamOf(fs.ReadStream as never, own);
   const WriteStream = streamOf(fs.WriteStream as never, own);
@@ -288,7 +289,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
 
 const CHANGING = /^(?:write|append|rename|link|unlink|rm|mk|copy|f?truncate)/;
 
-/** Null for what other requests cannot notice, such as output to the terminal. */
+/** Classifies a call as a read or a write. Returns null if other requests cannot observe it, as with terminal output. */
 function waitKindOf(name: string, [file, flags]: readonly unknown[]): WaitKind | null {
   if (name === "close" || name === "fsync" || (typeof file === "number" && file <= 2)) return null;
   const creates =
@@ -302,18 +303,18 @@ function waitKindOf(name: string, [file, flags]: readonly unknown[]): WaitKind |
 type StreamClass = new (path: unknown, options?: unknown) => object;
 
 /**
- * Node's own streams can be given other functions to work with. Old packages call these classes as functions, and put their own in their
- * place.
+ * Subclasses one of Node's stream classes so that it uses the simulated `fs`. The subclass is a plain function, because old
+ * packages call these constructors without `new`.
  */
 function streamOf(Stream: StreamClass, own: () => object): StreamClass {
   function OwnStream(this: object, path: unknown, options?: unknown): object | undefined {
     if (!(this instanceof OwnStream)) return new (OwnStream as unknown as StreamClass)(path, options);
     const given = typeof options === "string" ? { encoding: options } : (options ?? {});
     let all = given;
-    // Node says what is wrong with anything else.
+    // Options of any other type are passed on, so that Node throws its own error.
     if (typeof given === "object") {
       const taken: Record<string, unknown> = { ...own() };
-      // They may come from a prototype.
+      // `for...in` also copies inherited options.
       for (const name in given) taken[name] = (given as Readonly<Record<string, unknown>>)[name];
       all = taken;
     }
@@ -330,11 +331,11 @@ function streamOf(Stream: StreamClass, own: () => object): StreamClass {
   return OwnStream as unknown as StreamClass;
 }
 
-/** There is a second function for `realpath`, which asks the operating system. */
+/** Adds `realpath.native`, which here is the same function as `realpath`. */
 const withNative = (name: string, own: Work): Work =>
   name === "realpath" ? Object.assign(own, { native: own }) : own;
 
-/** Names in the encoding that is asked for. */
+/** Wraps a function so that it returns file names in the requested encoding. */
 const encoding =
   (name: string, work: Work): Work =>
   (...args) =>
@@ -346,7 +347,7 @@ const throwing: Callback = (error) => {
 
 const PART_BYTES = 16_384;
 
-/** Whoever gives no bytes to read into gets some. */
+/** Normalizes the arguments of `fs.read`, and allocates a buffer if the caller passed none. */
 function readArguments([fd, first, offset, ...rest]: readonly unknown[]): readonly unknown[] {
   if (ArrayBuffer.isView(first) && rest.length > 0) return [fd, first, offset ?? 0, ...rest];
   if (first !== undefined && typeof first !== "object") return [fd, first, offset, ...rest];
@@ -358,14 +359,14 @@ function readArguments([fd, first, offset, ...rest]: readonly unknown[]): readon
   return [fd, buffer ?? Buffer.alloc(PART_BYTES), Object.fromEntries(given)];
 }
 
-/** Not every version of Node, nor every system, has all of them. */
+/** Keeps only the functions that the real module has, which depends on the Node version and the platform. */
 function inBoth(own: Readonly<Record<string, unknown>>, module: object): Record<string, unknown> {
   return Object.fromEntries(Object.entries(own).filter(([name]) => name in module));
 }
 
 const numberOf = (file: unknown): unknown => (file instanceof FileHandle ? file.fd : file);
 
-/** Promises also take data that comes in pieces. */
+/** The promise versions of `writeFile` and `appendFile` also accept an iterable of chunks. */
 async function writeAll(write: Later, file: unknown, [data, options]: readonly unknown[]): Promise<void> {
   let whole = data;
   const isInParts = Symbol.asyncIterator in Object(data) || Symbol.iterator in Object(data);
@@ -399,7 +400,7 @@ const HINTS: Readonly<Record<string, string>> = {
 /** Instances of these classes only hold data, so programs get the real ones. */
 const PLAIN_DATA: ReadonlySet<string> = new Set(["Dirent", "Stats"]);
 
-/** Functions that nobody has made here. Classes may be looked at. */
+/** Replaces the module's functions with stubs that report them as not simulated. Classes can still be inspected. */
 function refusals(name: string, module: object): Record<string, unknown> {
   const functions = Object.entries(module).filter(
     ([property, value]) => typeof value === "function" && !PLAIN_DATA.has(property),
@@ -415,7 +416,7 @@ function refusals(name: string, module: object): Record<string, unknown> {
 const REFUSED = refusals("fs", fs);
 const REFUSED_PROMISES = refusals("fs.promises", fs.promises);
 
-/** The result of the function of this name, in the encoding that its options ask for. */
+/** Converts the file names in the result of the `fs` function `name` to the requested encoding. */
 function encoded(name: string, value: unknown, [, options]: readonly unknown[]): unknown {
   if (!WITH_TEXT.has(name)) return value;
   const encoding = optionsOf<object>(options).encoding as BufferEncoding | "buffer" | null | undefined;
@@ -432,7 +433,7 @@ function encoded(name: string, value: unknown, [, options]: readonly unknown[]):
   return Array.isArray(value) ? value.map(encode) : encode(value);
 }
 
-/** Some functions take it among their options, which come last. */
+/** Returns the `signal` option, if the last argument has one. */
 function signalOf(args: readonly unknown[]): AbortSignal | undefined {
   const { signal } = Object(args.at(-1)) as { readonly signal?: unknown };
   return signal instanceof AbortSignal ? signal : undefined;

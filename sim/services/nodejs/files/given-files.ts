@@ -1,4 +1,4 @@
-/** Gives some files of a machine another first content than they have on this computer: see `files` of `ServiceProgram`. */
+/** Overrides the initial contents of some files on a simulated machine. See `files` in `ServiceProgram`. */
 import { basename, dirname } from "node:path/posix";
 import { Folder, GONE } from "../../../engine/world/disks/file-tree.ts";
 import type { ProgramInstance } from "../program-instance.ts";
@@ -6,10 +6,10 @@ import { statInput } from "./inputs.ts";
 import { PROJECT_AGE_MS, ProjectFile } from "./project-files.ts";
 import { createTreeWalk } from "./tree-walk.ts";
 
-/** By the path on the machine: the file of this computer that has its content, or null for no file. All are absolute. */
+/** Maps a path on the simulated machine to the host file with its contents, or to null to hide the file. All paths are absolute. */
 export type GivenFiles = ReadonlyMap<string, string | null>;
 
-/** What the machine has written or removed before a restart stays so. */
+/** Puts the files on the machine's disk, except at paths that the machine wrote or removed before a restart. */
 export function placeGivenFiles(instance: ProgramInstance, files: GivenFiles): void {
   const { tree, find } = createTreeWalk(instance);
   const madeMs = instance.machine.timers.startMs - PROJECT_AGE_MS;

@@ -1,4 +1,4 @@
-/** `fs.glob` in its three forms. Node writes it in JavaScript on top of `fs`, so its own text runs here, on the machine's disk. */
+/** Implements `fs.glob` and its variants by running Node's own JavaScript source for them on the simulated `fs`. */
 import fs from "node:fs";
 import path from "node:path/posix";
 import assert from "node:assert";
@@ -19,7 +19,7 @@ const unknownPart = (name: string): never => {
   throw new UnsimulatedError(`fs.glob of Node ${process.version}, which needs ${name},`, "use fs.readdir");
 };
 
-/** Node's names for what the language has, such as `SafeMap`, `ArrayFrom` and `ArrayPrototypeMap`. */
+/** Resolves one of Node's internal names for JavaScript built-ins, such as `SafeMap`, `ArrayFrom` or `ArrayPrototypeMap`. */
 function primordial(name: string): unknown {
   const [, owner = "", isMethod, member = ""] =
     /^(?:Safe)?(RegExp|[A-Z][a-z]+)(Prototype)?(\w*)$/.exec(name) ?? [];
@@ -30,7 +30,7 @@ function primordial(name: string): unknown {
   return isMethod ? (self: unknown, ...args: unknown[]) => found.apply(self, args) : found;
 }
 
-/** Node calls it with `new`. */
+/** This cannot be an arrow function, because Node calls it with `new`. */
 function wrongType(name: string, expected: string | string[]): Error {
   const message = `The "${name}" argument must be of type ${[expected].flat().join(" or ")}`;
   return codedError("ERR_INVALID_ARG_TYPE", message, TypeError);
@@ -88,7 +88,7 @@ const INTERNALS: Readonly<Record<string, object>> = {
   },
 };
 
-/** minimatch draws the marks with which it escapes braces. They reach no result, so they take nothing from the seed. */
+/** `Math.random` is a constant here, because minimatch uses it only for escape markers that never appear in a result. */
 const GLOBALS = {
   primordials: new Proxy({}, { get: (_, name: string) => primordial(name) }),
   process: { platform: "linux", env: {} },
@@ -105,7 +105,6 @@ function load(name: string, files: typeof fs): object {
   return module.exports;
 }
 
-/** @param files the machine's `fs` */
 export function createGlob(files: () => typeof fs) {
   let Class: Glob | undefined;
   function start(pattern: unknown, options: unknown): InstanceType<Glob> {

@@ -1,8 +1,8 @@
 /**
- * Reads the files of this computer, and notes what this thread has found there. Whatever a run or a workload learns from the project
- * must pass through here, or `cached-result.ts` would not notice that it has changed.
+ * Reads host files and records what was found. Runs and workloads must read all project files through this module, or
+ * `cached-result.ts` would miss changes to them.
  *
- * The notes are for the whole thread, since modules and their paths are looked up only once in it.
+ * The record covers the whole thread, because modules and their paths are looked up only once per thread.
  */
 import { closeSync, openSync, readdirSync, readFileSync, readSync, type Stats, statSync } from "node:fs";
 import { hashOf } from "../../../engine/files/disk-cache.ts";
@@ -12,19 +12,19 @@ import { memoized } from "../../../engine/kernel/collections.ts";
 import { hostPath, realPath } from "../host/paths.ts";
 import { isSpelledExactly } from "../host/spelling.ts";
 
-/** By the kind of look, a space, and the path: what it has shown. */
+/** Maps each file lookup, written as "KIND PATH", to a fingerprint of its result. */
 export type Inputs = ReadonlyMap<string, string>;
 
 /** The project's own files that programs have read or loaded in this thread. They may hold secrets. */
 export const readFiles = new Set<string>();
 
 const seen = new Map<string, string>();
-/** What the disk has shown since `lookAgain`. */
+/** The memoized results of file lookups since the last call to `lookAgain`. */
 const recent = new Map<string, string>();
-/** Each gets what is noted during one piece of work. */
+/** One map per running `withOwnInputs` call, which collects the lookups made during that call. */
 const watchers = new Set<Map<string, string>>();
 
-/** No look shows this. */
+/** Marks an input that changed between two lookups. No real fingerprint equals this value. */
 const CHANGED = "changed meanwhile";
 const UNKNOWN = "process ";
 
@@ -45,7 +45,7 @@ interface Look<T> {
 }
 
 const FILE: Look<Buffer> = { at: (path) => readFileSync(hostPath(path)), textOf: hashOf };
-/** Programs see no times of the project's files. */
+/** The fingerprint omits timestamps, because programs never see the real timestamps of project files. */
 const STAT: Look<Stats | undefined> = {
   at(path) {
     const found = statSync(hostPath(path), { throwIfNoEntry: false });
@@ -61,7 +61,7 @@ const REAL: Look<string> = { at: realPath, textOf: (path) => path };
 const PROCESS: Look<string> = { at: () => TEMPORARY_FOLDER, textOf: (name) => name };
 const LOOKS = { file: FILE, stat: STAT, list: LIST, real: REAL, process: PROCESS };
 
-/** The kind of this look is `part:OFFSET:LENGTH`. */
+/** A lookup that reads a byte range. It is recorded as `part:OFFSET:LENGTH`. */
 const partLook = (offset: number, length: number): Look<Buffer> => ({
   at(path) {
     const [fd, bytes] = [openSync(hostPath(path), "r"), Buffer.alloc(length)];
@@ -85,7 +85,7 @@ function noted<T>(kind: keyof typeof LOOKS | `part:${string}`, { at, textOf }: L
   }
 }
 
-/** These throw as their counterparts of `node:fs` do. */
+/** The following functions throw the same errors as their `node:fs` counterparts. */
 export const readInput = (path: string): Buffer => noted("file", FILE, path);
 export const readInputPart = (path: string, offset: number, length: number): Buffer =>
   noted(`part:${offset}:${length}`, partLook(offset, length), path);
@@ -102,14 +102,14 @@ export function inputExists(path: string): boolean {
   }
 }
 
-/** For a file that a library reads, or looks for. */
+/** Records a dependency on a file that a library reads or looks for without using this module. */
 export function noteInput(path: string): void {
   note(`file ${path}`, shownBy(`file ${path}`));
 }
 
 /**
- * Something has read what nobody knows, as a real process does. Or something has gone wrong whose cause may lie in this computer, and
- * may pass. So nothing that follows from it holds beyond this process.
+ * Marks the results computed from now on as valid only in this process. Call it after untracked reads, such as those of a real
+ * child process, or after an error that may be a temporary problem of the host.
  */
 export function noteUnknownInput(): void {
   note(UNKNOWN, shownBy(UNKNOWN));
@@ -131,7 +131,7 @@ function shownBy(input: string): string {
 
 export const inputsSoFar = (): Inputs => seen;
 
-/** For work that reads all its files anew, so that it depends on nothing that the thread has seen before. */
+/** Runs `work` and also returns the inputs that it read. `work` must not rely on files that the thread read earlier. */
 export async function withOwnInputs<T>(work: () => Promise<T>): Promise<readonly [T, Inputs]> {
   const notes = new Map<string, string>();
   watchers.add(notes);
@@ -150,19 +150,19 @@ export function areUnchanged(inputs: Inputs): boolean {
   return true;
 }
 
-/** The path is empty for an unknown input. */
+/** Returns the paths of the inputs that have changed. An input from `noteUnknownInput` has an empty path. */
 export const changedPaths = (inputs: Inputs): string[] =>
   [...inputs].flatMap(([input, shown]) => (shownNow(input) === shown ? [] : pathOf(input)));
 
-/** The same looks, with what they show now. */
+/** Returns the same inputs with their current fingerprints. */
 export const asNow = (inputs: Inputs): Inputs =>
   new Map([...inputs.keys()].map((input) => [input, shownNow(input)]));
 
-/** Without the bytes and the sizes of these files. */
+/** Removes the inputs that depend on the contents or sizes of `files`. */
 export const withoutContentsOf = (files: ReadonlySet<string>, inputs: Inputs): Inputs =>
   new Map([...inputs].filter(([input]) => input.startsWith("real ") || !files.has(pathOf(input))));
 
-/** The results of one system have most inputs in common, so they are checked once. Call this before another is loaded. */
+/** Forgets the memoized file checks, which the results for one system under test share. Call this before loading another system. */
 export function lookAgain(): void {
   recent.clear();
 }
@@ -171,7 +171,7 @@ export function forgetInputs(): void {
   for (const notes of [readFiles, seen, recent]) notes.clear();
 }
 
-/** This thread uses a result that followed from these. */
+/** Records the inputs of a reused result as if this thread had read them. */
 export function adoptInputs(inputs: Inputs): void {
   for (const [input, shown] of inputs) note(input, shown);
 }

@@ -1,4 +1,4 @@
-/** The functions of `node:fs` that make, move and remove files and folders, as they do it at once. */
+/** The synchronous functions of `node:fs` that create, move and remove files and folders. */
 import { dirname, join, resolve } from "node:path/posix";
 import { type Entry, Folder, GONE, type Renaming } from "../../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../../engine/world/disks/stored-file.ts";
@@ -35,14 +35,14 @@ export function createNameFunctions(instance: ProgramInstance, walk: TreeWalk) {
     for (const { folder } of renamings) folder.attributes.modifiedMs = nowMs();
   }
 
-  /** What is taken away from an open folder would be seen again below it. */
+  /** Removes a name. A folder that overlays a host folder (`isOpen`) needs a tombstone, or the host's file would show through. */
   const without = ({ folder, name }: Place): Renaming => ({
     folder,
     name,
     entry: folder.isOpen ? GONE : null,
   });
 
-  /** An open folder shows what is below its old path only. */
+  /** Copies the host's entries into an overlay folder that is being renamed, because it can look them up only under its old path. */
   function closed(entry: Entry, path: string): Entry {
     if (!(entry instanceof Folder) || !entry.isOpen) return entry;
     const copy = new Folder(false, entry.attributes);
@@ -54,7 +54,7 @@ export function createNameFunctions(instance: ProgramInstance, walk: TreeWalk) {
   }
 
   function makeFolder(path: string, mode: number): void {
-    // A file of that name is in the way, also with a slash after it.
+    // Strip trailing slashes, so that an existing file of that name still causes EEXIST.
     const place = walk.find(path.replace(/(?<=[^/])\/+$/, ""));
     if (typeof place === "string") throw fileError(place, "mkdir", path);
     const { folder, name, entry } = place;
@@ -177,7 +177,7 @@ export function createNameFunctions(instance: ProgramInstance, walk: TreeWalk) {
       }
       if (old === entry || old instanceof Device || instance.isOver) return;
       const permissions = modeOf(entry.attributes.mode, 0);
-      // A file that is there is written anew, so a crash may leave a part of the copy, and nothing of what was there.
+      // An existing file is overwritten in place, so a crash may leave a partial copy and none of the old contents.
       const copy = old ?? new StoredFile(tree.attributes(permissions, nowMs()));
       if (old === null) change({ folder, name, entry: copy });
       copy.truncate(0, tree.nowUs);

@@ -1,4 +1,4 @@
-/** The files that a program has open, by number. */
+/** The file descriptor table of a simulated program. */
 import type { DiskPort } from "../../../engine/world/disks/disk-port.ts";
 import { type Entry, Folder } from "../../../engine/world/disks/file-tree.ts";
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
@@ -13,7 +13,7 @@ import { fsConstants } from "../host/constants.ts";
 const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_DIRECTORY, O_SYNC, O_DSYNC } =
   fsConstants;
 
-/** Below it are those that Node itself has open. */
+/** The first file descriptor given to programs. Node itself uses the lower ones. */
 const FIRST = 20;
 
 const DAY_MS = 86_400_000;
@@ -26,12 +26,12 @@ interface OpenFile {
 
 export interface OpenFiles {
   open(path: string, flags: number, mode: number): number;
-  /** @throws Error as Node's, for a number that nothing has */
+  /** @throws EBADF if the file descriptor is not open */
   entryOf(fd: number, syscall: string): Entry;
-  /** @param position null for where it was left */
+  /** @param position null for the current file position */
   read(fd: number, into: Uint8Array, position: number | null): number;
   write(fd: number, bytes: Uint8Array, position: number | null): number;
-  /** Whether it was opened with `O_SYNC` or `O_DSYNC`. */
+  /** Whether the file was opened with `O_SYNC` or `O_DSYNC`. */
   syncsWrites(fd: number): boolean;
   truncate(fd: number, length: number): void;
   close(fd: number): void;
@@ -45,7 +45,7 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
   activeWiretap()?.files(instance.machine.id, tree);
   const opened = tables.get(instance.mainThread) ?? new Map<number, OpenFile>();
   tables.set(instance.mainThread, opened);
-  /** What the standard streams seem to be. */
+  /** The dummy file behind file descriptors 0 to 2, for calls such as `fstat`. */
   let standard: Entry | null = null;
   let capture: ((bytes: Uint8Array) => void) | undefined;
 
@@ -83,7 +83,7 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
     if (entry instanceof Folder) return isWriting ? "EISDIR" : entry;
     if ((flags & O_DIRECTORY) !== 0) return "ENOTDIR";
     if (isWriting && (flags & O_TRUNC) !== 0 && !(entry instanceof Device)) {
-      // The disk has nothing to do for one that is empty.
+      // Truncating an empty file needs no disk write, and only updates its modification time.
       if (entry.length > 0) resize(entry, 0);
       else tree.modify(entry, { modifiedMs: timers.now().wallMs });
     }
@@ -142,7 +142,7 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
   };
 }
 
-/** Linux notes only the first reading after a change, and one a day. */
+/** Like Linux with `relatime`, updates the access time only on the first read after a change, or once a day. */
 function noteReading(attributes: Attributes, nowMs: number): void {
   const { accessedMs, modifiedMs } = attributes;
   if (accessedMs <= modifiedMs || nowMs - accessedMs >= DAY_MS) attributes.accessedMs = nowMs;

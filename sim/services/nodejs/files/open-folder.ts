@@ -2,14 +2,14 @@ import type { Dirent } from "node:fs";
 
 type Callback<T> = (error: Error | null, result?: T) => void;
 
-/** What `opendir` gives. Its functions pass their results to a callback, if they get one. */
+/** The simulated `fs.Dir` that `opendir` returns. Its async methods take a callback or return a promise. */
 export class OpenFolder {
   readonly path: string;
   private readonly unread: Dirent[];
   private readonly later: (work: () => void) => void;
   private isOpen = true;
 
-  /** @param later runs something in the next turn */
+  /** @param later runs a function in the next event loop turn */
   constructor(path: string, list: () => unknown, later: (work: () => void) => void) {
     this.path = path;
     this.unread = list() as Dirent[];

@@ -1,6 +1,6 @@
 /**
- * The files that are there before a machine has written any: those of this computer, which are the same in each run. What others have put
- * into its folder for temporary files is not.
+ * The initial files of a simulated machine: the host's files, which are the same in each run. Unrelated files in the host's
+ * temporary folder are hidden.
  */
 import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,7 +20,7 @@ import { withoutPool } from "../../../engine/files/without-pool.ts";
 import { isConvertedByGit } from "../host/autocrlf.ts";
 import { hostPath, isWindows, realPath, simulatedPath } from "../host/paths.ts";
 
-/** At the start of a run they are a year old, wherever the project was copied to. */
+/** Project files appear to be one year old at the start of a run, whatever their real timestamps. */
 export const PROJECT_AGE_MS = 365 * 86_400_000;
 
 /**
@@ -29,9 +29,9 @@ export const PROJECT_AGE_MS = 365 * 86_400_000;
  */
 const PARTIAL_READS = { fileBytesMin: 1_048_576, bytesMax: 131_072, countMax: 16 };
 
-/** Its bytes are read when somebody wants them. */
+/** A host file whose contents are loaded on first use. */
 export class ProjectFile extends StoredFile {
-  /** The file of the project that it equals; null once it is written to. */
+  /** The path of the host file with the same contents, or null once this file has been modified. */
   copyOf: string | null;
   private path: string | null;
   private readCount = 0;
@@ -76,7 +76,7 @@ export class ProjectFile extends StoredFile {
   }
 }
 
-/** Those whose bytes programs have read in this thread. Loading a module does not count. */
+/** The project files that programs have read as data in this thread. Loading a module does not count. */
 export const dataFiles = new Set<string>();
 
 function noteDataFile(path: string): void {
@@ -84,7 +84,7 @@ function noteDataFile(path: string): void {
   dataFiles.add(path);
 }
 
-/** Its bytes in a checkout on Linux. */
+/** Reads a file as it would be checked out on Linux, undoing git's CRLF conversion. */
 export function readProjectFile(path: string): Buffer {
   const bytes = readInput(path);
   if (!isConvertedByGit(path)) return bytes;
@@ -116,13 +116,12 @@ function entryAt(path: string): ProjectEntry | null {
 
 export interface ProjectFiles {
   find(path: string): ProjectEntry | null;
-  /** The names in a folder. */
   list(path: string): readonly string[];
 }
 
 const linkTargets = new Map<string, readonly string[]>();
 
-/** A `node_modules` may be a link to another place, and its modules then know themselves by their path there. */
+/** The real paths of the `node_modules` folders in and above `folder`. If one is a symlink, its modules see their real paths. */
 const packagesOf = (folder: string): readonly string[] =>
   memoized(linkTargets, folder, () => {
     const own = join(folder, "node_modules");
@@ -132,20 +131,20 @@ const packagesOf = (folder: string): readonly string[] =>
 
 let temporaryFolders: readonly string[] | undefined;
 
-/** Under both of their names, if they are links: on macOS `/tmp` leads to `/private/tmp`. */
+/** Returns the host's temporary folders and their symlink targets. On macOS, `/tmp` links to `/private/tmp`. */
 function findTemporaryFolders(): readonly string[] {
   const named = [simulatedPath(tmpdir()), "/tmp"];
   return [...new Set([...named, ...named.filter((each) => existsSync(hostPath(each))).map(realPath)])];
 }
 
-/** @param homes where the program is, and where it was started */
+/** @param homes the program's own folder and its working directory */
 export function createProjectFiles(homes: readonly string[]): ProjectFiles {
   const folders = [...homes, ...homes.flatMap(packagesOf)];
   const hidden = (temporaryFolders ??= findTemporaryFolders());
   const isSeen = (path: string): boolean =>
     hidden.every((temporary) => {
       const inside = partsBelow(temporary, path);
-      // A program may stand there itself, with what belongs to it.
+      // A subfolder of the temporary folder stays visible if it holds the program or its packages.
       return inside.length === 0 || folders.some((folder) => partsBelow(temporary, folder)[0] === inside[0]);
     });
   const listed = new Map<string, readonly string[]>();

@@ -8,15 +8,14 @@ const BLOCK_BYTES = 4096;
 const UNIT_BYTES = 512;
 const NS_PER_MS = 1_000_000n;
 
-/** The mode of a special file, such as a socket, says what it is. */
+/** Returns the file type bits. Only special files, such as sockets, store them in their mode. */
 const kindOf = ({ kind, attributes }: Entry): number =>
   attributes.mode & S_IFMT || (kind === "file" ? S_IFREG : S_IFDIR);
 
-/** The `Stats` of a file, as an object of its own class. */
 export function statsOf(entry: Entry, { bigint = false }: { readonly bigint?: boolean } = {}): fs.Stats {
   const { number, mode, createdMs, modifiedMs, accessedMs } = entry.attributes;
   const size = entry.kind === "file" ? entry.length : BLOCK_BYTES;
-  // One literal, since watchers that poll a whole project ask for thousands a second.
+  // A single object literal is fastest, and polling file watchers call this thousands of times a second.
   const stats = {
     dev: 1,
     mode: kindOf(entry) | mode,
@@ -53,7 +52,7 @@ function withBigints(stats: Readonly<Record<string, number | Date>>): object {
   return Object.fromEntries([...numbers, ...nanoseconds, ...dates]) as object;
 }
 
-/** What `watchFile` reports for a file that is not there: all zeros. */
+/** The all-zero stats that `watchFile` reports for a missing file. */
 export function missingStats(options: { readonly bigint?: boolean }): fs.Stats {
   const attributes = { number: 0, mode: 0, createdMs: 0, modifiedMs: 0, accessedMs: 0 };
   const zero = options.bigint === true ? 0n : 0;
@@ -64,7 +63,7 @@ export function missingStats(options: { readonly bigint?: boolean }): fs.Stats {
 const SAMPLE = fs.statSync("/");
 const BIG_SAMPLE = fs.statSync("/", { bigint: true });
 
-/** As `readdir` gives it with `withFileTypes`. */
+/** Creates a directory entry like those that `readdir` returns with `withFileTypes`. */
 export function direntOf(name: string, folder: string, entry: Entry): fs.Dirent {
   const own = Object.create(fs.Dirent.prototype) as fs.Dirent;
   const kind = kindOf(entry);

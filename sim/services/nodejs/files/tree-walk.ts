@@ -1,4 +1,4 @@
-/** Finds files and folders by their path: those on the machine's disk, and below them those of the project. */
+/** Resolves paths to files and folders. The simulated disk is an overlay: where it has no entry, the project's files show through. */
 import { isAbsolute, join, resolve, sep } from "node:path/posix";
 import { type Entry, type FileTree, Folder, GONE } from "../../../engine/world/disks/file-tree.ts";
 import { CAPTURE_FILE, OUTPUT_VARIABLE } from "../assertions/antithesis.ts";
@@ -8,34 +8,34 @@ import { CaptureFile, Device, DEVICE_MODE, DEVICES, IdentityFile } from "./devic
 import { type FileProblem, fileError } from "./file-error.ts";
 import { createProjectFiles, PROJECT_AGE_MS, ProjectFile } from "./project-files.ts";
 
-/** Where something is, or could be. */
+/** A name in a folder, whether or not an entry with that name exists. */
 export interface Place {
   readonly folder: Folder;
   readonly name: string;
-  /** Null where nothing is. */
+  /** Null if the folder has no entry with this name. */
   readonly entry: Entry | null;
 }
 
 export interface TreeWalk {
   readonly tree: FileTree;
-  /** @returns a system's name for what is wrong, where there is no such folder */
+  /** @returns an error code, such as ENOENT, if the parent folder cannot be reached */
   readonly find: (path: string) => Place | FileProblem;
-  /** @throws Error as Node's, when there is nothing */
+  /** @throws the same error as Node if the path does not exist */
   entryAt(path: string, syscall: string): Entry;
-  /** The names in a folder, in order. */
+  /** Returns the sorted names in a folder. */
   list(folder: Folder, path: string): string[];
 }
 
 const NAME_BYTES_MAX = 255;
 
-/** A unit of UTF-16 takes three bytes at most. */
+/** A UTF-16 code unit takes at most three bytes in UTF-8, so short names need no byte count. */
 const isTooLong = (name: string): boolean =>
   3 * name.length > NAME_BYTES_MAX && Buffer.byteLength(name) > NAME_BYTES_MAX;
 
-/** With a slash at its end, a path cannot be that of a file. */
+/** A path with a trailing slash can only refer to a folder. */
 export const namesFolder = (path: string): boolean => path.endsWith(sep);
 
-/** Whether nothing is there, and nothing else is wrong. */
+/** Whether the lookup failed only because the path does not exist. */
 export const isNothing = (place: Place | FileProblem): boolean =>
   typeof place === "string" ? place === "ENOENT" : place.entry === null;
 
@@ -46,7 +46,7 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
   const output = instance.env[OUTPUT_VARIABLE] ?? "";
   const capturePath = output === "" ? "" : resolve(instance.folder, output, CAPTURE_FILE);
 
-  /** What is seen of the project is on the disk from then on, and can be changed there. */
+  /** Looks up a name in a folder. A project file is added to the simulated disk on first lookup, so that it can be modified there. */
   function entryIn(folder: Folder, name: string, path: string): Entry | null {
     const entry = folder.entries.get(name);
     if (entry !== undefined) return entry === GONE ? null : entry;
@@ -55,7 +55,7 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
     return own;
   }
 
-  /** The capture file and the machine's own folders exist from the start, with the folders above them. */
+  /** The assertion capture file, the machine's configured folders, and all their parent folders exist from the start. */
   function givenEntryAt(path: string): Entry | null {
     if (path === capturePath) return new CaptureFile(tree.attributes(DEVICE_MODE, madeMs));
     const isGiven =
@@ -78,7 +78,7 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
   }
 
   function find(given: string): Place | FileProblem {
-    // It would resolve to the working folder.
+    // An empty path would otherwise resolve to the working directory.
     if (given === "") return "ENOENT";
     const names = (isAbsolute(given) ? fromPortable(given) : instance.folder + sep + given).split(sep);
     const above: Place[] = [];

@@ -1,4 +1,4 @@
-/** `fs.watchFile` and `fs.unwatchFile`, which poll by the machine's clock. A poll that could find nothing new is skipped. */
+/** `fs.watchFile` and `fs.unwatchFile`, which poll on the simulated clock. Polls are skipped while the file cannot have changed. */
 import { AsyncResource } from "node:async_hooks";
 import { EventEmitter } from "node:events";
 import fs from "node:fs";
@@ -21,7 +21,7 @@ interface PollOptions {
 const INTERVAL_MS = 5007;
 const COMPARED = ["ino", "size", "mode", "mtimeMs"] as const;
 
-/** Lets watchers sleep until something happens that could change what they see. */
+/** Lets polling watchers sleep until their file may have changed. */
 class Sleepers {
   private readonly byEntry = new Map<Entry | null, Set<() => void>>();
 
@@ -31,12 +31,12 @@ class Sleepers {
       this.byEntry.delete(entry);
       for (const wake of woken ?? []) wake();
     };
-    // Any part of a watched path may be among the names.
+    // A rename can affect any component of a watched path, so wake every watcher.
     const renaming = (): void => [...this.byEntry.keys()].forEach(changed);
     instance.atEnd(tree.observe({ modified: changed, written: changed, renaming }));
   }
 
-  /** @returns a function that cancels it */
+  /** @returns a function that unregisters `wake` */
   add(entry: Entry | null, wake: () => void): () => void {
     const others = memoized(this.byEntry, entry, () => new Set());
     others.add(wake);
@@ -45,15 +45,14 @@ class Sleepers {
 }
 
 interface Polled {
-  /** Null while there is no such file. */
   readonly find: () => Entry | null;
-  /** Null if it polls in any case. */
+  /** Null if the watcher must poll at every interval instead of sleeping. */
   readonly sleepers: Sleepers | null;
 }
 
 class StatWatcher extends EventEmitter {
   readonly #hold: Hold;
-  /** Of the wait in progress. Null once the watcher is stopped. */
+  /** Cancels the wait for the next poll. Null once the watcher is stopped. */
   #cancel: (() => void) | null = null;
 
   constructor(instance: ProgramInstance, { find, sleepers }: Polled, options: PollOptions) {
@@ -65,7 +64,7 @@ class StatWatcher extends EventEmitter {
     const look = (entry = find()): fs.Stats | null => entry && statsOf(entry, options);
     const missing = missingStats(options);
     let last = look();
-    // A file that comes back is compared with what it was before it went.
+    // A file that reappears is compared with its stats from before it was removed.
     let lastFound = last ?? missing;
     const isAsLast = (now: fs.Stats | null): boolean =>
       COMPARED.every((field) => now?.[field] === last?.[field]);
@@ -88,7 +87,7 @@ class StatWatcher extends EventEmitter {
     const wait = (): void => {
       const sinceMs = instance.watch.now().monoMs;
       const entry = find();
-      // A listener may have changed the file again.
+      // Keep polling if a listener has changed the file again.
       if (sleepers === null || !isAsLast(look(entry))) return pollAt(sinceMs + intervalMs);
       this.#cancel = sleepers.add(entry, () => {
         const skippedCount = Math.floor((timers.now().monoMs - sinceMs) / intervalMs);
@@ -128,7 +127,7 @@ export function createPolling(instance: ProgramInstance, walk: TreeWalk) {
     watchFile(file: unknown, ...rest: readonly unknown[]): StatWatcher {
       const path = resolve(instance.folder, pathOf(file));
       const listener = rest.find((each) => typeof each === "function") as () => void;
-      // Node says what is wrong, in its own words.
+      // Let Node throw its own error for the missing listener.
       if (listener === undefined) fs.watchFile(path, listener);
       const options = optionsOf<PollOptions>(rest[0]);
       const find = (): Entry | null => {

@@ -25,7 +25,7 @@ class FSWatcher extends EventEmitter {
     super();
     const { persistent = true, recursive = false, encoding, signal } = options;
     const context = new AsyncResource("FSEVENTWRAP");
-    /** inotify merges an event with an equal one before it that has not been read. */
+    /** The file name of the last undelivered change event. Like inotify, we merge identical consecutive events. */
     let unread: string | null = null;
     const notify = (type: EventType, name: string): void => {
       if (type === "change" && unread === name) return;
@@ -86,7 +86,7 @@ function observerOf(
   return {
     modified(entry) {
       const name = entry === watched ? ownName : pathTo(entry);
-      // libuv takes every event about a folder for a rename.
+      // libuv reports every event on a folder as a rename.
       if (name !== null) notify(entry.kind === "file" ? "change" : "rename", name);
     },
     renaming(renamings) {
@@ -95,7 +95,8 @@ function observerOf(
         if (above !== null) notify("rename", join(above, name));
         if (folder.entries.get(name) !== watched) continue;
         if (!renamings.some(({ entry }) => entry === watched)) {
-          // It is deleted: a file loses its link, the inode goes, and then the watch.
+          // The watched entry was deleted. inotify reports the link count change (files only), the inode's deletion and the
+          // watch's removal.
           if (watched.kind === "file") notify("change", ownName);
           notify("rename", ownName);
         }

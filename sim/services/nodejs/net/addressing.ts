@@ -5,24 +5,24 @@ export interface HostPort {
   readonly port: number;
 }
 
-/** From a `host:port`, or from the path of a Unix socket, to a `host:port`. */
+/** Maps a `host:port` or a Unix socket path to the `host:port` to connect to instead. */
 export type Forward = Readonly<Record<string, string>>;
 
 export interface Addressing {
-  /** Undefined leaves the target as it is. */
+  /** Returns the address to connect to instead, or undefined to keep the original. */
   connecting(to: HostPort): HostPort | undefined;
   connectingToPath(path: string): HostPort | undefined;
-  /** Null is every address of the machine. */
+  /** Returns the address to listen on. Null means all addresses of the machine. */
   listening(address: string | null, port: number): string | null;
 }
 
 export const isLoopback = (host: string): boolean => /^(?:localhost|127(?:\.\d+){3}|\[?::1\]?)$/i.test(host);
 
-/** The same for all names of the machine itself. */
+/** Normalizes a host name, mapping every alias of the local machine to "localhost". */
 export const plainHost = (host: string): string =>
   isLoopback(host) || host === "0.0.0.0" ? "localhost" : host.toLowerCase();
 
-/** Sockets have an IPv6 address without its brackets. */
+/** Strips the port and any IPv6 brackets, since sockets take the address without them. */
 const hostOf = (text: string): string => text.replaceAll(/[[\]]|:\d+$/g, "").toLowerCase();
 
 const hostPortOf = (text: string): HostPort => ({
@@ -30,7 +30,7 @@ const hostPortOf = (text: string): HostPort => ({
   port: Number(text.split(":").at(-1)),
 });
 
-/** The hosts that programs may ask for when `forward` leads them to this one, or to a name below it. */
+/** Returns the host names that the `forward` rules redirect to `host` or to one of its subdomains. */
 export function hostsForwardedTo(host: string, forwards: readonly Forward[]): string[] {
   const asked = forwards.flatMap(Object.entries<string>).flatMap(([from, to]) => {
     if (from.startsWith("/") || !`.${hostPortOf(to).host}`.endsWith(`.${host}`)) return [];

@@ -1,6 +1,6 @@
 /**
- * Connecting to a name that has several addresses: one after the other, the next one also when there is no answer for a while. Node does the
- * same, but waits by the real clock.
+ * Connects to a host with several addresses by trying each in turn, moving on after a failure or timeout. This reimplements
+ * Node's `autoSelectFamily`, whose timeout uses the real clock.
  */
 import dns, { type LookupAddress } from "node:dns";
 import net from "node:net";
@@ -21,17 +21,16 @@ export interface ConnectOptions {
   readonly lookup?: Lookup;
 }
 
-/** Where else a socket may connect to, if the first address does not answer. */
+/** The fallback addresses that a socket tries if the first one fails. */
 interface Others {
   readonly addresses: readonly string[];
-  /** How long it waits for each of them. */
   readonly timeoutMs: number;
 }
 
 const TIMEOUT_MS_MIN = 10;
 const others = new WeakMap<net.Socket, Others>();
 
-/** @returns options with which Node connects to the first address, after it has heard of all */
+/** @returns options that make Node connect to the first address only. The other addresses are saved for `tryAddresses`. */
 export function withAllAddresses(
   instance: ProgramInstance,
   socket: net.Socket,
@@ -45,7 +44,7 @@ export function withAllAddresses(
     autoSelectFamily = choice.isAutomatic,
     autoSelectFamilyAttemptTimeout = choice.timeoutMs,
   } = options;
-  // Node says what is wrong with anything else.
+  // A non-boolean value is passed on, so that Node throws its own error.
   const isChoice = typeof (options.autoSelectFamily ?? true) === "boolean";
   const own = isChoice ? { ...options, autoSelectFamily: false } : options;
   const isSingle = net.isIP(host) > 0 || family === 4 || family === 6 || localAddress !== undefined;
@@ -54,11 +53,11 @@ export function withAllAddresses(
   const timeoutMs = Math.max(TIMEOUT_MS_MIN, autoSelectFamilyAttemptTimeout);
   const lookup: Lookup = (name, asked, callback) => {
     (options.lookup ?? dns.lookup)(name, { ...asked, all: true }, (error, found) => {
-      // Whoever is asked for all addresses, and gives one, is refused by Node too.
+      // Node also rejects a custom `lookup` that returns a single address when asked for all.
       const all = (Array.isArray(found) ? found : []) as readonly Partial<LookupAddress>[];
       const [first = all[0], ...rest] = inTurn(all);
       others.set(socket, { addresses: rest.map(({ address }) => address), timeoutMs });
-      // Node emits the first one itself.
+      // Node emits the `lookup` event for the first address itself.
       const emitRest = (): void => {
         for (const { address, family: kind } of all.slice(1))
           socket.emit("lookup", null, address, kind, name);
@@ -70,7 +69,7 @@ export function withAllAddresses(
   return { ...own, lookup };
 }
 
-/** IPv4 and IPv6 in turn, beginning with the kind of the first; each address once. */
+/** Removes duplicate addresses and alternates between IPv4 and IPv6, starting with the family of the first address. */
 function inTurn(found: readonly Partial<LookupAddress>[]): readonly LookupAddress[] {
   if (found.length <= 1) return found as readonly LookupAddress[];
   const valid = found.filter(
@@ -93,11 +92,10 @@ interface Trial {
   readonly instance: ProgramInstance;
   readonly socket: net.Socket & { autoSelectFamilyAttemptedAddresses?: string[] };
   readonly port: number;
-  /** Begins a connection. */
   readonly connect: (address: string, callback: (problem: SystemProblem | null) => void) => void;
-  /** Of several addresses none has answered. */
+  /** Called if there were several addresses and all of them failed. */
   readonly fail: (error: Error) => void;
-  /** The only address has answered, or not, or one of several has. */
+  /** Called when an attempt succeeds, or when the only address fails. */
   readonly end: (problem: SystemProblem | null) => void;
 }
 
@@ -141,7 +139,7 @@ export function tryAddresses(first: string, { instance, socket, port, connect, f
   attempt(first, addresses);
 }
 
-/** What Node says of one address of several. */
+/** Creates the error that Node reports for one failed attempt among several. */
 function attemptError(problem: SystemProblem, address: string, port: number): Error {
   const errno = statusOf(problem);
   const code = SYSTEM_ERRORS.get(errno)?.[0] ?? problem;

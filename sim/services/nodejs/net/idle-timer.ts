@@ -1,4 +1,4 @@
-/** The method `setTimeout` of sockets, and of HTTP/2 sessions and streams, on the machine's clock. */
+/** Makes the `setTimeout` method of sockets, HTTP/2 sessions and HTTP/2 streams use the simulated clock. */
 import { TIMEOUT } from "../internals.ts";
 import { runningInstance } from "../program-instance.ts";
 import { Timeout } from "../../../engine/nodejs/timeout.ts";
@@ -16,7 +16,7 @@ export function withMachineTimer(original: SetTimeout): SetTimeout {
     const instance = runningInstance();
     const before = this[TIMEOUT];
     if (before instanceof Timeout) {
-      // Some versions would use it again, as one of their own.
+      // Remove the simulated timer, because some Node versions would reuse it as if it were a real one.
       before.close();
       this[TIMEOUT] = null;
     }
@@ -24,7 +24,7 @@ export function withMachineTimer(original: SetTimeout): SetTimeout {
       return original.call(this, delayMs, listener);
     } finally {
       if (instance !== null && this[TIMEOUT] !== null && this[TIMEOUT] !== before) {
-        // Node ends and refreshes what is there, whoever has made it.
+        // Replace Node's new timer with a simulated one. Node clears and refreshes whichever timer is in this field.
         clearTimeout(this[TIMEOUT] as NodeJS.Timeout);
         const callback = (): void => this._onTimeout();
         this[TIMEOUT] = internalTimeout(instance, { callback, delayMs });

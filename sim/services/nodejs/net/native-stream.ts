@@ -1,6 +1,6 @@
 /**
- * A connection as Node's own C++ code uses it, such as TLS: it asks for the same as `net.Socket` does, in other words, and is always
- * answered later.
+ * The interface through which Node's C++ code, such as TLS, uses a simulated connection. It has the same operations that
+ * `net.Socket` uses, under other names, and they always complete asynchronously.
  */
 import type { Socket } from "node:net";
 import { Writable } from "node:stream";
@@ -17,19 +17,18 @@ export abstract class NativeStream extends JSStream {
     this.instance = instance;
   }
 
-  /** How many bytes wait for room. */
+  /** The number of bytes that are waiting for space in the send buffer. */
   abstract readonly writeQueueSize: number;
-  /** The TLS connection that uses this one. */
+  /** The TLS socket that wraps this connection, if any. */
   secured: Socket | null = null;
-  /** What the next write counts as, where no plan decides how long it is. */
+  /** Returns a fixed length from which to compute the next write's transfer time, or null to use its real length. */
   countWrite: () => number | null = () => null;
 
   abstract isClosing(): boolean;
   abstract readStart(): number;
   abstract readStop(): number;
-  /** @returns an error's number, or 0; `request` is completed later only when it has to wait for room */
+  /** @returns an error number, or 0. `request` is completed later only if the write has to wait for buffer space. */
   protected abstract write(request: Request, bytes: Uint8Array): unknown;
-  /** @returns an error's number, or 0 */
   abstract shutdown(request: Request): number;
 
   onreadstart(): number {
@@ -65,8 +64,8 @@ const unfinished = new WeakMap<ProgramInstance, Unfinished>();
 const setImmediateNow = setImmediate;
 
 /**
- * The writes and shutdowns of TLS that are under way. Node keeps an unfinished one for ever, and with it the whole run.
- * @param finish called once, at the latest when the program is gone
+ * Tracks a pending TLS write or shutdown. Node never frees an unfinished one, which would keep the whole run in memory.
+ * @param finish called exactly once, at the latest when the program has ended
  */
 function nativeRequest(
   instance: ProgramInstance,
@@ -82,14 +81,14 @@ function nativeRequest(
 function track(instance: ProgramInstance): Unfinished {
   const all: Unfinished = new Map();
   unfinished.set(instance, all);
-  // TLS may be at work right now.
+  // Cancel later, because Node's TLS code may be on the call stack right now.
   instance.atEnd(() => void setImmediateNow(() => cancel(all)));
   return all;
 }
 
 function cancel(all: Unfinished): void {
   for (const [request, socket] of all) {
-    // With a blank state, the socket has no callback of the dead program to call.
+    // Reset the socket's state, so that it cannot call back into the program that has ended.
     const _writableState: unknown = Reflect.get(new Writable(), "_writableState");
     Object.assign(socket ?? {}, { _writableState, destroy() {}, emit() {} });
     request.oncomplete(statusOf("ECANCELED"));

@@ -1,4 +1,4 @@
-/** Gives sockets and servers of simulated programs simulated handles. All else about them is Node's own code. */
+/** Gives the sockets and servers of simulated programs simulated handles. Everything above the handle is Node's own code. */
 import net from "node:net";
 import { runningInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";
@@ -20,7 +20,7 @@ interface ServerInside extends net.Server {
   _handle: object | null;
 }
 
-/** A port of -1 says that the address is a path. */
+/** The arguments of Node's internal `_listen2`. A port of -1 means that the address is a Unix socket path. */
 type ListenArguments = [
   address: string | null,
   port: number,
@@ -48,7 +48,7 @@ export const netReplacements: readonly Replacement[] = [
           : { ...normalized[0], ...(path && { path: undefined }), ...forwarded };
       normalized[0] = { ...withAllAddresses(instance, this, options) };
       if (this.destroyed || this._handle === null) {
-        // A socket may be used again after its end.
+        // A socket may reconnect after it was destroyed.
         if (this.destroyed) (this as unknown as { _undestroy(): void })._undestroy();
         this._peername = null;
         giveHandle(this, new TcpHandle(instance));
@@ -57,7 +57,7 @@ export const netReplacements: readonly Replacement[] = [
     };
   }),
 
-  // It is called by this name so that it can be replaced.
+  // Node keeps `_listen2` as a method so that other code can wrap it.
   replaceMethod(net.Server.prototype, "_listen2", (original: (...args: unknown[]) => void) => {
     return function listen(this: ServerInside, ...args: unknown[]): void {
       const instance = runningInstance();
@@ -78,7 +78,7 @@ export const netReplacements: readonly Replacement[] = [
     };
   }),
 
-  // Node does this for connections of its own only.
+  // Node's `resetAndDestroy` accepts only real TCP handles.
   replaceMethod(net.Socket.prototype, "resetAndDestroy", (original: () => net.Socket) => {
     return function resetAndDestroy(this: SocketInside): net.Socket {
       if (!(this._handle instanceof TcpHandle)) return Reflect.apply(original, this, []);

@@ -1,10 +1,10 @@
-/** `node:net` of one instance: Node's own, with choices that no other machine shares. */
+/** The `node:net` module of one program instance. It is Node's own, except that the `autoSelectFamily` defaults are per instance. */
 import net from "node:net";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { changedModule } from "../changed-module.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 
-/** Whether sockets try all addresses of a name, and how long each, unless they say otherwise. */
+/** The defaults for whether sockets try every address of a host, and for the timeout of each attempt. */
 export interface FamilyChoice {
   isAutomatic: boolean;
   timeoutMs: number;
@@ -25,7 +25,7 @@ export function createNet(instance: ProgramInstance): typeof net {
     getDefaultAutoSelectFamily: () => choice.isAutomatic,
     setDefaultAutoSelectFamily(isAutomatic: boolean): void {
       const before = net.getDefaultAutoSelectFamily();
-      // Node says what is wrong with it, in its own words.
+      // Let Node validate the argument, then restore the real default.
       net.setDefaultAutoSelectFamily(isAutomatic);
       net.setDefaultAutoSelectFamily(before);
       choice.isAutomatic = isAutomatic;

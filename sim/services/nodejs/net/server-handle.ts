@@ -1,4 +1,4 @@
-/** Listening sockets as `net.Server` asks its operating system for them. */
+/** Simulates the native handles through which `net.Server` listens. */
 import { AsyncResource } from "node:async_hooks";
 import type { Listening, Socket } from "../../../engine/world/sockets/port.ts";
 import { Hold, Holder } from "../../../engine/nodejs/hold.ts";
@@ -9,10 +9,10 @@ import { clusterWorkers } from "./shared-ports.ts";
 import { TcpHandle } from "./tcp-handle.ts";
 import { listenAt } from "./unix-sockets.ts";
 
-/** Node's own numbers for what all users may do. */
+/** The flags that Node passes to `fchmod` for the `readableAll` and `writableAll` options. */
 const READABLE = 1;
 const WRITABLE = 2;
-/** And for a server that is not to hear of IPv4. */
+/** The flag that Node passes for the `ipv6Only` option. */
 const ONLY_IPV6 = 1;
 
 type Accept = (connection: Socket) => void;
@@ -43,7 +43,7 @@ abstract class Listener extends Holder {
     });
     if (typeof listening === "string") return statusOf(listening);
     this.listening = listening;
-    // A worker may end while its machine runs on.
+    // A worker can exit while its machine keeps running, so release its port then.
     if (instance.parent !== null)
       instance.atEnd(() => void (rootOf(instance).isOver || this.listening?.close()));
     this.hold.begin();
@@ -54,7 +54,7 @@ abstract class Listener extends Holder {
     const wasListening = this.listening !== null;
     this.listening?.close();
     this.listening = null;
-    // The program has something to do until it is closed.
+    // The pending close event keeps the program alive until it is emitted.
     if (wasListening || closed !== undefined) emitClosed(this.instance, () => closed?.());
     this.hold.end();
   }
@@ -92,7 +92,7 @@ export class ServerHandle extends Listener {
   }
 }
 
-/** It has a path in place of an address, which `net.Server` knows itself. */
+/** A Unix socket server. It needs no `getsockname`, because `net.Server` remembers the path. */
 export class PathServerHandle extends Listener {
   private readonly path: string;
   private permit: (mode: number) => void = () => {};
@@ -114,7 +114,7 @@ export class PathServerHandle extends Listener {
   }
 }
 
-/** For a number of an open file. No program here is given a socket by another. */
+/** Rejects `listen({ fd })`, because simulated programs never inherit sockets. */
 export class ForeignHandle extends Listener {
   constructor(instance: ProgramInstance) {
     super(instance, "plain");

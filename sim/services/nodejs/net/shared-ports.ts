@@ -1,11 +1,11 @@
-/** The ports of a cluster. Its primary listens, and hands connections to the workers in turn. */
+/** The shared ports of `node:cluster`. The primary listens, and distributes connections to the workers round-robin. */
 import type { Server } from "node:net";
 import type { Listening, Socket, SocketsPort } from "../../../engine/world/sockets/port.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 
 type Listen = SocketsPort["listen"];
 
-/** How the servers of a cluster's worker listen, and who hears of them. */
+/** For each cluster worker: the `listen` function that its servers use, and a hook that is called with each server. */
 export const clusterWorkers = new WeakMap<
   ProgramInstance,
   { readonly listen: Listen; adopt(server: Server): void }
@@ -13,17 +13,17 @@ export const clusterWorkers = new WeakMap<
 
 interface SharedPort {
   readonly listening: Listening;
-  /** Whose turn is next comes first. */
+  /** The workers' accept callbacks. The first one gets the next connection. */
   readonly accepts: Set<(socket: Socket) => void>;
 }
 
-/** @returns makes the function `listen` of one worker */
+/** @returns a factory that creates the `listen` function for one worker */
 export function createSharedPorts(primary: ProgramInstance): () => Listen {
   const ports = new Map<string, SharedPort>();
   return () => {
     const used = new Set<string>();
     return (at, accept) => {
-      // The n-th server of each worker that asks for port 0 gets the same port.
+      // With port 0, the n-th server of every worker shares the same port.
       let key = `${at.address} ${at.port}`;
       while (used.has(key)) key += "+";
       const accepts = ports.get(key)?.accepts ?? new Set();

@@ -1,7 +1,7 @@
 import type { SocketProblem } from "../../../engine/world/sockets/port.ts";
 import { osConstants } from "../host/constants.ts";
 
-/** libuv's own numbers, for what no operating system has one. */
+/** libuv's error numbers for DNS failures, which have no errno in the operating system. */
 const LOOKUP_ERRORS: Readonly<Record<string, number>> = { EAI_AGAIN: -3001, ENOTFOUND: -3008 };
 
 export type SystemProblem =
@@ -17,7 +17,7 @@ export type SystemProblem =
   | "ENOTDIR"
   | "EPIPE";
 
-/** A problem as Node's handles report it: a negative number. */
+/** Converts an error code to the negative status number that Node's handles report. */
 export function statusOf(problem: SystemProblem): number {
   return LOOKUP_ERRORS[problem] ?? -osConstants.errno[problem as keyof typeof osConstants.errno];
 }

@@ -1,6 +1,6 @@
 /**
- * A TCP connection as `net.Socket` asks its operating system for it. Small writes are taken at once, as a real system does; a writer
- * for whom there is no room is notified when there is.
+ * Simulates the native TCP handle behind `net.Socket`. As on a real system, small writes complete immediately, and a write that
+ * finds the send buffer full completes once there is space.
  */
 import { AsyncResource } from "node:async_hooks";
 import type { Socket } from "node:net";
@@ -38,27 +38,27 @@ import { activeWiretap, type SocketTap } from "./wiretap.ts";
 import { WritingStream } from "./writing-stream.ts";
 import { HOST_ENOTCONN } from "../host/error-numbers.ts";
 
-/** How much Node reads at a time. */
+/** The size of Node's read buffer. */
 const BYTES_AT_ONCE = 65_536;
 
 const LINUX_KEEPALIVE: KeepaliveSettings = { idleMs: 7_200_000, intervalMs: 75_000, probes: 9 };
 
 export class TcpHandle extends WritingStream {
-  /** How much the program wants at a time: the size of the buffer that it has given for that. */
+  /** The maximum size of one read. It changes if the program supplies its own read buffer. */
   private bytesAtOnce = BYTES_AT_ONCE;
-  /** Until the program begins to read. */
+  /** A handle stays paused until the program starts reading. */
   private isPaused = true;
   private hasEnded = false;
-  /** Arrived, and the program has stopped reading in the middle of it. */
+  /** The rest of a received chunk, if the program paused partway through it. */
   private unread: Uint8Array | null = null;
-  /** Node keeps its own note here. */
+  /** Set and read by `net.Socket`. */
   reading = false;
   readonly #tap: SocketTap | undefined;
   private readonly hold: Hold;
-  /** That of the code that made the connection. Events of the connection are emitted in it. */
+  /** The async context of the code that created the connection. The connection's events are emitted in this context. */
   private readonly context = new AsyncResource("TCPWRAP");
   private connection: Connection | null = null;
-  /** What the program has chosen of its own end. */
+  /** The local address and port that the program has bound, if any. */
   private from: Partial<SocketAddress> = {};
   private kind: EndKind = "plain";
   private isOpen = false;
@@ -66,7 +66,7 @@ export class TcpHandle extends WritingStream {
   private isClosed = false;
   private written = 0;
   private keepalive = LINUX_KEEPALIVE;
-  /** Those that wait for room. */
+  /** The write and shutdown requests that are waiting for the send buffer to drain. */
   private waiting: Request[] = [];
 
   constructor(instance: ProgramInstance) {
@@ -76,12 +76,11 @@ export class TcpHandle extends WritingStream {
     this.#tap = activeWiretap()?.socket(instance, this);
   }
 
-  /** Not a property: a program that prints its socket must print the same with a tap as without. */
+  /** This is a getter so that logging a socket prints the same text whether or not its traffic is being recorded. */
   get tap(): SocketTap | undefined {
     return this.#tap;
   }
 
-  /** The server's side of a connection. */
   static accepted(instance: ProgramInstance, connection: Connection, kind: EndKind): TcpHandle {
     const handle = new TcpHandle(instance);
     handle.connection = connection;
@@ -94,7 +93,7 @@ export class TcpHandle extends WritingStream {
     return this.secured ?? ownerOf(this);
   }
 
-  /** The receiver of the bytes that are read: TLS has a handle of its own over this one. */
+  /** The handle that receives incoming data: the TLS handle that wraps this one, if there is one. */
   private get reader(): Partial<Pick<StreamHandle, "onread">> {
     return (this.secured as unknown as { readonly _handle: StreamHandle | null } | null)?._handle ?? this;
   }
@@ -172,7 +171,7 @@ export class TcpHandle extends WritingStream {
     return this.connectTo(request, address, port);
   }
 
-  /** @param port 0 and none are any */
+  /** @param port 0 or undefined selects any free port */
   bind(address: string, port?: number): number {
     const { sockets } = this.instance.machine;
     if (!isOfMachine(address, sockets.address)) return statusOf("EADDRNOTAVAIL");
@@ -258,7 +257,7 @@ export class TcpHandle extends WritingStream {
     return 0;
   }
 
-  /** The defaults are those of libuv. Without a delay, the settings stay as they are. */
+  /** The defaults match libuv's. A delay of 0 keeps the current settings. */
   setKeepAlive(isOn: boolean, delayS: number, intervalS?: number, probes?: number): number {
     if (isOn && delayS > 0) {
       this.keepalive = { idleMs: delayS * 1000, intervalMs: (intervalS || 1) * 1000, probes: probes || 10 };
@@ -312,7 +311,7 @@ export class TcpHandle extends WritingStream {
         if (problem === null) return;
         this.enter(() => {
           this.tap?.lost(problem);
-          // Nobody reads any more, so only whoever writes learns of it.
+          // After EOF nothing reads from the socket, so only pending writes see the error.
           if (this.hasEnded) {
             this.completeWrites(statusOf("EPIPE"));
             return;
@@ -360,7 +359,7 @@ export class TcpHandle extends WritingStream {
 
   private wait(request: Request): void {
     const { connection } = this;
-    // Only an open connection says when there is room, and the program may never read.
+    // A connection reports `drained` only after `open`, which has not been called if the program never reads.
     if (connection !== null && !this.isOpen) {
       this.open(connection);
       connection.pause();
@@ -369,14 +368,14 @@ export class TcpHandle extends WritingStream {
     this.noteActivity();
   }
 
-  /** An open connection keeps the program only while that reads, or while something has to be sent. */
+  /** A connection keeps the program alive only while it is connecting, reading, or waiting to send. */
   private noteActivity(): void {
     const isReading = this.connection !== null && !this.isPaused && !this.hasEnded;
     if (!this.isClosed && (this.isConnecting || isReading || this.waiting.length > 0)) this.hold.begin();
     else this.hold.end();
   }
 
-  /** What was written is still sent. What comes from now on is refused. */
+  /** Detaches from the connection. Data already written is still sent, and any further incoming data causes a reset. */
   letGo(): void {
     const { connection } = this;
     this.connection = null;

@@ -1,6 +1,6 @@
 /**
- * Sockets that have a path in place of a port. Only programs on the same machine reach them, so each stands for a port on which that listens
- * to itself. As on a real system, the file outlives a program that is killed, and the next one finds its path taken.
+ * Unix domain sockets. Only programs on the same machine can reach them, so each is simulated by a loopback port. As on a real
+ * system, the socket file outlives a killed program, and the next program finds the path in use.
  */
 import { type Entry, GONE } from "../../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../../engine/world/disks/stored-file.ts";
@@ -18,17 +18,17 @@ interface Owner {
   readonly port: number;
 }
 
-/** Who listens on a file. */
+/** The program and loopback port behind each socket file. */
 const owners = new WeakMap<Entry, Owner>();
 
-/** Linux has names that begin with a zero. They are no files, and end with their program. */
+/** On Linux, a name that starts with a NUL byte is an abstract socket. It has no file, and disappears when its program exits. */
 const isAbstract = (path: string): boolean => path.startsWith("\0");
 
-/** The ports that such names stand for. */
+/** The loopback port behind each abstract socket name. */
 const abstractPorts = new WeakMap<ProgramInstance, Map<string, number>>();
 
 export interface PathListening extends Listening {
-  /** Lets all users do what these bits say. */
+  /** Adds these permission bits to the socket file. */
   readonly permit: (mode: number) => void;
 }
 
@@ -40,7 +40,7 @@ export function listenAt(
   if (isAbstract(path)) return listenAtName(instance, path, accept);
   const { tree, find } = createTreeWalk(instance);
   const place = find(path);
-  // Node says so of a folder that is not there.
+  // Node reports EACCES if the parent folder does not exist.
   if (typeof place === "string") return "EACCES";
   const { folder, name, entry } = place;
   if (entry !== null) return "EADDRINUSE";
@@ -82,7 +82,7 @@ function listenAtName(
   };
 }
 
-/** @returns the port that a path stands for */
+/** @returns the loopback port behind a Unix socket path */
 export function portAt(instance: ProgramInstance, path: string): number | SystemProblem {
   if (isAbstract(path)) return abstractPorts.get(instance)?.get(path) ?? "ECONNREFUSED";
   const place = createTreeWalk(instance).find(path);

@@ -1,4 +1,4 @@
-/** Lets `sim/services/calls` see what programs do with their connections and files. A run that records no calls has no tap. */
+/** Hooks that let `sim/services/calls` observe programs' network and file I/O. Only runs that record calls install them. */
 import type { Http2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import type { FileTree } from "../../../engine/world/disks/file-tree.ts";
@@ -9,7 +9,7 @@ export interface TappedHandle {
   readonly owner: Socket;
 }
 
-/** Node's handle for the plain side of TLS. */
+/** Node's handle for the plaintext side of a TLS connection. */
 export interface TlsStream {
   readonly bytesRead: number;
 }
@@ -19,39 +19,39 @@ export interface SocketTap {
   connected(problem: string | null): void;
   accepted(connection: Connection): void;
   secured(tls: TlsStream): void;
-  /** @returns what is sent. A fault may replace a request */
+  /** @returns the bytes to send, which differ if an injected fault replaces the request */
   wrote(bytes: Uint8Array): Uint8Array;
-  /** Before and after the program gets so many bytes. */
+  /** Called before the program receives `count` bytes. `hasRead` is called afterwards. */
   reading(count: number): void;
   hasRead(): void;
-  /** The program writes no more. */
+  /** The program has shut down its sending side. */
   ended(): void;
-  /** The program reads no more either. */
+  /** The program has closed the socket. */
   closed(): void;
-  /** The connection has broken. Null if the other side has ended it. */
+  /** The connection has broken. `problem` is null if the peer ended it normally. */
   lost(problem: string | null): void;
 }
 
-/** What a program waits for without a connection. `thread` is work on the thread pool, such as hashing a password. */
+/** The kinds of asynchronous waits other than network I/O. `thread` is work on the thread pool, such as hashing a password. */
 export type WaitKind = "file read" | "file write" | "sqlite" | "thread" | "timer";
 
 /** A change to the disk of a program's machine. */
 export interface DiskWrite {
-  /** A function of `node:fs`, or `transaction` for SQLite. */
+  /** The name of a `node:fs` function, or `transaction` for SQLite. */
   readonly verb: string;
-  /** Absolute. A rename has its source first. */
+  /** The absolute paths affected. For a rename, the source comes first. */
   readonly paths: readonly string[];
 }
 
 interface Wiretap {
-  /** Null while nobody listens. A trial may kill the program in it. @returns whether the write is to fail */
+  /** If set, runs before each disk write and returns whether the write must fail. It may also kill the program. */
   readonly writes: ((instance: ProgramInstance, write: DiskWrite) => boolean) | null;
-  /** A program begins to wait. @returns how many milliseconds longer that takes */
+  /** Called when a program starts to wait. Returns the extra delay to inject, in milliseconds. */
   waits(instance: ProgramInstance, kind: WaitKind): number;
   socket(instance: ProgramInstance, handle: TappedHandle): SocketTap;
-  /** A client has opened a stream, or a server is about to handle one. */
+  /** Called when a client has opened an HTTP/2 stream, or a server is about to handle one. */
   stream(stream: Http2Stream): void;
-  /** A program is about to use the files of its machine. */
+  /** Called before a program starts to use its machine's file system. */
   files(machine: string, tree: FileTree): void;
 }
 

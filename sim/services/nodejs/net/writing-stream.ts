@@ -1,13 +1,13 @@
-/** The functions by which `net.Socket` gives text and bytes to a connection. */
+/** The handle methods that `net.Socket` calls to write strings and buffers. */
 import type { Request } from "../internals.ts";
 import { NativeStream } from "./native-stream.ts";
 
 export abstract class WritingStream extends NativeStream {
-  /** @returns a number when it is done, or the request that waits if it was given none */
+  /** @returns a status number, or a new pending request if `request` is null and the write has to wait */
   protected abstract override write(request: Request | null, bytes: Uint8Array): number | Request;
 
   writeBuffer(request: Request | null, bytes: Uint8Array): number | Request {
-    // The program may go on to use its buffer once the write has completed.
+    // Copy the bytes, because the program may reuse its buffer once the write has completed.
     return this.write(request, Uint8Array.from(bytes));
   }
 
@@ -27,7 +27,7 @@ export abstract class WritingStream extends NativeStream {
     return this.write(request, Buffer.from(text, "utf16le"));
   }
 
-  /** @param chunks buffers only, or each followed by its encoding */
+  /** @param chunks only buffers if `areBuffers`, otherwise alternating chunks and encodings */
   writev(
     request: Request | null,
     chunks: readonly (Uint8Array | string)[],

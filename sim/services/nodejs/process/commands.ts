@@ -1,7 +1,7 @@
 /**
- * Programs ask commands for small things, as `npm -v` or `git rev-parse HEAD`, and do without them in a minimal container. A
- * simulated machine is such a container: it has only the commands whose output the machine file gives. No other is found, and a
- * warning in the trace says so.
+ * Simulates `node:child_process`. Programs run commands such as `npm -v` or `git rev-parse HEAD`, and cope without them in a
+ * minimal container. A simulated machine likewise has only the commands whose output is configured in its machine file. Any other
+ * command fails with ENOENT and logs a warning in the trace.
  */
 import { EventEmitter } from "node:events";
 import { PassThrough } from "node:stream";
@@ -12,10 +12,10 @@ import { osConstants } from "../host/constants.ts";
 
 type Callback = (error: Error | null, stdout: string | Buffer, stderr: string | Buffer) => void;
 
-/** What a command line prints. Undefined if the machine has no such command. */
+/** Returns the output of a command line, or undefined if the machine has no such command. */
 export type Commands = (line: string) => string | undefined;
 
-/** @param outputs by the first words of a command line. The longest that fits counts */
+/** @param outputs maps the first words of a command line to its output. The longest match wins. */
 export function commandsOf(outputs: Readonly<Record<string, string>>): Commands {
   const entries = Object.entries(outputs).toSorted(([a], [b]) => b.length - a.length);
   return (line) => entries.find(([start]) => `${line} `.startsWith(`${start} `))?.[1];
@@ -26,7 +26,7 @@ const NO_RESULT = { status: null, signal: null, output: null, pid: 0, stdout: nu
 const PID = 1000;
 const NODE = /(?:^|[\\/])node(?:js|\.exe)?(?: |$)/;
 
-/** As the option `encoding` among the arguments asks. */
+/** Encodes the output according to the `encoding` option among the call's arguments. */
 function encoded(text: string, rest: readonly unknown[], usual: string): string | Buffer {
   const options = rest.find((each) => typeof each === "object" && each !== null && !Array.isArray(each));
   const { encoding = usual } = (options ?? {}) as { readonly encoding?: string | null };
@@ -34,7 +34,7 @@ function encoded(text: string, rest: readonly unknown[], usual: string): string 
   return encoding !== null && Buffer.isEncoding(encoding) ? bytes.toString(encoding) : bytes;
 }
 
-/** @param refused `node:child_process`, in which `fork` and a `spawn` of Node.js stay refused: they start parts of the service itself */
+/** @param refused a stub module that throws. `fork` and spawning Node.js use it, since they start part of the service. */
 export function createCommands(instance: ProgramInstance, refused: object): object {
   const outputOf = (command: string, [args]: readonly unknown[]): string | undefined =>
     instance.commands?.([command, ...(Array.isArray(args) ? (args as unknown[]) : [])].join(" "));
@@ -107,7 +107,7 @@ export function createCommands(instance: ProgramInstance, refused: object): obje
   }
 
   function fork(file: unknown, ...[args]: readonly unknown[]): never {
-    // Whoever watches the commands learns which program was meant.
+    // Look up the command before failing, so that an observer of `instance.commands` sees which script was forked.
     outputOf("node", [[String(file), ...(Array.isArray(args) ? (args as unknown[]) : [])]]);
     return (refused as { fork: () => never }).fork();
   }

@@ -1,4 +1,4 @@
-/** The object `console` of one instance. It measures time by the machine's clock. */
+/** The `console` object of one program instance. Its timers use the simulated clock. */
 import { Console } from "node:console";
 import { format } from "node:util";
 
@@ -8,7 +8,7 @@ const MINUTES_PER_HOUR = 60;
 
 type Streams = Readonly<Record<"stdout" | "stderr", NodeJS.WritableStream>>;
 
-/** As Node writes a time: `1.5ms`, `2.000s`, `1:02.500 (m:ss.mmm)`. */
+/** Formats a duration as Node does: `1.5ms`, `2.000s`, `1:02.500 (m:ss.mmm)`. */
 function describeTime(ms: number): string {
   if (ms < MS_PER_SECOND) return `${Number(ms.toFixed(3))}ms`;
   const seconds = ms / MS_PER_SECOND;
@@ -20,7 +20,6 @@ function describeTime(ms: number): string {
   return `${hours}:${String(minutes % MINUTES_PER_HOUR).padStart(2, "0")}:${rest.slice(0, 2)} (h:mm:ss)`;
 }
 
-/** @param warn as `process.emitWarning` */
 export function createConsole(streams: Streams, nowMs: () => number, warn: (text: string) => void): Console {
   const begun = new Map<string, number>();
   const own = new Console({ ...streams, colorMode: false });
@@ -31,7 +30,7 @@ export function createConsole(streams: Streams, nowMs: () => number, warn: (text
     else own.log("%s: %s", label, describeTime(nowMs() - begunMs), ...data);
   }
 
-  // Its functions stay those of `own`; as in Node it is no object of the class.
+  // Like Node's global console, the result has the methods of a `Console` but not its prototype.
   const seen = Object.create({}, Object.getOwnPropertyDescriptors(own)) as Console;
   return Object.assign(seen, {
     Console,

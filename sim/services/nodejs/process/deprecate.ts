@@ -3,12 +3,12 @@ import type { ProgramInstance } from "../program-instance.ts";
 
 type Work = (this: unknown, ...args: readonly unknown[]) => unknown;
 
-/** `util.deprecate` of one instance. Node's own warns of each code once a process, which many instances share. */
+/** `util.deprecate` for one program instance. Node's version warns once per code and real process, which many instances share. */
 export function createDeprecate(instance: ProgramInstance): typeof realDeprecate {
   const warnedCodes = new Set<string>();
 
   function deprecate(work: Work, text: string, code?: string): Work {
-    // Node says what is wrong, in its own words.
+    // Let Node throw its own error for an invalid `code`.
     if (code !== undefined && typeof code !== "string") realDeprecate(work, text, code);
     let hasWarned = false;
     function deprecated(this: unknown, ...args: readonly unknown[]): unknown {

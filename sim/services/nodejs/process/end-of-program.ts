@@ -1,4 +1,4 @@
-/** How a program ends: by itself, by `process.exit`, by a signal, or by an error that nobody has caught. As Node does it. */
+/** Reproduces the ways in which a Node program ends: an empty event loop, `process.exit`, a signal, or an uncaught error. */
 import { inspect } from "node:util";
 import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import { runTicks } from "../internals.ts";
@@ -9,7 +9,7 @@ import { osConstants } from "../host/constants.ts";
 import type { Ending, EndOfProgram } from "./ending.ts";
 
 const SIGNAL_NUMBERS: Readonly<Record<string, number>> = osConstants.signals;
-/** An operating system keeps one byte of an exit code. */
+/** The operating system keeps only the low byte of an exit code. */
 const CODE_BITS = 0xff;
 const UNCAUGHT = 1;
 const HANDLER_FAILED = 7;
@@ -19,7 +19,7 @@ const MAJOR_VERSION = Number.parseInt(process.versions.node, 10);
 export interface EndOptions {
   readonly instance: ProgramInstance;
   readonly process: () => ProgramProcess;
-  /** Whether all top-level awaits of the program are over. */
+  /** Whether all top-level awaits of the program have finished. */
   readonly isEvaluated: () => boolean;
   readonly ended: (ending: Ending) => void;
 }
@@ -29,13 +29,12 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
 
   function exit(code: number, error?: unknown): void {
     if (instance.isOver) return;
-    // The error of a thread is an event of its parent.
+    // A worker thread's error is not printed, because its parent receives it as an event.
     if (error !== undefined && instance.mainThread === instance)
       process().stderr.write(`Uncaught ${inspect(error)}\n`);
     ended({ code: code & CODE_BITS, signal: null, ...(error !== undefined && { error }) });
   }
 
-  /** Emits `exit`, once. */
   function emitExit(code: number | string): void {
     const own = process();
     if (own._exiting) return;
@@ -43,7 +42,7 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
     own.emit("exit", code);
   }
 
-  /** @returns whether anybody has heard of it. What a listener throws ends the program at once. */
+  /** @returns whether the event had a listener. If a listener throws, the program exits immediately. */
   function emitError(event: string, error: unknown, origin: unknown): boolean {
     try {
       const capture = event === "uncaughtException" ? captureOf(process()) : undefined;
@@ -55,14 +54,14 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
     return true;
   }
 
-  /** It has nothing to do any more. */
+  /** Ends the program because its event loop is empty. */
   function endByItself(): void {
     const usual = isEvaluated() ? 0 : NEVER_EVALUATED;
-    // Before version 22 listeners did not get this code.
+    // Before Node 22, `exit` listeners received 0 instead of the code for an unsettled top-level await.
     const reportedCode = MAJOR_VERSION < 22 ? 0 : usual;
     try {
       emitExit(process().exitCode ?? reportedCode);
-      // Promise jobs that they have begun still run.
+      // Promise jobs queued by the `exit` listeners still run.
       if (!instance.isOver) runTicks();
     } catch (error) {
       own.fail(error, "uncaughtException");
@@ -88,7 +87,7 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
         if (!process()._exiting) process().exitCode = UNCAUGHT;
         emitExit(UNCAUGHT);
       } catch {
-        // It ends in any case, for the first error.
+        // Ignore errors from `exit` listeners. The program exits with the original error.
       }
       exit(Number(process().exitCode ?? UNCAUGHT), error);
     },
@@ -124,7 +123,7 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
           hasEmittedBeforeExit = false;
           return;
         }
-        // Its turn comes before all that listeners begin.
+        // Schedule the exit check first, so that it runs before any work that `beforeExit` listeners schedule.
         nextTurn(instance, () => {
           hasEmittedBeforeExit = false;
           if (instance.isIdle) endByItself();
@@ -136,7 +135,7 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
   return own;
 }
 
-/** What an operating system ignores when a program does. */
+/** The signals that are ignored if the program has no listener for them. */
 const UNHEARD: ReadonlySet<string> = new Set(["SIGCHLD", "SIGCONT", "SIGURG", "SIGWINCH"]);
 
 const isErrorLike = (reason: unknown): reason is Error =>
@@ -150,7 +149,7 @@ function rejectionError(reason: unknown): Error {
   return Object.assign(error, { name: "UnhandledPromiseRejection", code: "ERR_UNHANDLED_REJECTION" });
 }
 
-/** As the engine names a value, without asking it. */
+/** Describes a value as V8 does in error messages, without calling the object's `toString`. */
 function nameOf(value: unknown): string {
   if (typeof value !== "object" || value === null) return String(value);
   return `#<${(Object.getPrototypeOf(value) as object | null)?.constructor?.name ?? "Object"}>`;

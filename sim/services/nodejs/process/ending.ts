@@ -1,26 +1,23 @@
-/** How a program has ended. */
 export interface Ending {
-  /** Null when a signal has ended it. */
+  /** The exit code, or null if a signal ended the program. */
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
-  /** What nobody has caught. */
+  /** The uncaught error that ended the program, if any. */
   readonly error?: unknown;
 }
 
 export interface EndOfProgram {
-  /** Ends it as it is. Its code may go on to run, but has no effect any more. */
+  /** Ends the program immediately. Its code may keep running, but no longer has any effect. */
   exit(code: number): void;
-  /** Something cannot be simulated. */
+  /** Ends the program because it used a feature that cannot be simulated. */
   refuse(error: unknown): void;
   signal(signal: NodeJS.Signals): void;
-  /** By a signal that it sends itself, and cannot hear. */
+  /** Ends the program with SIGABRT, which it cannot handle. */
   abort(): void;
-  /** Nobody has caught it. */
   fail(error: unknown, origin: NodeJS.UncaughtExceptionOrigin): void;
-  /** Nobody has handled it. */
   reject(reason: unknown, promise: Promise<unknown>): void;
-  /** Somebody has handled it after all. */
+  /** Emits `rejectionHandled` for a rejected promise that got a handler late. */
   handle(promise: Promise<unknown>): void;
-  /** Nothing can happen to it any more, unless a listener of `beforeExit` starts more work. */
+  /** Called when the event loop is empty. The program exits unless a `beforeExit` listener starts more work. */
   idle(): void;
 }

@@ -5,10 +5,10 @@ import { pack, type Transfers, unpack } from "../workers/ports.ts";
 
 export type Environment = Record<string, string | undefined>;
 
-/** It fails for a symbol, as it has to. */
+/** Converts a value to a string. Like the real `process.env`, it throws for a symbol. */
 const textOf = (value: unknown): string => "".concat(value as string);
 
-/** `process.env` of one instance. It holds texts only, and makes one of whatever it is given. */
+/** `process.env` for one program instance. It converts every assigned value to a string. */
 export function createEnvironment(values: Readonly<Record<string, string>>): Environment {
   return new Proxy<Environment>(
     { ...values },
@@ -17,7 +17,7 @@ export function createEnvironment(values: Readonly<Record<string, string>>): Env
       defineProperty(all, name, property) {
         const { value, configurable, writable, enumerable } = property;
         const isPlain = configurable === true && writable === true && enumerable === true;
-        // Node says what is wrong, in its own words.
+        // Let Node throw its own error for an unsupported property descriptor.
         if (!isPlain) Object.defineProperty(process.env, name, property);
         return Reflect.defineProperty(all, name, { ...property, value: textOf(value) });
       },
@@ -25,7 +25,7 @@ export function createEnvironment(values: Readonly<Record<string, string>>): Env
   );
 }
 
-/** `structuredClone` of one instance. Node's own takes no proxy, which `process.env` is here. */
+/** `structuredClone` for one program instance. Node's version rejects proxies, and the simulated `process.env` is a proxy. */
 export function createStructuredClone(instance: ProgramInstance): typeof structuredClone {
   return new Proxy(structuredClone, {
     apply: (clone, self, given: unknown[]): unknown =>
@@ -35,7 +35,7 @@ export function createStructuredClone(instance: ProgramInstance): typeof structu
   });
 }
 
-/** `process.loadEnvFile` of one instance. What is there already stays as it is. */
+/** `process.loadEnvFile` for one program instance. It does not overwrite existing variables. */
 export function createLoadEnvFile(instance: ProgramInstance, files: () => typeof fs) {
   return function loadEnvFile(path: string | URL | Buffer = ".env"): void {
     const found = parseEnv(files().readFileSync(path, "utf8"));

@@ -1,11 +1,11 @@
-/** `node:v8` of one instance: its figures of memory are the same at any time, where the real one depends on the garbage collector. */
+/** `node:v8` for one program instance. Its heap statistics are constant, because the real ones depend on the garbage collector. */
 import { changedModule } from "../changed-module.ts";
 
 const MIB = 1_048_576;
 const LIMIT = 2048 * MIB;
 const SPACES = ["read_only_space", "new_space", "old_space", "code_space", "large_object_space"];
 
-/** @param v8 the module, without what cannot be simulated */
+/** @param v8 the `node:v8` module, with its unsupported functions already disabled */
 export function createV8(v8: object): object {
   const statistics = {
     total_heap_size: 32 * MIB,

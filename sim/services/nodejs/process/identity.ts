@@ -1,4 +1,4 @@
-/** As whom a program runs: `node`, as in the images of Node.js. It may become nobody else, since it is not `root`. */
+/** Programs run as the user `node`, as in the Node.js Docker images. They are not `root`, so they cannot switch users. */
 import { join } from "node:path/posix";
 
 const USERS: Readonly<Record<string, number>> = {
@@ -8,7 +8,7 @@ const USERS: Readonly<Record<string, number>> = {
   node: 1000,
   nobody: 65_534,
 };
-/** Each has a group of its own with the same number. */
+/** Each user has a group with the same name and ID. */
 const GROUPS: Readonly<Record<string, number>> = { ...USERS, nogroup: 65_534 };
 const ID_MAX = 4_294_967_295;
 const OWN = 1000;
@@ -18,7 +18,7 @@ function refused(syscall: string): Error {
   return Object.assign(error, { errno: 1, code: "EPERM", syscall });
 }
 
-/** As Node words it, which looks for users on the real computer, and in threads for none. */
+/** Imitates Node's type error. We cannot call the real `setuid` for it, which reads the host's users and fails in threads. */
 function wrongType(name: string, value: unknown, expected: string): Error {
   let received = "";
   try {

@@ -1,4 +1,4 @@
-/** `process.kill` of one instance. There is no other process on its machine. */
+/** `process.kill` for one program instance, which sees no other process on its machine. */
 import { osConstants } from "../host/constants.ts";
 import { codedError } from "../coded-error.ts";
 
@@ -23,13 +23,12 @@ function signalOf(signal: string | number | undefined): NodeJS.Signals | 0 {
   return given as NodeJS.Signals;
 }
 
-/** @param send called with a signal for the program itself */
 export function createKill(pid: number, send: (signal: NodeJS.Signals) => void) {
   return function kill(given: unknown, wanted?: string | number): true {
     const target = Number(given);
     if (given === null || target !== (target | 0)) refuse(given as number);
     const signal = signalOf(wanted);
-    // Zero stands for the group that it is in, and so does its own number with a sign.
+    // A pid of 0, or the program's own pid negated, targets its own process group.
     if (Math.abs(target) !== pid && target !== 0) throw systemError("ESRCH");
     if (signal !== 0) send(signal);
     return true;

@@ -4,7 +4,7 @@ import { StringDecoder } from "node:string_decoder";
 import type { ProgramInstance } from "../program-instance.ts";
 import { createConsole } from "./console.ts";
 
-/** What a program writes, text or bytes, and where. */
+/** Receives the text that a program writes to stdout or stderr. */
 export type Output = (stream: "stdout" | "stderr", text: string) => void;
 
 export interface ProgramOutput {
@@ -13,10 +13,10 @@ export interface ProgramOutput {
   readonly console: Console;
 }
 
-/** Everything is written at once, as to a file. */
+/** Creates the program's stdout, stderr and console. Writes are synchronous, as when output is redirected to a file. */
 export function createOutput(instance: ProgramInstance, output: Output): ProgramOutput {
   const create = (stream: "stdout" | "stderr", fd: number): Writable => {
-    // A character may come in two parts.
+    // A multi-byte character may be split across two writes.
     const decoder = new StringDecoder("utf8");
     const writable = new Writable({
       decodeStrings: false,
@@ -25,13 +25,13 @@ export function createOutput(instance: ProgramInstance, output: Output): Program
         output(stream, isText ? chunk : decoder.write(Buffer.from(chunk as string, encoding)));
         done();
       },
-      // It emits `close`, and stays open.
+      // Like Node's standard streams, this stream emits `close` when destroyed but stays usable.
       destroy(error, done) {
         done(error);
         (this as Writable & { _undestroy(): void })._undestroy();
       },
     });
-    // Streams of the old kind end no destination with this mark.
+    // The legacy `Stream.pipe` does not end a destination that has `_isStdio` set.
     return Object.assign(writable, { fd, _isStdio: true });
   };
   const stdout = create("stdout", 1);

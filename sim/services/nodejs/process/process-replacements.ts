@@ -1,9 +1,9 @@
-/** What Node's own modules ask the real `process` for, on behalf of a simulated program. */
+/** Patches the real `process`, which Node's built-in modules use even when a simulated program calls them. */
 import { Readable } from "node:stream";
 import { runningInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";
 
-/** All others come once a process, which many instances share. */
+/** The warnings that are forwarded to programs. Node emits the others only once per real process, which many instances share. */
 const EACH_TIME = /^(?:Possible EventEmitter memory leak|Count for )/;
 
 type EmitWarning = (warning: string | Error, ...rest: readonly unknown[]) => void;
@@ -11,10 +11,10 @@ type EmitWarning = (warning: string | Error, ...rest: readonly unknown[]) => voi
 type Pipe = (this: Readable, to: { readonly _isStdio?: boolean } | undefined, options?: object) => unknown;
 
 export const processReplacements: readonly Replacement[] = [
-  // `path.resolve` begins there.
+  // `path.resolve` calls `process.cwd`, and must get the program's working directory.
   replaceMethod(process, "cwd", (original: () => string) => () => runningInstance()?.folder ?? original()),
 
-  // A pipe leaves the standard output and error open, and knows only those of the real process.
+  // `pipe` never ends stdout or stderr, but it recognizes only those of the real process.
   replaceMethod(Readable.prototype, "pipe", (original: Pipe): Pipe => {
     return function pipe(to, options) {
       return original.call(this, to, to?._isStdio === true ? { ...options, end: false } : options);

@@ -1,4 +1,4 @@
-/** The object `process` of one instance. */
+/** The `process` object of one program instance. */
 import { EventEmitter } from "node:events";
 import fs from "node:fs";
 import { isBuiltin } from "node:module";
@@ -28,25 +28,25 @@ export interface ProcessOptions {
   readonly file: string;
   readonly args: readonly string[];
   readonly output: ProgramOutput;
-  /** Ends the program as it is. Does not return. */
+  /** Ends the program immediately. */
   readonly exit: (code: number) => never;
-  /** The same, by a signal. */
+  /** Ends the program immediately with SIGABRT. */
   readonly abort: () => never;
-  /** Somebody sends the program a signal. */
+  /** Delivers a signal to the program. */
   readonly kill: (signal: NodeJS.Signals) => void;
-  /** What it gets from `require`. */
+  /** Returns a built-in module, as `require` does in this program. */
   readonly builtIn: (name: string) => object;
 }
 
 type Capture = (error: unknown) => void;
 
-/** Those of a Linux system that gives out numbers up to this one. */
+/** The range of simulated process IDs, which is within Linux's default limit. */
 const PIDS = { first: 300, count: 32_000 };
 
-/** What is the same for every program on this version of Node. */
+/** The properties that are copied from the real `process`, because they depend only on the Node version. */
 const SAME = ["version", "versions", "release", "config", "features", "allowedNodeEnvironmentFlags"] as const;
 
-/** It gets uncaught errors in place of the listeners. */
+/** The callbacks set with `setUncaughtExceptionCaptureCallback`, which receive uncaught errors instead of the listeners. */
 const captures = new WeakMap<ProgramProcess, Capture>();
 
 export const captureOf = (owner: ProgramProcess): Capture | undefined => captures.get(owner);
@@ -82,7 +82,7 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
     stderr: output.stderr,
     report: createReport(),
     ...identity,
-    // A program that ends puts nothing off any more.
+    // As in Node, `nextTick` does nothing once the program is exiting.
     nextTick(work: () => void, ...given: readonly unknown[]) {
       if (!own._exiting || typeof work !== "function") process.nextTick(work, ...given);
     },
@@ -108,7 +108,7 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
     },
     hasUncaughtExceptionCaptureCallback: () => captures.has(own),
     getBuiltinModule(name: string) {
-      // Node says what is wrong, in its own words.
+      // Let Node throw its own error for a name that is not a string.
       if (typeof name !== "string") process.getBuiltinModule(name);
       return isBuiltin(name) ? builtIn(name) : undefined;
     },
@@ -118,7 +118,7 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
       [...instance.held].flatMap(([kind, count]) => Array.from({ length: count }, () => kind)),
     sourceMapsEnabled: false,
     setSourceMapsEnabled(isEnabled: boolean) {
-      // Node says what is wrong, in its own words. Stacks have the right places in any case.
+      // Let Node reject a non-boolean. The setting has no effect, because stack traces always show source positions.
       if (typeof isEnabled !== "boolean") setSourceMaps(isEnabled);
       (own as { sourceMapsEnabled?: boolean }).sourceMapsEnabled = isEnabled;
     },
@@ -135,7 +135,6 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
   return own;
 }
 
-/** `process.ref` and `process.unref`. */
 const calling =
   (name: string) =>
   (given: unknown): void => {
@@ -150,7 +149,7 @@ function defineExitCode(owner: ProgramProcess): void {
     get: () => exitCode,
     set(code: ExitCode) {
       const number = typeof code === "string" && code !== "" ? Number(code) : code;
-      // Node says what is wrong, in its own words.
+      // Let Node throw its own error for an invalid exit code.
       if (code !== null && code !== undefined && !Number.isInteger(number)) process.exitCode = code;
       exitCode = code;
     },
@@ -162,7 +161,7 @@ const setSourceMaps = process.setSourceMapsEnabled.bind(process);
 const setCapture = process.setUncaughtExceptionCaptureCallback.bind(process);
 
 function captureError(capture: unknown): Error {
-  // Node says what is wrong, in its own words.
+  // Let Node throw its own error for a callback that is not a function.
   if (typeof capture !== "function") setCapture(capture as null);
   return Object.assign(
     new Error("process.setupUncaughtExceptionCapture() was called while a capture callback was active"),
@@ -172,7 +171,7 @@ function captureError(capture: unknown): Error {
 
 const MASK_MAX = 0o777;
 
-/** Node says what is wrong, in its own words: of the mode of a file, since a thread may not set its mask. */
+/** Throws Node's error for an invalid mask. It borrows the error from `chmod`, because a thread may not set the real umask. */
 function refuseMask(given: number | string): void {
   try {
     fs.chmodSync("", given);
@@ -182,13 +181,13 @@ function refuseMask(given: number | string): void {
   }
 }
 
-/** Where a program works, and what others may do with the files that it makes. */
+/** Implements the `process` methods for the working directory and the umask. */
 function createPlace(instance: ProgramInstance) {
   return {
     cwd: () => instance.folder,
 
     chdir(given: string): void {
-      // Node says what is wrong, in its own words.
+      // Let Node throw its own error for a path that is not a string.
       if (typeof given !== "string") process.chdir(given);
       const place = createTreeWalk(instance).find(given);
       const problem = typeof place === "string" ? place : place.entry === null ? "ENOENT" : null;

@@ -2,7 +2,6 @@ import type { EventEmitter } from "node:events";
 import type { Writable } from "node:stream";
 import type { Environment } from "./environment.ts";
 
-/** Programs may also give it as a text. */
 export type ExitCode = number | string | null | undefined;
 
 /** The values of `--unhandled-rejections`. */
@@ -16,7 +15,7 @@ export interface ProgramProcess extends EventEmitter {
   readonly argv: string[];
   readonly env: Environment;
   exitCode: ExitCode;
-  /** Whether `exit` is being emitted, or has been. */
+  /** True once the `exit` event has started. */
   _exiting: boolean;
   nextTick(work: () => void): void;
   reallyExit(code: ExitCode): never;

@@ -2,7 +2,7 @@ import { MACHINE } from "../host/binaries.ts";
 import { likeOriginals } from "../like-original.ts";
 import { refusal } from "../unsimulated-error.ts";
 
-/** Packages look there for the C library of the system, to choose an addon. */
+/** Simulates `process.report`. Packages read the C library version from it to choose a native addon. */
 export function createReport(): object {
   const header = {
     reportVersion: 3,

@@ -1,4 +1,4 @@
-/** `process.emitWarning` of one instance, and what becomes of warnings that nobody has asked to hear. */
+/** `process.emitWarning` for one program instance, and the default listener that prints warnings. */
 import type { ProgramProcess } from "./program-process.ts";
 
 interface Warning extends Error {
@@ -13,11 +13,10 @@ interface WarningOptions {
   readonly ctor?: object;
 }
 
-/** For an error that has no `toString`. */
 const textOf = ({ name, message }: Error): string => `${name}: ${message}`;
 const DEPRECATION = "DeprecationWarning";
 
-/** They come as options, or one by one, and the last ones may be left out. */
+/** Parses the arguments after the warning, which are either an options object or the optional `type`, `code` and `ctor`. */
 function optionsOf([type, code, ctor]: readonly unknown[]): WarningOptions {
   if (typeof type === "function") return { ctor: type };
   if (typeof type === "object" && type !== null) return type;
@@ -29,7 +28,7 @@ function optionsOf([type, code, ctor]: readonly unknown[]): WarningOptions {
   };
 }
 
-/** Node's own, which is another one while programs run. */
+/** Node's original `emitWarning`, saved because it is patched while programs run. */
 const refuse = process.emitWarning.bind(process) as (...given: readonly unknown[]) => void;
 
 function isUsual(warning: unknown, given: readonly unknown[]): boolean {
@@ -42,7 +41,7 @@ function isUsual(warning: unknown, given: readonly unknown[]): boolean {
 
 export function createEmitWarning(owner: () => ProgramProcess) {
   return function emitWarning(given: string | Error, ...rest: readonly unknown[]): void {
-    // Node says what is wrong, in its own words.
+    // Let Node throw its own error for invalid arguments.
     if (!isUsual(given, rest)) refuse(given, ...rest);
     const own = owner();
     const { type, code, detail, ctor = emitWarning } = optionsOf(rest);
@@ -66,7 +65,7 @@ export function createEmitWarning(owner: () => ProgramProcess) {
   };
 }
 
-/** What each program has as its first listener: it writes warnings as Node does. */
+/** Creates the default `warning` listener, which prints warnings in Node's format. */
 export function createWarningWriter(own: ProgramProcess): (warning: unknown) => void {
   let isHelped = false;
   return (warning) => {

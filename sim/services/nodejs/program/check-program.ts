@@ -1,4 +1,4 @@
-/** Finds what would stop every start of a program, before the first run: syntax errors and missing imports in its own files. */
+/** Checks a program's own files for syntax errors and missing imports up front, since these would make every run fail. */
 import { errorCode } from "../coded-error.ts";
 import { codeOf, isOwnCode } from "./module-code.ts";
 import { isProvided } from "./modules.ts";
@@ -27,7 +27,7 @@ export function checkProgram(
     } = parseNodeOptions(env["NODE_OPTIONS"]?.toString());
     const main = projectFiles.realPath(file);
     codeOf(projectFiles, main);
-    // Each of these may change what an import means.
+    // Node options and `NODE_PATH` can change how imports resolve, so check imports only if neither is set.
     if (Object.values(options).flat().length === 0 && !("NODE_PATH" in env)) checkImports(main, settings);
   } catch (error) {
     throw explainLoading(file, error);

@@ -1,4 +1,4 @@
-/** V8's code cache for the modules of programs. It is made after a run, and so has the functions that the run has called. */
+/** V8's code cache for program modules. It is saved after a run, so that it includes the functions that the run compiled lazily. */
 import { cachedDataVersionTag } from "node:v8";
 import { compileFunction, Script } from "node:vm";
 import {
@@ -9,19 +9,19 @@ import {
   writeEntry,
 } from "../../../engine/files/disk-cache.ts";
 
-/** A shorter text is compiled faster than a file is read. */
+/** Source code shorter than this compiles faster than its cached code can be read from disk. */
 const LENGTH_MIN = 6000;
-/** Bounds what a thread keeps alive if nothing is ever saved. */
+/** Limits the scripts that a thread keeps in memory if `saveCode` is never called. */
 const UNSAVED_MAX = 20_000;
 
 const unsaved: [EntryKey, Script][] = [];
 
-/** As `compileFunction`, for a body whose first line is above the first of its file. */
+/** Like `vm.compileFunction`, but reuses V8's saved bytecode. Stack traces report the body's second line as line 1. */
 export function compileCached(body: string, parameters: string[], filename: string): unknown {
   const options = { filename, lineOffset: -1 };
   if (body.length < LENGTH_MIN || filename === "") return compileFunction(body, parameters, options);
   const text = `(function (${parameters.join()}) { ${body}\n})`;
-  // V8 itself compares only the length of the text.
+  // The key includes a hash of the source, because V8 itself checks only its length.
   const key = ["code", cachedDataVersionTag(), filename, hashOf(text)];
   const cachedData = readEntry(key) as Buffer | undefined;
   const script = new Script(text, { ...options, ...(cachedData && { cachedData }) });
@@ -29,7 +29,7 @@ export function compileCached(body: string, parameters: string[], filename: stri
   return script.runInThisContext();
 }
 
-/** Call it between runs. */
+/** Writes the bytecode of newly compiled scripts to disk. Call it between runs. */
 export function saveCode(): void {
   const scripts = unsaved.splice(0);
   if (scripts.length === 0 || cacheFolder() === null) return;

@@ -1,6 +1,7 @@
 /**
- * The class `Module` of one start of a program. Tracers, compilers and frameworks replace its undocumented methods, so they have
- * Node's names and call each other in Node's order: `require`, `_load`, `_resolveFilename`, `load`, `_extensions`, `_compile`.
+ * The CommonJS `Module` class, created anew for each start of a program. Tracers, compilers and frameworks patch its undocumented
+ * methods, so they have Node's names and call each other in Node's order: `require`, `_load`, `_resolveFilename`, `load`,
+ * `_extensions`, `_compile`.
  */
 import { createRequire } from "node:module";
 import { basename, delimiter, dirname, join, resolve } from "node:path/posix";
@@ -30,7 +31,7 @@ export interface CommonModule {
   _compile(text: string, file: string, format?: Format): unknown;
 }
 
-/** Packages also pass objects of their own making. */
+/** A parent module may be incomplete, because some packages construct their own. */
 type Parent = Partial<CommonModule> | null | undefined;
 
 type Extension = (module: CommonModule, file: string) => void;
@@ -75,7 +76,7 @@ export function createModuleClass(loader: Loader): ModuleClass {
     }
 
     require(id: string): unknown {
-      // Node says what is wrong, in its own words.
+      // Let Node throw its own error for an invalid id.
       if (typeof id !== "string" || id === "") realRequire(id);
       return Module._load(id, this, false);
     }
@@ -138,7 +139,7 @@ export function createModuleClass(loader: Loader): ModuleClass {
     };
 
     static createRequire = (from: string | URL): ((id: string) => unknown) => {
-      // Node says what is wrong, in its own words.
+      // Let Node throw its own error for anything but an absolute path or file URL.
       if (!/^(?:\/|file:\/\/\/)/i.test(String(from))) createRequire(from);
       const path = typeof from === "string" && from.startsWith("/") ? from : pathOfUrl(from);
       const module = new Module(path.endsWith("/") ? join(path, NO_FILE) : path);
@@ -150,7 +151,7 @@ export function createModuleClass(loader: Loader): ModuleClass {
   return Module;
 }
 
-/** Stands in for the file that asks, where only its folder is known. */
+/** A placeholder name for the requiring file, used when only its folder is known. */
 const NO_FILE = "noop.js";
 
 const fileOf = (parent: Parent): string =>
@@ -223,7 +224,7 @@ function load(
   return module.exports;
 }
 
-/** That of the longest ending which has one. */
+/** Returns the handler for the file's longest registered extension. */
 function extensionFor({ _extensions }: ModuleClass, file: string): Extension {
   const name = basename(file);
   for (let dot = name.indexOf(".", 1); dot >= 0; dot = name.indexOf(".", dot + 1)) {
@@ -287,7 +288,7 @@ function evaluate(
   { text, file, format }: Source,
 ): unknown {
   const { scope, resolver } = loader;
-  // A text that a program has made is CommonJS, whatever the package around it says.
+  // Source that a program passes to `_compile` for an unregistered module is CommonJS, whatever its package.json says.
   const code = codeOf(
     resolver.files,
     file,
@@ -307,12 +308,12 @@ function evaluate(
     body: scope.enter(code.body, loader.importAt(file, true))(...common),
     exports: module.exports as object,
     require: (specifier) => module.require(requirable(loader, specifier, file)),
-    // tsx does not write metadata, so such a project is built with tsc.
+    // tsx cannot emit decorator metadata, so a project that needs it is built with tsc, which does not hoist imports.
     hoistsImports: tsconfigOf(file).options.emitDecoratorMetadata !== true,
   });
 }
 
-/** An `import` statement also finds a package that has nothing for `require`. */
+/** Resolves a transpiled `import`. If the package exports nothing for `require`, falls back to its `import` export. */
 function requirable(loader: Loader, specifier: string, from: string): string {
   if (specifier.startsWith("file:")) return pathOfUrl(specifier);
   try {

@@ -1,4 +1,4 @@
-/** `node:vm` of one instance: contexts of their own, whose time and randomness are the machine's. */
+/** `node:vm` for one program instance. New contexts use the simulated machine's clock and random numbers. */
 import vm from "node:vm";
 import { changedModule } from "../changed-module.ts";
 import type { Modules } from "./module-access.ts";
@@ -7,10 +7,10 @@ import { IMPORT } from "./transform/script.ts";
 
 type Options = vm.CreateContextOptions & vm.RunningCodeOptions;
 
-/** Where a script finds the globals of its program, for as long as it takes to enter it. */
+/** The name of a temporary global through which a script obtains its program's globals. It is deleted as soon as the script starts. */
 const SCOPE = "$sim$scope";
 
-/** @param refused the module, without what cannot be simulated */
+/** @param refused the `node:vm` module, with its unsupported functions already disabled */
 export function createVm(refused: object, { global: own, import: load }: Modules): object {
   const scope = Object.create(null, {
     ...Object.fromEntries(

@@ -1,10 +1,10 @@
-/** Whether the loader counts what runs of the user's code, and the counters of the present run. */
+/** The hook through which the loader instruments the user's code for coverage. `counting.active` is null when coverage is off. */
 import type { Instrumented } from "./transform/counters.ts";
 
 export interface Counting {
-  /** Null for a file that is not to be counted. */
+  /** Adds coverage counters to a file. Returns null if the file is excluded from coverage. */
   readonly instrument: (file: string, text: string) => Instrumented | null;
-  /** The counters of a module that a program evaluates. */
+  /** Returns the array of coverage counters for a module that is being evaluated. */
   readonly countersOf: (file: string, module: Instrumented) => Float64Array;
 }
 

@@ -1,4 +1,4 @@
-/** The ES modules of one start of a program, by their URLs: resolves and loads all that an import needs. */
+/** Resolves, loads and links ES modules. Each start of a program has its own registry, keyed by URL. */
 import { dirname, extname } from "node:path/posix";
 import { codedError, errorCode, unknownBuiltIn } from "../coded-error.ts";
 import type { ModuleClass } from "./common-modules.ts";
@@ -11,7 +11,7 @@ import { isTypeScript } from "./resolve/tsconfig.ts";
 import type { Import, Patch } from "./module-access.ts";
 import type { Request } from "./transform/es-module.ts";
 
-/** The module that imports. The entry point has only a folder to start from. */
+/** The importing module. When the entry point is loaded there is none, and `url` is undefined. */
 interface Parent {
   readonly url: string | undefined;
   readonly file: string;
@@ -42,10 +42,10 @@ export class EsModules {
     return this.import({ specifier: urlOfName(file), attributes: {} }, { url: undefined, file });
   }
 
-  /** @param name the path or URL of the module that has this `import` */
+  /** Creates the `import()` function for the module whose path or URL is `name`. */
   importAt(name: string, hasMeta = false): Import {
     const load: Import = async (specifier, options) => {
-      // The importer's own code goes on first.
+      // As in Node, the importer's synchronous code finishes before loading starts.
       await Promise.resolve();
       return this.import(
         { specifier: String(specifier), attributes: options?.with ?? {} },
@@ -91,7 +91,7 @@ export class EsModules {
     const record = this.loader.hooks.hasAsync
       ? await this.fetchGraph(wanted, parent)
       : this.fetch(wanted, parent);
-    // An async generator takes a promise job to come to rest at its `yield`.
+    // Modules with top-level await are async generators, which need one microtask to reach their first `yield`.
     if (this.link(record).some(({ shape }) => shape.isAsync)) await Promise.resolve();
     const pending = record.evaluate();
     if (pending !== undefined) await pending;
@@ -162,7 +162,7 @@ export class EsModules {
     try {
       return { url, format: this.load(url).format };
     } catch {
-      // A hook may know how to load it.
+      // Leave the format undefined, since a load hook may be able to handle the file.
       return { url };
     }
   };
@@ -284,7 +284,7 @@ export class EsModules {
     };
     return Object.assign(Object.create(null) as object, {
       ...(url.startsWith("file:") && { dirname: dirname(parent.file), filename: parent.file }),
-      // Not every version has it.
+      // Older Node versions have no `import.meta.main`.
       ...("main" in import.meta && { main: url === this.mainUrl }),
       resolve,
       url,
@@ -293,7 +293,7 @@ export class EsModules {
   }
 }
 
-/** The ES modules that can be reached through those that `enters` lets in. */
+/** Returns the ES modules reachable from `root`, skipping any module for which `enters` returns false. */
 function graphOf(root: ModuleRecord, enters: (record: SourceRecord) => boolean): SourceRecord[] {
   const found: SourceRecord[] = [];
   const reached = new Set([root]);

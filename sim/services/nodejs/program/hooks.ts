@@ -1,4 +1,4 @@
-/** The chains of `module.register` and `module.registerHooks`. The hook that was added last is asked first. */
+/** The loader hook chains of `module.register` and `module.registerHooks`. The most recently added hook runs first. */
 import { isBuiltin } from "node:module";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { pathOfUrl, urlOfPath } from "../host/paths.ts";
@@ -29,7 +29,7 @@ export interface Hooks {
   readonly hasSync: boolean;
   readonly hasAsync: boolean;
   addSync(hooks: HookSet): { deregister(): void };
-  /** Later imports wait for them. */
+  /** Adds asynchronous hooks. Later imports wait until these hooks have loaded. */
   addAsync(hooks: Promise<HookSet>): void;
   sync<K extends keyof Results>(
     kind: K,
@@ -80,7 +80,7 @@ export function sourceText({ source = null }: Loaded): string | null {
   return source === null || typeof source === "string" ? source : new TextDecoder().decode(source);
 }
 
-/** Converting takes a microsecond, and each start does it for every import. */
+/** Memoized file URLs. Converting a path takes a microsecond, and every program start does it for every import. */
 const urls = new Map<string, string>();
 const URLS_MAX = 50_000;
 

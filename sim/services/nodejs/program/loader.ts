@@ -1,4 +1,4 @@
-/** What the CommonJS and the ES half of a program's loader share. */
+/** The state that a program's CommonJS loader and ES module loader share. */
 import type { Hooks } from "./hooks.ts";
 import type { LinkedCode, ModuleCode } from "./module-code.ts";
 import type { Resolver } from "./resolve/resolver.ts";
@@ -15,10 +15,9 @@ export interface Loader {
   provided(name: string): object;
   /** Called before the body of a module runs. */
   evaluating(code: ModuleCode): void;
-  /** More fields for `import.meta`. */
+  /** Returns extra fields for `import.meta`. */
   meta(): object | undefined;
-  /** What `import` stands for in a CommonJS module. */
+  /** Creates the `import()` function for a CommonJS module. */
   importAt(file: string, hasMeta: boolean): Import;
-  /** `require` of an ES module. */
   requireModule(file: string, code: LinkedCode): unknown;
 }

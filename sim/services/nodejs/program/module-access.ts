@@ -1,39 +1,39 @@
-/** What the start of a program may do with the modules of its instance. `modules.ts` implements it. */
+/** The interface through which startup code loads a program instance's modules. `modules.ts` implements it. */
 import type { Resolver, Substitutes } from "./resolve/resolver.ts";
 
 export type GlobalObject = Record<PropertyKey, unknown>;
 
-/** What `import` stands for in one module. */
+/** The function that replaces `import()` in one module. */
 export type Import = (specifier: unknown, options?: ImportCallOptions) => Promise<object>;
 
-/** Gets the exports of a module, and may replace them. */
+/** Receives a module's exports, and may replace their values. */
 export type Patch = (exports: object) => void;
 
 export interface LoadSettings {
-  /** Modules that all starts share with the simulator, by their names. */
+  /** Modules, by name, that the simulator provides. They are shared by all starts of the program. */
   readonly given?: Readonly<Record<string, object>>;
   readonly substitutes?: Substitutes;
   readonly aliasesOf?: Resolver["aliasesOf"];
-  /** More fields for `import.meta`. */
+  /** Extra fields for `import.meta`. */
   readonly meta?: object | undefined;
-  /** Whether it is a part of the simulation, which `NODE_OPTIONS` is not meant for. */
+  /** True if the code is part of the simulation harness, to which `NODE_OPTIONS` does not apply. */
   readonly isHarness?: boolean;
-  /** Options of Node besides `NODE_OPTIONS`, as a worker gets them. */
+  /** Node options in addition to `NODE_OPTIONS`, like the `execArgv` of a worker. */
   readonly execArgv?: readonly string[];
 }
 
 export interface Modules {
   readonly global: GlobalObject;
   readonly builtIn: (name: string) => object;
-  /** As from a module in the working directory. */
+  /** Imports a module, resolving the specifier from the working directory. */
   readonly import: Import;
   /** Lets an observer change the exports of ES modules that are loaded from now on, as `Module.prototype.load` does for CommonJS. */
   patchEsModules(patchFor: (file: string) => Patch | undefined): void;
   /**
-   * Runs what `NODE_OPTIONS` preloads, and then the file.
+   * Runs the modules that `NODE_OPTIONS` preloads, and then the file.
    *
-   * @param text CommonJS to run in place of the file, as `node --eval` does
-   * @returns its exports, once all top-level awaits are over
+   * @param text CommonJS source to run instead of the file, like `node --eval`
+   * @returns the file's exports, once all top-level awaits have finished
    */
   runMain(file: string, settings: LoadSettings, text?: string): Promise<object>;
 }

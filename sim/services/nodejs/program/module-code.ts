@@ -23,7 +23,7 @@ import { hostPath } from "../host/paths.ts";
 
 export type Format = "commonjs" | "module";
 
-/** Takes `exports`, `require`, `module`, `__filename` and `__dirname`, unless it is of an ES module. */
+/** A compiled module body. For CommonJS it takes `exports`, `require`, `module`, `__filename` and `__dirname`. */
 type Wrapper<T> = (...common: readonly unknown[]) => T;
 
 export interface ScriptCode {
@@ -51,27 +51,27 @@ export function textOf(files: ModuleFiles, file: string): string {
   return memoized(texts, file, () => files.read(file));
 }
 
-/** Whether this is what the file has in the project, which neither a program nor a hook has changed. */
+/** Whether `text` is the file's original content, unchanged by any program or loader hook. */
 export const isProjectText = (file: string, text: string): boolean => texts.get(file) === text;
 
 const ofProject = new Map<string, ModuleCode>();
-/** What programs and their hooks have written. Each run may bring new names, so the oldest are dropped. */
+/** The compiled code of files that programs or loader hooks generated. Each run may add new files, so the oldest are evicted. */
 const generated = new Map<
   string,
   { readonly text: string; readonly format: Format | undefined; readonly code: ModuleCode }
 >();
 const GENERATED_MAX = 2000;
 
-/** For `init`, which changes a project's files between its runs. */
+/** Forgets the project's compiled files. The `init` command needs this, because it edits them between runs. */
 export function forgetOwnCode(): void {
   for (const known of [texts, ofProject])
     for (const file of known.keys()) if (isOwnCode(file)) known.delete(file);
 }
 
-/** Whether the own files among `ofProject` have counters. */
+/** Whether the user's files in `ofProject` were compiled with coverage counters. */
 let areCounted = false;
 
-/** @param format by default what the file's name, its package and its syntax say */
+/** @param format by default inferred from the file's extension, its package.json and its syntax */
 export function codeOf(
   files: ModuleFiles,
   file: string,
@@ -98,7 +98,7 @@ export function codeOf(
   return code;
 }
 
-/** Compiles a file of the user again, if the run asks for coverage. */
+/** Recompiles one of the user's files with coverage counters, if coverage is on. */
 function withCounters(file: string, written: string, plain: ModuleCode): ModuleCode {
   const counted = isOwnCode(file) ? counting.active?.instrument(file, plain.text) : null;
   if (counted === null || counted === undefined) return plain;
@@ -138,7 +138,7 @@ function compile(file: string, written: string, format: Format | undefined): Mod
     return compileScript(source, text);
   } catch (error) {
     if (format === undefined) return compileModule(source, text, "module");
-    // The parser's message has the place.
+    // Parse the file to throw a better error: unlike V8's message, the parser's includes the line and column.
     parse(file, text, { lang: "js", sourceType: "commonjs" });
     throw error;
   }
@@ -165,7 +165,8 @@ function compileBody<T>(source: Source, head: string, { code, shifts }: Edited, 
     placesByFile.set(file, { shifts, mappings });
     return compileScoped(file, head, code, tail);
   }
-  // Debuggers take a script with a line offset for part of an HTML file, and apply its source map a line off.
+  // Debuggers treat a script with a line offset as part of an HTML file, and misalign its source map. So put the wrapper on line
+  // 1.
   const moved = [1, 0, openingOf(code).length + head.length, ...shifts];
   placesByFile.set(file, { shifts: moved, mappings });
   const map = isInstalled(file) && mappings === undefined ? "" : sourceMapComment(source, moved);
@@ -174,7 +175,7 @@ function compileBody<T>(source: Source, head: string, { code, shifts }: Edited, 
 
 const awaiting = new WeakMap<ModuleCode, boolean>();
 
-/** TypeScript cannot run as CommonJS if it, or a file of the project that it imports, has a top-level `await`. */
+/** TypeScript must run as an ES module if it, or a project file that it imports, has a top-level `await`. */
 export function isEsModule(files: ModuleFiles, file: string, code: ModuleCode): boolean {
   if (code.kind !== "transpiled") return code.kind === "module";
   const seen = new Set<ModuleCode>();
@@ -200,13 +201,13 @@ export const isOwnCode = (file: string): boolean => /\.[cm]?[jt]sx?$/.test(file)
 interface Source {
   readonly file: string;
   readonly written: string;
-  /** From the compiler, if the file is TypeScript. */
+  /** The compiler's source map mappings, if the file is TypeScript. */
   readonly mappings?: string;
 }
 
 /**
- * The source map with which a debugger shows a file as it was written.
- * Empty for JavaScript that brings its own map, which still fits since no line has moved.
+ * Returns an inline source map, so that a debugger shows the original file. Returns "" for JavaScript that has its own source
+ * map, which is still valid because no line has moved.
  */
 function sourceMapComment({ file, written, mappings }: Source, shifts: Edited["shifts"]): string {
   if (mappings === undefined && /^\/\/# sourceMappingURL=/m.test(written)) return "";

@@ -1,4 +1,4 @@
-/** Links and evaluates ES modules, and what they import of other kinds. */
+/** Links and evaluates ES modules, along with the CommonJS, JSON and built-in modules that they import. */
 import { inspect } from "node:util";
 import { ownPlace, writtenPlace } from "./places.ts";
 import { isInstalled } from "./resolve/packages.ts";
@@ -11,10 +11,10 @@ type Exports = Readonly<Record<string, unknown>> | null | undefined;
 
 export type ModuleRecord = SourceRecord | ForeignRecord;
 
-/** CommonJS, JSON or a built-in module. Its names are known only once it has run, so any name links. */
+/** A CommonJS, JSON or built-in module. Its export names are unknown until it has run, so linking accepts any name. */
 export class ForeignRecord {
   private readonly load: () => unknown;
-  /** Whether it was written with `export`: then its bindings are live, and `default` is one of them. */
+  /** Whether the module was written with `export`. If so, its bindings are live, and `default` is an ordinary export. */
   private readonly isTranspiled: boolean;
   private readonly hasNames: boolean;
   private readonly cells = new Map<string, { value: unknown }>();
@@ -33,7 +33,7 @@ export class ForeignRecord {
     this.refresh();
   }
 
-  /** Importers see the values that the exports had at this moment. */
+  /** Takes a snapshot of the exports. Importers see these values until the next refresh. */
   refresh(): void {
     for (const [name, cell] of this.cells) cell.value = this.read(name);
   }
@@ -66,7 +66,7 @@ export class SourceRecord {
   readonly url: string;
   readonly file: string;
   readonly shape: ModuleShape;
-  /** The module of each request, once all are found. */
+  /** The imported modules, in the order of `shape.requests`. Null until all are resolved. */
   dependencies: readonly ModuleRecord[] | null = null;
   isLinked = false;
   private readonly bindings = new Map<string, Binding>();
@@ -77,7 +77,6 @@ export class SourceRecord {
   private failure: { readonly error: unknown } | undefined;
   private made: object | undefined;
 
-  /** @param evaluating called before the body runs */
   constructor(
     { url, file, shape }: Pick<SourceRecord, "url" | "file" | "shape">,
     body: ModuleFunction,
@@ -100,7 +99,10 @@ export class SourceRecord {
     };
   }
 
-  /** Call it before importers are linked. `change` runs right after the body, which must have no top-level `await`. */
+  /**
+   * Lets `change` replace the module's exports right after its body has run. Call this before importers are linked. The module
+   * must have no top-level `await`.
+   */
   patch(change: Patch): void {
     const [own, run] = [[...this.bindings], this.run];
     const replaced = new Map<string, unknown>();
@@ -117,7 +119,7 @@ export class SourceRecord {
   link(): void {
     const bind = (imported: Imported): Binding => {
       const found = this.follow(imported, []);
-      // In TypeScript it may be a type.
+      // In TypeScript, a missing export is not an error, because it may be a type.
       if (found !== undefined || isTypeScript(this.file)) return found ?? (() => undefined);
       const { specifier = "" } = this.shape.requests[imported[0]] ?? {};
       const message = `The requested module '${specifier}' does not provide an export named '${imported[1]}'`;
@@ -127,7 +129,7 @@ export class SourceRecord {
     for (const [, from] of this.shape.reexports) bind(from);
   }
 
-  /** @param path the modules and names that led here, against cycles */
+  /** @param path the modules and export names visited so far, to detect re-export cycles */
   binding(name: string, path: readonly (readonly [SourceRecord, string])[] = []): Binding | undefined {
     const known = this.bindings.get(name);
     if (known !== undefined) return known;
@@ -152,7 +154,7 @@ export class SourceRecord {
     return (this.made ??= createNamespace(this.names(), (name) => this.binding(name)));
   }
 
-  /** @returns a promise only if a top-level `await` is in the way */
+  /** @returns a promise only if this module or a dependency has to wait for a top-level `await` */
   evaluate(): Promise<void> | undefined {
     if (this.failure !== undefined) throw this.failure.error;
     if (this.isStarted) return this.pending;
@@ -168,7 +170,7 @@ export class SourceRecord {
     }
   }
 
-  /** An import has no stack frame. This adds one, unless the stack has a file of the project already. */
+  /** Adds a stack frame for the failing import statement, unless the stack already has a frame in the project's own files. */
   blame(error: unknown, request: number): unknown {
     if (!(error instanceof Error) || isInstalled(this.file)) return error;
     const place = ownPlace(String(error.stack));
@@ -208,7 +210,7 @@ export class SourceRecord {
     return name === null ? () => other.namespace() : other.binding(name, path);
   }
 
-  /** Several may offer it, since CommonJS offers every name. */
+  /** Resolves a name through `export *`. Several modules may match, because a CommonJS module matches every name. */
   private starBinding(name: string, path: Parameters<SourceRecord["binding"]>[1]): Binding | undefined {
     const offers: Binding[] = [];
     for (const request of this.shape.stars) {

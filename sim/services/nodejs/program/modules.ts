@@ -1,4 +1,4 @@
-/** The modules of one start of a program, or of one of its threads. Nothing that they hold is shared with another. */
+/** The module registry for one start of a program or worker thread. Module state is never shared between registries. */
 import RealModule, { isBuiltin } from "node:module";
 import { join } from "node:path/posix";
 import { createModuleClass } from "./common-modules.ts";
@@ -15,7 +15,7 @@ import { isTypeScript } from "./resolve/tsconfig.ts";
 import type { Scope } from "./scope.ts";
 import type { Import, LoadSettings, Modules } from "./module-access.ts";
 
-/** The Node.js that they run on: a simulated or the real one. */
+/** The Node.js environment that the modules run in, either simulated or real. */
 export interface ModuleHost {
   readonly scope: Scope;
   readonly files: ModuleFiles;
@@ -24,7 +24,7 @@ export interface ModuleHost {
   readonly evaluating: (code: ModuleCode) => void;
 }
 
-/** Loading one of these teaches Node TypeScript, which this loader knows already. */
+/** Packages that add TypeScript support to Node. They are stubbed out, because this loader compiles TypeScript itself. */
 const TYPESCRIPT_HOOKS: ReadonlySet<string> = new Set(
   `tsx tsx/cjs tsx/esm ts-node/register ts-node/register/transpile-only ts-node/esm ts-node/esm/transpile-only
   ts-node-maintained/register/esm ts-node-maintained/esm @poppinss/ts-exec
@@ -81,7 +81,7 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
   }
 
   const { loader, Module, es } = createRegistry(hooks);
-  /** Node runs asynchronous hooks on a thread, so they share no module with the program. */
+  /** Asynchronous loader hooks get their own module registry, because Node runs them in a separate thread. */
   let ofHooks: EsModules | undefined;
 
   function register(
@@ -102,7 +102,7 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
     );
   }
 
-  /** Packages that load a folder of plugins or migrations look for these signs before they take `.ts` files. */
+  /** Sets the signs of TypeScript support that plugin and migration loaders check before they accept `.ts` files. */
   function announceTypeScript(): void {
     for (const extension of [".ts", ".tsx", ".cts", ".mts"])
       Module._extensions[extension] ??= Module._extensions[".js"];
@@ -143,20 +143,20 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
       }
       const main = Module._resolveFilename(file, null, true);
       es.mainUrl = urlOfName(main);
-      // A hook such as that of Babel gets a file before its syntax is looked at.
+      // A require hook, such as Babel's, must transform the entry file before we detect its module format.
       const isHooked =
         Module._extensions[".js"] !== loadScript &&
         main.endsWith(".js") &&
         declaredFormat(files, main) === undefined;
       if (hooks.hasAsync || (!isHooked && isEsModule(files, main, codeOf(files, main))))
         return es.runMain(main);
-      // Exports that are a promise are not waited for.
+      // Hide `then`, so that exports that are a promise are not awaited.
       return Object.create(Object(Module._load(main, null, true)) as object, { then: {} }) as object;
     },
   };
 }
 
-/** The parts of `node:module` that hold nothing of a program. */
+/** The members of `node:module` that hold no per-program state, so programs get the real ones. */
 const SAME = [
   "builtinModules",
   "isBuiltin",
@@ -168,7 +168,7 @@ const SAME = [
   "getSourceMapsSupport",
 ];
 
-/** These would change the real process. Status 3 says that the cache is disabled. */
+/** Stubs for functions that would affect the real process. Status 3 means that the compile cache is disabled. */
 const COMPILE_CACHE = {
   enableCompileCache: () => ({ status: 3 }),
   getCompileCacheDir() {},

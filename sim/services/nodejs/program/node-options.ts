@@ -1,4 +1,4 @@
-/** `NODE_OPTIONS` of a program. Each option is followed, or has no bearing on a simulated run, or is refused. */
+/** Parses a program's `NODE_OPTIONS`. Each option is applied, ignored as irrelevant to a simulation, or rejected. */
 import { UnsimulatedError } from "../unsimulated-error.ts";
 import { REJECTION_MODES, type RejectionMode } from "../process/program-process.ts";
 
@@ -7,7 +7,7 @@ export interface NodeOptions {
   readonly import: string[];
   readonly loader: string[];
   readonly conditions: string[];
-  /** Properties of `process` that are true. */
+  /** The properties of `process` to set to true, such as `noDeprecation`. */
   readonly flags: string[];
   unhandledRejections: RejectionMode;
 }
@@ -30,7 +30,7 @@ const FLAGS: Readonly<Record<string, string>> = {
   "--no-warnings": "noProcessWarnings",
 };
 
-/** Sizes of the heap, diagnostics, and what is always so. */
+/** Prefixes of the options that are ignored: heap sizes, diagnostics, and features that are always on. */
 const WITHOUT_BEARING =
   `--max-old-space-size --max-semi-space-size --heap --inspect --report- --trace- --diagnostic-dir --cpu-prof
   --perf- --enable-source-maps --disable-warning --pending-deprecation --experimental-strip-types --experimental-transform-types
@@ -42,7 +42,7 @@ function refuse(word: string, advice: string): void {
   throw new UnsimulatedError(`${word} in NODE_OPTIONS`, advice);
 }
 
-/** @param onUnknown by default it throws UnsimulatedError */
+/** @param onUnknown called for an unsupported option. The default throws UnsimulatedError. */
 export function parseNodeOptions(
   text = "",
   execArgv: readonly string[] = [],

@@ -1,4 +1,4 @@
-/** Stack traces name the lines and columns that the user wrote, though TypeScript and ES modules run transformed. */
+/** Maps stack traces from transformed TypeScript and ES modules back to the lines and columns that the user wrote. */
 import { SourceMap, type SourceMapping, type SourceMapPayload } from "node:module";
 import { type Replacement, replaceMethod } from "../replacement.ts";
 import { type Edited, originalColumn } from "./transform/edits.ts";
@@ -9,12 +9,12 @@ import { runningInstance } from "../program-instance.ts";
 interface Places {
   readonly shifts: Edited["shifts"];
   readonly mappings: string | undefined;
-  /** Those of the counters for coverage, which are added before all other edits. */
+  /** The column shifts caused by coverage counters, which are inserted before all other edits. */
   readonly counterShifts?: Edited["shifts"] | undefined;
   decoded?: SourceMap;
 }
 
-/** Has every file of every program. */
+/** The position mappings of every file that any program has loaded. */
 export const placesByFile = new Map<string, Places>();
 
 const sourceMapOf = (file: string, mappings: string): object => ({
@@ -24,11 +24,11 @@ const sourceMapOf = (file: string, mappings: string): object => ({
   mappings,
 });
 
-/** @param position in the JavaScript that the file was compiled to, if it is TypeScript */
+/** Maps a position in compiled JavaScript to the original source, and formats it as `file:line:column`. */
 export const writtenPlace = (file: string, position: Position): string =>
   [file, ...inSource(file, position)].join(":");
 
-/** Where a frame of a program is, in the text that the user wrote. */
+/** Returns the position of a stack frame in the original source. */
 export function writtenPosition(frame: NodeJS.CallSite): Position {
   const [file, line] = [frame.getFileName() ?? "", frame.getLineNumber() ?? 1];
   return inSource(file, [
@@ -46,7 +46,7 @@ function inSource(file: string, [line, counted]: Position): Position {
   return entry === null ? position : originalOf(entry);
 }
 
-/** Where a place of the compiled JavaScript was written. Null on a line that the compiler has added. */
+/** Maps a position in compiled JavaScript to the TypeScript source. Returns null for a line that the compiler added. */
 export function inTypeScript(file: string, position: Position): Position | null {
   const entry = entryAt(file, position);
   if (entry === null) return position;
@@ -101,7 +101,7 @@ export function framesIn(stack: string): [file: string, ...Position][] {
   });
 }
 
-/** The first place of the program's own in a stack; that of a package if there is no other. */
+/** Returns the innermost stack location in the program's own code or, if there is none, in a package. */
 export function ownPlace(stack: string): string | undefined {
   const places = framesIn(stack).map((frame) => frame.join(":"));
   return places.find((place) => !place.includes("/node_modules/")) ?? places[0];

@@ -1,12 +1,12 @@
 import { statSync } from "node:fs";
 import { hostPath } from "../host/paths.ts";
 
-/** A program that cannot be loaded. The message is one line that begins with the file, and the place in it if there is one. */
+/** Thrown when a program cannot be loaded. The message is one line that starts with the file and, if known, the line and column. */
 export class ProgramError extends Error {
   override readonly name = "ProgramError";
 }
 
-/** @throws ProgramError when nothing at this path, which is absolute, can be a program */
+/** @throws ProgramError unless the absolute `path` is an existing file */
 export function requireFile(path: string): void {
   const found = statSync(hostPath(path), { throwIfNoEntry: false });
   if (found === undefined) throw new ProgramError(`${path}: there is no such file`);

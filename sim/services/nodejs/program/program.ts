@@ -1,4 +1,4 @@
-/** A program as each of its instances runs it: compiled once, with modules of its own each time. */
+/** A loaded program. Its code is compiled once, and each instance evaluates its own copy of the modules. */
 import type { GivenFiles } from "../files/given-files.ts";
 import type { Addressing } from "../net/addressing.ts";
 import type { Commands } from "../process/commands.ts";
@@ -8,28 +8,28 @@ import type { LoadSettings, Modules } from "./module-access.ts";
 import { projectFiles } from "./resolve/module-files.ts";
 
 const [MAJOR = 0, MINOR = 0] = process.versions.node.split(".").map(Number);
-/** Older versions evaluate an ES module in a promise job. So do all after a top-level `await` or `--import`. */
+/** Older Node versions run an ES entry module in a promise job, as all versions do after top-level `await` or `--import`. */
 const RUNS_ES_MAIN_AT_ONCE = MAJOR > 26 || (MAJOR === 26 && MINOR >= 14);
 
 export interface Program {
-  /** Where it begins, its path. */
+  /** The path of the entry file. */
   readonly file: string;
-  /** Whether its first ticks come before its first promise jobs, as in CommonJS. */
+  /** Whether the entry file's `nextTick` callbacks run before its promise jobs, as in CommonJS. */
   readonly hasTicksFirst?: boolean;
-  /** Its threads load their modules with the same. */
+  /** The module loading settings, which the program's worker threads also use. */
   readonly settings?: LoadSettings;
   readonly addressing?: Addressing | undefined;
-  /** Absolute. They exist on its machine from the start. */
+  /** The absolute paths of folders that exist on the program's machine from the start. */
   readonly folders?: readonly string[] | undefined;
   readonly files?: GivenFiles | undefined;
   readonly commands?: Commands | undefined;
-  /** @returns what it exports, when its modules are evaluated, top-level awaits included */
+  /** @returns the entry file's exports, once all modules are evaluated, including top-level awaits */
   start(modules: Modules): Promise<object>;
 }
 
 /**
- * @param file its path, absolute
- * @param env what it will be started with
+ * @param file the absolute path of the entry file
+ * @param env the environment variables that the program will start with
  * @throws ProgramError
  */
 export async function loadProgram(

@@ -19,21 +19,24 @@ export const SCOPED_NAMES: readonly string[] =
 
 type Refresh = (values: readonly unknown[]) => void;
 
-/** An expression, compiled once for all starts. */
+/** An expression that is compiled once, and evaluated with fresh globals for each start of a program. */
 export interface Scoped<T> {
   readonly make: (...values: readonly unknown[]) => readonly [T, Refresh];
-  /** Other code keeps the real `Function`, which is the `constructor` of every function. */
+  /** Whether the code calls `Function`. If not, it keeps the real one, so that `fn.constructor === Function` holds. */
   readonly makesFunctions: boolean;
 }
 
 const PARAMETERS = [IMPORT, "Function", ...SCOPED_NAMES];
 
-/** Such as `Promise = require("bluebird")`. It only says where to look, so a match in a comment does no harm. */
+/** Matches assignments to globals, such as `Promise = require("bluebird")`. A false match, as in a comment, is harmless. */
 const ASSIGNED = /^(?:Promise|Date|fetch|crypto|performance|console|setImmediate)(?= ?=[^=])/gm;
 
 const assignedIn = (code: string): readonly string[] => code.match(ASSIGNED) ?? [];
 
-/** Stands before the head. A parameter would keep an assignment from other modules, so such a name leads to the global object. */
+/**
+ * Returns the code that precedes a module's wrapper. Globals that the module assigns are routed to `globalThis`, since other
+ * modules would not see an assignment to a parameter.
+ */
 export function openingOf(code: string, assigned = assignedIn(code)): string {
   const accessors = assigned.map(
     (name) => `get ${name}() { return globalThis.${name}; }, set ${name}($) { globalThis.${name} = $; }`,
@@ -41,7 +44,7 @@ export function openingOf(code: string, assigned = assignedIn(code)): string {
   return `${assigned.length === 0 ? "" : `with ({ __proto__: null, ${accessors.join()} }) `}return [(`;
 }
 
-/** @param code lies between `head` and `tail`, and begins in line 1 */
+/** @param code is placed between `head` and `tail`, and starts at line 1 in stack traces */
 export function compileScoped<T>(
   filename: string,
   head: string,
@@ -63,13 +66,13 @@ export function compileScoped<T>(
   };
 }
 
-/** For code that a program evaluates while it runs. */
+/** Rewrites `import()` in code that a program evaluates at run time. */
 export function script<T>(code: T): T | string {
   if (typeof code !== "string" || !mayImport(code)) return code;
   return cached(["script", code], () => transformScript(code)).code;
 }
 
-/** Validators and routers generate the same functions at each start. */
+/** Compiled `new Function` sources are memoized, because validators and routers generate the same functions at each start. */
 const expressions = new Map<string, Scoped<unknown>>();
 const EXPRESSIONS_MAX = 2000;
 
@@ -80,9 +83,9 @@ function compileExpression(code: string): Scoped<unknown> {
 
 export interface Scope {
   readonly global: GlobalObject;
-  /** Evaluates it with the globals of this program. */
+  /** Evaluates a compiled expression with this program's globals. */
   enter<T>(scoped: Scoped<T>, load: Import): T;
-  /** The program has replaced a global, as in `globalThis.fetch = traced`. */
+  /** Updates the globals in all loaded modules after the program has replaced one, as in `globalThis.fetch = traced`. */
   refresh(): void;
 }
 
@@ -111,7 +114,7 @@ export function createScope(global: GlobalObject, bcryptRound = rememberedRound)
   return scope;
 }
 
-/** For a program that has a real process to itself. */
+/** Creates the scope for a program that runs in its own real process, outside the simulator. */
 export function createRealScope(): Scope {
   const scope = createScope(globalThis, plainRound);
   for (const name of SCOPED_NAMES) {
@@ -130,9 +133,10 @@ export function createRealScope(): Scope {
 type Work = (...args: readonly unknown[]) => unknown;
 
 /**
- * `Function` of one instance: a function that a program makes from a text finds the globals of the program, as all of its code does.
- * @param names of the globals that are the program's own
- * @param evaluate gives the value of an expression among them
+ * The `Function` constructor for one program instance. The functions that it creates see the program's globals, like the rest of
+ * its code.
+ * @param names the globals that each program has its own copy of
+ * @param evaluate evaluates an expression with the program's globals
  */
 function createFunction(
   global: object,
@@ -140,7 +144,7 @@ function createFunction(
   evaluate: (code: string) => unknown,
 ): FunctionConstructor {
   function make(parts: readonly unknown[]): Work {
-    // This one says what is wrong with the text.
+    // The real constructor throws if the source has a syntax error.
     const real = Reflect.construct(Function, parts) as Work;
     const text = String(real);
     const usesGlobals = text.includes("import") || names.some((name) => text.includes(name));

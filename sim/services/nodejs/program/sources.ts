@@ -15,9 +15,9 @@ export interface OwnSource {
 }
 
 /**
- * A program's own files, parsed, without the packages that it uses.
+ * Parses a program's own files, excluding installed packages.
  *
- * @param file where it begins, absolute
+ * @param file the absolute path of the entry file
  * @throws ProgramError
  */
 export function ownSources(file: string): readonly OwnSource[] {
@@ -53,7 +53,7 @@ export function textsIn(file: string): readonly string[] {
   return [...texts];
 }
 
-/** Larger files are bundles, as of a viewer. */
+/** Larger package files are skipped, because they are bundles, such as a web UI. */
 const PACKAGE_FILE_LENGTH_MAX = 200_000;
 
 const loadedFromPackages = (): string[] =>
@@ -61,7 +61,7 @@ const loadedFromPackages = (): string[] =>
     .flatMap((input) => /^file (.*\.[cm]?js)$/s.exec(input)?.[1] ?? [])
     .filter(isInstalled);
 
-/** The string literals in those files of packages that programs have loaded so far, and whose text matches. */
+/** Returns the string literals in the package files that programs have loaded so far, considering only files that match `wanted`. */
 export function textsInPackages(wanted: RegExp): readonly string[] {
   const texts = new Set<string>();
   for (const path of loadedFromPackages().toSorted()) {
@@ -75,8 +75,8 @@ export function textsInPackages(wanted: RegExp): readonly string[] {
 }
 
 /**
- * Whether a program that has started has loaded GraphQL's package, or names GraphQL in a path or an import. That the package is installed
- * says nothing, since many tools bring it along.
+ * Whether a started program has loaded the `graphql` package, or mentions GraphQL in a path or import. An installed package is
+ * not enough, since many tools depend on it.
  *
  * @throws ProgramError
  */
@@ -84,7 +84,7 @@ export const usesGraphql = (file: string): boolean =>
   loadedFromPackages().some((path) => path.includes("/node_modules/graphql/")) ||
   textsIn(file).some((text) => /^\S*graphql\S*$/i.test(text));
 
-/** The same before its start, as a reason to look for an API. @throws ProgramError */
+/** Like `usesGraphql`, but for use before the program starts, so an installed package is enough. @throws ProgramError */
 export const mayUseGraphql = (file: string): boolean =>
   resolveInProject("graphql", file) !== null || usesGraphql(file);
 

@@ -8,7 +8,7 @@ export interface Transpiled {
   readonly body: ModuleFunction;
   readonly exports: object;
   readonly require: (specifier: string) => unknown;
-  /** tsx loads all imports first, and tsc each where it stands. */
+  /** Whether to load all imports first, as tsx does. tsc loads each import at its position in the file. */
   readonly hoistsImports: boolean;
 }
 
@@ -47,7 +47,7 @@ export function runTranspiled({ shape, body, exports, require, hoistsImports }: 
   steps.next();
 }
 
-/** It has a `default`, as with `esModuleInterop`, and can be called, as without. */
+/** Creates the value of `import * as x`. It has a `default`, as with `esModuleInterop`, and stays callable, as without that option. */
 function namespaceOf(exports: Exports): unknown {
   if (Object(exports) !== exports) return { default: exports };
   if (isMarked(exports)) return exports;
@@ -62,7 +62,7 @@ function define(exports: object, name: string, binding: Binding): void {
       try {
         return binding();
       } catch {
-        // In a cycle, CommonJS finds nothing yet where an ES module would throw.
+        // In an import cycle, an uninitialized export is undefined in CommonJS, whereas an ES module would throw.
         return undefined;
       }
     },

@@ -1,4 +1,7 @@
-/** Says what to do about a specifier that leads to no file. npm reads `a/b` as a GitHub repository, so it is given only names of packages. */
+/**
+ * Suggests a fix for an import that cannot be resolved. `npm install` is suggested only for valid package names, because npm
+ * reads `a/b` as a GitHub repository.
+ */
 import { dirname, join } from "node:path/posix";
 import { projectFiles } from "./module-files.ts";
 import { packageAround, packageFolders, packageNameOf } from "./packages.ts";
@@ -6,7 +9,7 @@ import { isTypeScript, tsconfigOf } from "./tsconfig.ts";
 
 const PACKAGE_NAME = /^(?:@[a-z\d][\w.-]*\/)?[a-z\d][\w.-]*$/i;
 
-/** @param specifier not a path */
+/** @param specifier a bare specifier, not a relative or absolute path */
 export function adviceOnMissing(specifier: string, from: string): string {
   if (specifier.startsWith("#")) return 'map it to an existing file in "imports" of package.json';
   const alias = aliasOf(specifier, from);

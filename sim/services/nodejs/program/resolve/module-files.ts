@@ -1,17 +1,17 @@
-/** The files that modules come from. Reading them takes no virtual time and leaves no trace on the simulated disk. */
+/** The file access that the module loader uses. It takes no simulated time and does not touch the simulated disk. */
 import { type Entry, type FileTree, GONE } from "../../../../engine/world/disks/file-tree.ts";
 import { ProjectFile } from "../../files/project-files.ts";
 import { noteRead, readInputText, realInputPath, statInput } from "../../files/inputs.ts";
 
 export interface ModuleFiles {
-  /** Whether the path may differ from the project's, so that nothing known of it holds. */
+  /** Whether the simulated machine may have changed this path, in which case memoized results do not apply. */
   isChanged(path: string): boolean;
   kindOf(path: string): "file" | "folder" | null;
   read(path: string): string;
   realPath(path: string): string;
 }
 
-/** Those of this computer, taken to stay as they are while the simulator runs. */
+/** The host's files, which are assumed not to change while the simulator runs. */
 export const projectFiles: ModuleFiles = {
   isChanged: () => false,
   kindOf(path) {
@@ -25,15 +25,15 @@ export const projectFiles: ModuleFiles = {
   read(path) {
     noteRead(path);
     const text = readInputText(path).replace(/^\uFEFF/, "");
-    // JavaScript reads both line ends alike, but a program can see the text of its functions.
+    // Normalize CRLF, because a program could see the line endings through `Function.prototype.toString`.
     return path.includes("/node_modules/") ? text : text.replaceAll("\r\n", "\n");
   },
   realPath: realInputPath,
 };
 
-/** Those of the project, below what a machine has written, moved or deleted. */
+/** The project's files, overlaid with whatever a simulated machine has written, moved or deleted. */
 export function machineFiles(tree: FileTree): ModuleFiles {
-  /** Undefined where the project shows through, and null where nothing is. */
+  /** Returns the machine's own entry at `path`, null if the path does not exist, or undefined if the host's file applies. */
   function changeAt(path: string): Entry | null | undefined {
     let entry: Entry = tree.root;
     for (let start = 1, end = 0; start < path.length; start = end + 1) {

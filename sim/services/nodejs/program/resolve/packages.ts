@@ -1,4 +1,4 @@
-/** Where packages are, and what their package.json says about loading them. */
+/** Locates packages and reads the package.json fields that affect module loading. */
 import { basename, dirname, join } from "node:path/posix";
 import type { PathConditions, PathConditionsMap } from "resolve-pkg-maps";
 import { memoized } from "../../../../engine/kernel/collections.ts";
@@ -17,13 +17,13 @@ export interface Package {
 
 export const isInstalled = (file: string): boolean => file.includes("/node_modules/");
 
-/** `pg` for `pg/lib/utils`, and `@scope/name` for `@scope/name/config`. */
+/** Returns `pg` for `pg/lib/utils`, and `@scope/name` for `@scope/name/config`. */
 export const packageNameOf = (specifier: string): string =>
   specifier.split("/", specifier.startsWith("@") ? 2 : 1).join("/");
 
 const folderLists = new Map<string, readonly string[]>();
 
-/** The `node_modules` that a module in this folder looks into, nearest first. */
+/** The `node_modules` folders that are searched for a module in `folder`, nearest first. */
 export function packageFolders(folder: string): readonly string[] {
   return memoized(folderLists, folder, () => {
     const above = dirname(folder) === folder ? [] : packageFolders(dirname(folder));
@@ -39,7 +39,6 @@ export function packageIn(files: ModuleFiles, folder: string): Package | null {
   return memoized(packages, path, () => readPackage(projectFiles, path));
 }
 
-/** The package that a folder belongs to. */
 export function packageAround(files: ModuleFiles, folder: string): Package | null {
   if (basename(folder) === "node_modules") return null;
   return (

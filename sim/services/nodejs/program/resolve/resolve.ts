@@ -1,6 +1,6 @@
 /**
- * Finds the file of a specifier: Node's algorithm, with what tsx adds to it. Node's own resolver cannot be used, since it sees
- * neither the files that a machine has written nor that machine's conditions.
+ * Resolves a module specifier to a file, using Node's algorithm plus the extensions of tsx. Node's own resolver cannot be used,
+ * since it knows neither the files that a simulated machine has written nor its export conditions.
  */
 import { createRequire, isBuiltin } from "node:module";
 import { dirname, extname, join, resolve } from "node:path/posix";
@@ -23,10 +23,9 @@ export type Way = "require" | "import";
 
 export interface Search {
   readonly files: ModuleFiles;
-  /** The file that asks. */
   readonly from: string;
   readonly conditions: readonly string[];
-  /** Where packages are. */
+  /** The `node_modules` folders to search. */
   readonly folders: readonly string[];
   readonly extensions: readonly string[];
 }
@@ -37,7 +36,7 @@ export const CONDITIONS: Readonly<Record<Way, readonly string[]>> = {
 };
 export const EXTENSIONS = [".js", ".json", ".node"];
 
-/** What an import of compiled code may stand for. */
+/** The source extensions that an import with a compiled extension may resolve to, as `./a.js` does to `./a.ts`. */
 const SOURCES: Readonly<Record<string, readonly string[]>> = {
   ".js": [".ts", ".tsx", ".jsx"],
   ".jsx": [".tsx"],
@@ -45,7 +44,7 @@ const SOURCES: Readonly<Record<string, readonly string[]>> = {
   ".cjs": [".cts"],
 };
 
-/** Compiled decorators and `using` import these, which come with the simulator. */
+/** Compiled decorators and `using` declarations import these helpers, which ship with the simulator. */
 const HELPERS = "@oxc-project/runtime/helpers/";
 
 export const isPath = (specifier: string): boolean => /^(?:\/|\.\.?(?:\/|$))/.test(specifier);
@@ -61,8 +60,8 @@ export function usualSearch(from: string, way: Way): Search {
 }
 
 /**
- * @returns a real path, the name of a built-in module, or null
- * @throws Error with Node's code, where a package forbids it
+ * @returns a real path, the name of a built-in module, or null if nothing is found
+ * @throws Error with Node's error code if the package's `exports` or `imports` do not allow the specifier
  */
 export function findModule(specifier: string, search: Search): string | null {
   if (isBuiltin(specifier)) return specifier;
@@ -80,7 +79,7 @@ function findNamed(specifier: string, search: Search): string | null {
   return findInPackages(specifier, search) ?? (allowsJs(from) ? findAlias(specifier, search) : null);
 }
 
-/** For looking at a project before it runs. Null also where a package forbids it. */
+/** Resolves a specifier for static analysis, before the project runs. Returns null instead of throwing. */
 export function resolveInProject(specifier: string, from: string): string | null {
   return firstOf(["import", "require"] as const, (way) => {
     try {
@@ -152,7 +151,7 @@ function findInPackages(specifier: string, search: Search): string | null {
   for (const folder of folders) {
     if (files.kindOf(folder) !== "folder") continue;
     const other = packageIn(files, join(folder, name));
-    // Prisma's engine is replaced where its CommonJS runtime is loaded.
+    // Always resolve Prisma's runtime to its CommonJS build, because only the CommonJS loader replaces its native engine.
     const isPrisma = specifier.startsWith("@prisma/client/runtime/library");
     if (other?.exports)
       return findMapped(other, subpath, isPrisma ? { ...search, conditions: CONDITIONS.require } : search);
@@ -162,7 +161,7 @@ function findInPackages(specifier: string, search: Search): string | null {
   return null;
 }
 
-/** @param key of `imports`, such as `#db`, or of `exports`, such as `./db` */
+/** @param key a key of the package's `imports`, such as `#db`, or of its `exports`, such as `./db` */
 function findMapped(owner: Package, key: string, search: Search): string | null {
   return firstOf(targetsOf(owner, key, search), (target) =>
     isPath(target)

@@ -1,11 +1,11 @@
-/** Resolution for one start of a program: its settings and its disk, on top of what earlier starts have found. */
+/** Resolves modules for one start of a program, using its settings and its simulated disk. Results from earlier starts are reused. */
 import { isBuiltin } from "node:module";
 import { codedError } from "../../coded-error.ts";
 import { fromPortable } from "../../host/paths.ts";
 import type { ModuleFiles } from "./module-files.ts";
 import { CONDITIONS, findModule, firstOf, type Search, usualSearch, type Way } from "./resolve.ts";
 
-/** What takes the place of a package: another package or a path, as the file `from` would import it. */
+/** Maps package names to replacement packages or paths, which are resolved from the file `from`. */
 export interface Substitutes {
   readonly from: string;
   readonly packages: Readonly<Record<string, string>>;
@@ -13,16 +13,15 @@ export interface Substitutes {
 
 export interface Resolver {
   readonly files: ModuleFiles;
-  /** Those of `--conditions`. */
   conditions: readonly string[];
   substitutes: Substitutes | undefined;
-  /** The specifiers to try in place of one, as the configuration of a test runner gives them. */
+  /** Returns the aliases to try for a specifier, as configured for a test runner. */
   aliasesOf?: ((specifier: string, from: string) => readonly string[]) | undefined;
-  /** @param changes how this search differs from the usual one */
+  /** @param changes overrides for the default search settings */
   find(specifier: string, from: string, way: Way, changes?: Partial<Search>): string | null;
 }
 
-/** By the file that asks, and the specifier. */
+/** Memoized resolutions, keyed by importing file and then by specifier. */
 const known: Readonly<Record<Way, Map<string, Map<string, string>>>> = {
   require: new Map(),
   import: new Map(),
@@ -39,7 +38,7 @@ function findInProject(specifier: string, from: string, way: Way): string | null
 
 export function createResolver(files: ModuleFiles): Resolver {
   function find(asked: string, asker: string, way: Way, changes?: Partial<Search>): string | null {
-    // Either may come from a stack trace.
+    // Either path may have been taken from a stack trace, which shows paths in a host-independent form.
     const [specifier, from] = [fromPortable(asked), fromPortable(asker)];
     if (changes === undefined && own.conditions.length === 0) {
       const found = findInProject(specifier, from, way);
@@ -72,7 +71,7 @@ export function createResolver(files: ModuleFiles): Resolver {
       const other =
         (substitutes && findSubstitute(substitutes, specifier, way)) ??
         (aliasesOf ? firstOf(aliasesOf(specifier, from), (alias) => find(alias, from, way)) : null);
-      // A substitute may wrap the original.
+      // A replacement module that imports the name it replaces gets the original, so that it can wrap it.
       return other === null || other === from ? find(specifier, from, way, changes) : other;
     },
   };

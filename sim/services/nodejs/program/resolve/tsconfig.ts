@@ -1,4 +1,4 @@
-/** The tsconfig.json that governs a file. */
+/** Finds and reads the tsconfig.json that applies to a file. */
 import { dirname, resolve } from "node:path";
 import {
   createFilesMatcher,
@@ -14,11 +14,11 @@ import { hostPath, simulatedPath } from "../../host/paths.ts";
 
 export interface Tsconfig {
   readonly options: TsConfigJson.CompilerOptions;
-  /** Where `paths` and `baseUrl` send a specifier. */
+  /** Returns the candidate paths for a specifier according to `paths` and `baseUrl`. */
   readonly pathsOf: (specifier: string) => readonly string[];
 }
 
-/** JSX needs the same compiler. */
+/** JSX files count as TypeScript, because they need the same compiler. */
 export const isTypeScript = (file: string): boolean => /\.(?:[cm]?ts|[jt]sx)$/.test(file);
 
 const NONE: Tsconfig = { options: {}, pathsOf: () => [] };
@@ -30,12 +30,12 @@ export function tsconfigOf(file: string): Tsconfig {
   if (found !== undefined) return found;
   const readCount = reads.size;
   byFile.set(file, (found = readTsconfig(hostPath(file))));
-  // The library's keys are such as `readFileSync:PATH:utf8`.
+  // Record the files that get-tsconfig has read. Its keys look like `readFileSync:PATH:utf8`.
   for (const key of [...reads.keys()].slice(readCount)) noteInput(key.replace(/^\w+:|:utf-?8$/g, ""));
   return found;
 }
 
-/** The library works with paths of this computer. */
+/** `file` must be a host path, because get-tsconfig reads the real file system. */
 function readTsconfig(file: string): Tsconfig {
   const nearest = getTsconfig(dirname(file), "tsconfig.json", reads);
   if (nearest === null) return NONE;
@@ -48,7 +48,7 @@ function readTsconfig(file: string): Tsconfig {
   };
 }
 
-/** A solution has no files of its own, and leaves the options to such as `tsconfig.app.json`. */
+/** A solution-style tsconfig.json has `files: []`, and leaves the options to referenced configs such as `tsconfig.app.json`. */
 function referencedBy({
   path: solution,
   config: { files, references = [] },

@@ -1,4 +1,4 @@
-/** Adds a counter to each statement, function, branch and `catch` block. It only inserts text, and marks what it inserts. */
+/** Adds a coverage counter to each statement, function, branch and `catch` block. It only inserts text, and marks each insertion. */
 import { type CodePoint, WRITE } from "../../../../engine/contract/code-coverage.ts";
 import { applyEdits, type Edit, type Edited } from "./edits.ts";
 import { IMPORT } from "./script.ts";
@@ -6,7 +6,7 @@ import { createLocator, forEachChild, type Node, oxc } from "./syntax.ts";
 import { isWriteStatement } from "./write-statements.ts";
 
 export interface Instrumented extends Edited {
-  /** By the number of the counter, with places in the given text. */
+  /** The code location of each counter, indexed by counter number. Positions refer to the text before instrumentation. */
   readonly points: readonly CodePoint[];
 }
 
@@ -15,7 +15,7 @@ export const withoutCounters = (code: string): string => code.replaceAll(/\/\*\$
 const UNCOUNTED = /^(?:Block|Empty)Statement$|^(?:Function|Import|ExportAll)Declaration$/;
 const WITH_BODY = /^(?:For|ForIn|ForOf|While|DoWhile|With)Statement$/;
 
-/** Null for a text with syntax errors, which the loader reports. */
+/** Returns null if the text has syntax errors, which the loader reports later. */
 export function addCounters(text: string): Instrumented | null {
   const parse = (sourceType: "module" | "commonjs") => oxc().parseSync("counted.js", text, { sourceType });
   let parsed = parse("module");
@@ -93,7 +93,7 @@ export function addCounters(text: string): Instrumented | null {
 
 const isDirective = (node: Node): boolean => "directive" in node && typeof node.directive === "string";
 
-/** A callback is named after the method that gets it, as `.catch`. */
+/** A callback is named after the method that it is passed to, such as `.catch`. */
 function functionName(node: Node, parent: Node | undefined): string {
   if (
     parent?.type === "CallExpression" &&

@@ -1,11 +1,11 @@
-/** Changes to source text that leave every line where it is. */
+/** Applies edits to source text without changing any line numbers. */
 import { createLocator, type Position } from "./syntax.ts";
 
 export type Edit = readonly [start: number, end: number, text: string];
 
 export interface Edited {
   readonly code: string;
-  /** Three numbers for each edit that made a line longer: the line, the original column, and by how much. */
+  /** Three numbers for each edit that lengthened a line: the line, the original column, and the number of characters added. */
   readonly shifts: readonly number[];
 }
 

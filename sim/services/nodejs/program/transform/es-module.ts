@@ -26,31 +26,30 @@ export interface Request {
   readonly position: Position;
 }
 
-/** An index into the requests, and an export of that module. Null stands for its namespace. */
+/** An import: the index of its module in `requests`, and the export name, or null for the namespace. */
 export type Imported = readonly [request: number, name: string | null];
 
 export interface ModuleShape {
   readonly requests: Request[];
-  /** In the order in which the code takes their bindings. */
+  /** The imports, in the order in which the generated code receives their bindings. */
   readonly imports: Imported[];
-  /** In the order in which the code hands out their bindings. */
+  /** The export names, in the order in which the generated code provides their bindings. */
   readonly exports: string[];
   readonly reexports: (readonly [name: string, from: Imported])[];
-  /** The requests of `export *`. */
+  /** The indexes in `requests` of the `export *` statements. */
   readonly stars: number[];
-  /** Whether it has a top-level `await`. */
   readonly isAsync: boolean;
 }
 
 export interface TransformedModule extends Edited {
-  /** The function up to the module's first line. */
+  /** The start of the generator function, which goes before the module's first line. */
   readonly head: string;
   readonly shape: ModuleShape;
 }
 
 export type Binding = () => unknown;
 
-/** @param reach called where an import statement stood, with the index of its request */
+/** @param reach called at the original position of each import statement, with its index in `requests` */
 export type ModuleFunction = (
   link: (exports: readonly Binding[], setImports: (imports: readonly Binding[]) => void) => void,
   reach: (request: number) => void,
@@ -60,9 +59,9 @@ interface Draft {
   readonly text: string;
   readonly shape: ModuleShape;
   readonly edits: Edit[];
-  /** By the name of the variable. */
+  /** The imports, keyed by local variable name. */
   readonly imported: Map<string, Imported>;
-  /** The variable of each export. */
+  /** Maps each export name to its local variable. */
   readonly exported: Map<string, string>;
   readonly locate: (offset: number) => Position;
 }
@@ -139,7 +138,6 @@ function addRequest(
 
 const DEFAULT_FUNCTION = `${DEFAULT}Function`;
 
-/** @returns the variable that holds the default export */
 function declareDefault(
   { text, edits }: Draft,
   { start, declaration }: ESTree.ExportDefaultDeclaration,
@@ -150,14 +148,14 @@ function declareDefault(
     return name;
   }
   if (declaration.type === "FunctionDeclaration") {
-    // It stays a declaration, since a cycle of imports may call it before the body has run.
+    // The function must stay a hoisted declaration, since an import cycle may call it before this module's body has run.
     const { async, generator, params, body } = declaration;
     const head = `;${async ? "async " : ""}function${generator ? "*" : ""} ${DEFAULT_FUNCTION}(`;
     const end = params[0]?.start ?? body?.start ?? text.length;
     edits.push([start, end, params.length === 0 ? `${head})` : head]);
     return DEFAULT_FUNCTION;
   }
-  // The property gives an anonymous class or function the name "default".
+  // Defining the value as a property gives an anonymous class or function the name "default".
   edits.push(
     [start, declaration.start, `;const ${DEFAULT}={default:`],
     [declaration.end, declaration.end, "}.default;"],

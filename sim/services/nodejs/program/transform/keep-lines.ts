@@ -1,13 +1,13 @@
 /**
- * Moves compiled TypeScript back to the lines where it was written. A debugger sets a breakpoint by file and line first, and
- * corrects it when it has read the source map. By then a simulated run is often over.
+ * Moves compiled TypeScript back to its original line numbers. A debugger first sets a breakpoint by file and line, and corrects
+ * it only after reading the source map. By then a simulated run is often over.
  */
 import { decode, encode, type SourceMapSegment } from "@jridgewell/sourcemap-codec";
 import { applyEdits, type Edit } from "./edits.ts";
 import { parse, walk } from "./syntax.ts";
 import type { CompiledTypeScript } from "./typescript.ts";
 
-/** Only joins lines and adds empty ones. That is safe because the compiler writes every semicolon. */
+/** This only joins lines and inserts empty ones, which is safe because the compiler emits every semicolon. */
 export function keepLines(file: string, compiled: CompiledTypeScript): CompiledTypeScript {
   const { program, comments } = parse(file, compiled.code, { lang: "js", sourceType: "unambiguous" });
   const isInString = new Uint8Array(compiled.code.length + 1);

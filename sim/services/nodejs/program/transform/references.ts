@@ -17,7 +17,7 @@ export function declaredBy(node: Node | null): string[] {
   return node.type === "RestElement" ? declaredBy(node.argument) : [];
 }
 
-/** The `var`s of a function's body, however deep in its statements. */
+/** Returns the names declared with `var` anywhere in a function body, including nested blocks. */
 function hoistedIn(node: Node, found: string[] = []): string[] {
   if (node.type === "VariableDeclaration" && node.kind === "var") found.push(...declaredBy(node));
   else if (!/(?:Expression|Declaration)$/.test(node.type))
@@ -25,7 +25,6 @@ function hoistedIn(node: Node, found: string[] = []): string[] {
   return found;
 }
 
-/** The variables of the scope that a node opens. */
 function scopeOf(node: Node, parent: Node): readonly string[] {
   if (node.type === "BlockStatement" || node.type === "StaticBlock") {
     const names = node.body.flatMap(declaredBy);
@@ -43,7 +42,7 @@ function scopeOf(node: Node, parent: Node): readonly string[] {
   return head?.type === "VariableDeclaration" ? declaredBy(head) : [];
 }
 
-/** `shorthand` is `{ name }`. `constructed` is `new name.Class()`, where a call would bind to `new`. */
+/** How an identifier is used. `shorthand` is `{ name }`. `constructed` is `new name.Class()`, where a call needs parentheses. */
 export type Use = "plain" | "shorthand" | "constructed";
 
 const WITHOUT_REFERENCES: ReadonlySet<string> = new Set([

@@ -1,6 +1,6 @@
 /**
- * For `emitDecoratorMetadata`, tsc looks up what a type is at run time: `String` for an enum of strings, `Object` for an interface.
- * A compiler that sees one file cannot. So these names are looked up in the project's files first, and replaced by plain types.
+ * For `emitDecoratorMetadata`, tsc works out each type's run-time value: `String` for a string enum, `Object` for an interface. A
+ * single-file compiler cannot do that, so we first look up type names in the project's files and replace them with plain types.
  */
 import type { ESTree } from "rolldown/utils";
 import { memoized } from "../../../../engine/kernel/collections.ts";
@@ -11,10 +11,10 @@ import { applyEdits, type Edit } from "./edits.ts";
 import { importedName, nameOf, type Node, parse, walk } from "./syntax.ts";
 import { readInputText } from "../../files/inputs.ts";
 
-/** A plain type as it is written, a name to look up, or a union. */
+/** The source text of a plain type, a type name to look up, or a union. */
 type Type = string | { readonly name: string; readonly from?: string } | Type[];
 
-/** A class, or what a package exports. The compiler's own check at run time is right for it. */
+/** Marks a class or a package's export. These types are left alone, because the compiler's run-time check handles them correctly. */
 const VALUE = "value";
 const OBJECT = "{}";
 const DEPTH_MAX = 32;
@@ -23,7 +23,7 @@ interface Declarations {
   readonly local: [name: string, type: Type][];
   readonly exported: [name: string, type: Type][];
   readonly stars: string[];
-  /** The names of types in the signatures of classes. */
+  /** The type references in the signatures of class members. */
   readonly uses: Edit[];
 }
 
@@ -51,7 +51,7 @@ function typeOf(node: Node): Type {
     return node.operator === "keyof" ? "string" : typeOf(node.typeAnnotation);
   if (node.type === "TSParenthesizedType" || node.type === "TSTypeAliasDeclaration")
     return typeOf(node.typeAnnotation);
-  // A branded primitive is that primitive.
+  // A branded type such as `string & Brand` is treated as its primitive.
   if (node.type === "TSIntersectionType")
     return node.types.map(({ type }) => PLAIN[type]).find(Boolean) ?? OBJECT;
   if (node.type === "TSTypeReference" && node.typeName.type === "Identifier") {
@@ -75,13 +75,13 @@ const DECLARING: ReadonlySet<string> = new Set([
 function declare(found: Declarations, node: Node | null): string | undefined {
   if (node === null || !DECLARING.has(node.type)) return undefined;
   const name = (node as ESTree.Class).id?.name;
-  // A class comes before an interface that merges with it.
+  // A class takes precedence over an interface of the same name.
   if (name !== undefined)
     found.local[node.type === "ClassDeclaration" ? "unshift" : "push"]([name, typeOf(node)]);
   return name;
 }
 
-/** `const A = B; type A = B & C` is a class under another name. A schema beside its inferred type is not. */
+/** Treats `const A = B; type A = B & C` as a class alias. A schema with an inferred type of the same name does not count. */
 function declareAliases(found: Declarations, statements: readonly Node[]): void {
   const declared = statements.map((each) =>
     each.type === "ExportNamedDeclaration" ? each.declaration : each,
@@ -161,7 +161,7 @@ function plainType(file: string, type: Type | undefined, depth: number): string 
   return plainType(owner, exported, depth + 1);
 }
 
-/** A declaration file has no values, and exports also what it does not mark so. */
+/** Looks up a type in a `.d.ts` file. Such a file has no run-time values, and also exports declarations that lack `export`. */
 function declaredType(file: string, from: string, name: string, depth: number): string {
   const other =
     resolveInProject(from.replace(/(?:\.d)?(?:\.([cm]?)js)?$/, ".d.$1ts"), file) ??

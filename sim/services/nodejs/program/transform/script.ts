@@ -1,12 +1,12 @@
-/** Code that is no ES module runs as it is written, except that `import()` must reach our loader and not Node's. */
+/** Code that is not an ES module runs unchanged, except that `import()` is redirected to our loader. */
 import type { ParseResult } from "rolldown/utils";
 import { applyEdits, type Edit, type Edited } from "./edits.ts";
 import { oxc, walk } from "./syntax.ts";
 
-/** Takes the place of the keyword, and is as long, so that no column moves. */
+/** The identifier that replaces the `import` keyword. It has the same length, so columns do not shift. */
 export const IMPORT = "$mport";
 
-/** Spares most files the parser. */
+/** A quick check for `import()`, so that most files need not be parsed. */
 export const mayImport = (text: string): boolean => /\bimport\s*(?:\(|\/[*/])/.test(text);
 
 /** Syntax errors are left for V8 to report. */
@@ -17,7 +17,7 @@ export function transformScript(text: string): Edited {
 export function importEdits(text: string, parsed: ParseResult): Edit[] {
   const edits = parsed.module.dynamicImports.map(({ start }): Edit => [start, start + IMPORT.length, IMPORT]);
   if (!text.includes("eval(") || !mayImport(text)) return edits;
-  // Packages write `eval("import(name)")` to hide it from compilers.
+  // Packages write `eval("import(name)")` to hide a dynamic import from compilers.
   walk(parsed.program, (node) => {
     if (node.type !== "CallExpression" || node.callee.type !== "Identifier" || node.callee.name !== "eval")
       return;

@@ -1,4 +1,4 @@
-/** The parser. It takes 60 ms and 18 MiB to load, which a run with a warm cache does without. */
+/** Loads the parser lazily. It takes 60 ms and 18 MiB to load, and a run with a warm cache does not need it. */
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import type * as Oxc from "rolldown/utils";
@@ -20,10 +20,10 @@ export function parse(file: string, text: string, options: Oxc.ParserOptions): O
   throw new SyntaxError(`${file}:${line}:${column}: ${error.message}`);
 }
 
-/** Both count from 1, as in stack traces. */
+/** Line and column both start at 1, as in stack traces. */
 export type Position = readonly [line: number, column: number];
 
-/** Turns offsets, which must not decrease, into positions. */
+/** Returns a function that converts offsets to positions. It must be called with non-decreasing offsets. */
 export function createLocator(text: string): (offset: number) => Position {
   let [line, start, end] = [1, 0, text.indexOf("\n")];
   return (offset) => {
@@ -51,7 +51,7 @@ export function walk(node: Node, visit: (node: Node) => void): void {
 export const nameOf = (node: Oxc.ESTree.ModuleExportName): string =>
   node.type === "Literal" ? node.value : node.name;
 
-/** What an import asks of the other module: the name of an export, or null for the namespace. */
+/** Returns the export name that an import specifier refers to, or null for a namespace import. */
 export function importedName(node: Oxc.ESTree.ImportDeclarationSpecifier): string | null {
   if (node.type === "ImportSpecifier") return nameOf(node.imported);
   return node.type === "ImportDefaultSpecifier" ? "default" : null;

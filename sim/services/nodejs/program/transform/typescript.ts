@@ -8,7 +8,6 @@ import { createLocator, oxc, parse, walk } from "./syntax.ts";
 
 export interface CompiledTypeScript {
   readonly code: string;
-  /** Those of a source map. */
   readonly mappings: string;
   readonly hasModuleSyntax: boolean;
 }
@@ -42,10 +41,10 @@ export function compileTypeScript(file: string, written: string): CompiledTypeSc
   });
 }
 
-/** The line that the compiler adds, in an ES module and in a script. */
+/** Matches the compiler's import of its `decorate` helper, in both ES module and CommonJS form. */
 const DECORATE_IMPORT =
   /^(?:import (\w+) from |var (\w+) = require\()"@oxc-project\/runtime\/helpers\/decorate"\)?;$/m;
-/** The helper of tsc, on one line. */
+/** tsc's `__decorate` helper, joined into one line. */
 const DECORATE = `function __decorate(decorators, target, key, desc) {
   var c = arguments.length, r = c < 3 ? target : desc === null ? desc = Object.getOwnPropertyDescriptor(target, key) : desc, d;
   if (typeof Reflect === "object" && typeof Reflect.decorate === "function") r = Reflect.decorate(decorators, target, key, desc);
@@ -53,7 +52,7 @@ const DECORATE = `function __decorate(decorators, target, key, desc) {
   return c > 3 && r && Object.defineProperty(target, key, r), r;
 }`.replaceAll(/\n */g, " ");
 
-/** tsc writes `__decorate` into each file, and MikroORM finds the file of an entity by that frame of the stack. */
+/** Inlines `__decorate` into the file, as tsc does. MikroORM relies on that stack frame to find an entity's file. */
 function withOwnDecorate(code: string): string {
   return code.replace(
     DECORATE_IMPORT,

@@ -1,11 +1,11 @@
 /**
- * Tells from its syntax whether a statement writes to a store. Code that has never run cannot be observed, so this knows SQL, and the
- * APIs of the usual clients. It only points readers to code, and decides no verdict.
+ * Guesses from its syntax whether a statement writes to a data store, by recognizing SQL and common client APIs. Syntax is all we
+ * have for code that never ran. The result only points readers to code, and never decides whether a check passes.
  */
 import { exists, hasFlag } from "@ioredis/commands";
 import { forEachChild, type Node } from "./syntax.ts";
 
-/** Each method stands with the first library that has it. */
+/** The names of methods that write, grouped by library. A name that several libraries share is listed once. */
 const METHODS: ReadonlySet<string> = new Set(
   Object.values({
     prisma:
@@ -24,19 +24,19 @@ const METHODS: ReadonlySet<string> = new Set(
 const SQL_WRITE =
   /^\s*(?:(?:insert|replace|merge)(?:\s+\w+){0,2}\s+into|delete\s+from|update(?:\s+\S+){1,3}\s+set)\s/i;
 
-/** The statements and the functions inside of it do not count. @param node or the expression that an arrow function returns */
+/** Checks a statement or an arrow function's expression body, ignoring nested statements and functions. */
 export function isWriteStatement(node: Node): boolean {
   return hasWrite(node, node.type.endsWith("Expression"));
 }
 
-/** @param isWaitedFor tells `await user.delete()` from `map.delete(key)` */
+/** @param isWaitedFor whether the result is awaited or returned, which distinguishes `await user.delete()` from `map.delete(key)` */
 function hasWrite(node: Node, isWaitedFor: boolean): boolean {
   if (node.type.includes("Function")) return false;
   if (node.type === "Literal") return typeof node.value === "string" && SQL_WRITE.test(node.value);
   if (node.type === "TemplateLiteral" && SQL_WRITE.test(node.quasis.map(({ value }) => value.raw).join("?")))
     return true;
   if (node.type === "CallExpression" && isWriteCall(node, isWaitedFor)) return true;
-  // Compilers turn `await` into `yield`.
+  // `yield` counts too, because compilers turn `await` into `yield`.
   const waits = ["AwaitExpression", "YieldExpression", "ReturnStatement"].includes(node.type);
   let isFound = false;
   forEachChild(node, (child, field) => {
@@ -46,7 +46,7 @@ function hasWrite(node: Node, isWaitedFor: boolean): boolean {
   return isFound;
 }
 
-/** Of a chain such as `db.update(users).set(values).where(condition)`. */
+/** Checks every method in a call chain such as `db.update(users).set(values).where(condition)`. */
 function isWriteCall(call: Extract<Node, { type: "CallExpression" }>, isWaitedFor: boolean): boolean {
   const methods: string[] = [];
   let receiver: Node = call;
@@ -68,7 +68,7 @@ function isWriteCall(call: Extract<Node, { type: "CallExpression" }>, isWaitedFo
   );
 }
 
-/** `SORT` can store its result, but arrays and queries have that method too. */
+/** Redis flags `SORT` as a write, but it is excluded because arrays and queries also have a `sort` method. */
 function isRedisWrite(method: string): boolean {
   const command = method.toLowerCase();
   return command !== "sort" && exists(command) && hasFlag(command, "write");
