@@ -8,7 +8,7 @@ const cwd = process.cwd();
 const allCount = regressionStore(join(cwd, "scenarios/regressions")).files().length;
 
 async function selected(policy: string, words: string[], flags = {}) {
-  const jobs = [{ scenario: loadedScenario("pause-primary"), policy }];
+  const jobs = [{ scenario: loadedScenario("pause-primary"), policy, file: "scenarios/pause-primary.yaml" }];
   return (await regressionsFor(jobs, flags, words, cwd)).map(({ plan }) => plan.scenario);
 }
 
