@@ -634,7 +634,7 @@ test("the receiver of a transfer deposits, transfers back and withdraws", async 
   const isOfFriend = (id: string): boolean =>
     fieldsOf(defined(catalog.operations.find((each) => each.id === id)).input)["$as"] === "friend";
   const pairs = pairsIn(catalog).filter((_, at) => defined(catalog.pairs[at]).pair.requests.some(isOfFriend));
-  expect(pairs.map((pair) => pair.split(": ")[1]).sort()).toEqual([
+  expect(pairs.map((pair) => defined(pair.split(": ")[1])).sort()).toEqual([
     "send + deposit",
     "send + send",
     "send + withdraw",

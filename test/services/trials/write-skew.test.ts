@@ -24,10 +24,10 @@ async function racesOf(routes: Routes, bodies: Record<string, Handling["body"]> 
 /** The start is the key, so two equal bookings leave one row. */
 const bookings = (isValid: (time: string) => boolean): Routes => ({
   async "POST /bookings"({ body, read, write }) {
-    const [starts, ends] = [String(body["starts"]), String(body["ends"])];
+    const [starts, ends] = [body["starts"] as string, body["ends"] as string];
     if (![starts, ends].every((time) => /\d/.test(time) && isValid(time))) return 400;
     const all = await read("bookings");
-    if (all.some((row) => String(row["id"]) < ends && String(row["ends"]) > starts)) return 409;
+    if (all.some((row) => (row["id"] as string) < ends && (row["ends"] as string) > starts)) return 409;
     return write({ bookings: { id: starts, ends } });
   },
 });
@@ -56,7 +56,7 @@ function namesOf(isValid: (name: string) => boolean) {
   const claiming =
     (table: string, field: string): Routes[string] =>
     async ({ body, find, write }) => {
-      const id = String(body[field]);
+      const id = body[field] as string;
       if (!isValid(id)) return 400;
       for (const each of ["handles", "orgs"]) if (await find(each, { id })) return 409;
       return write({ [table]: { id } });
