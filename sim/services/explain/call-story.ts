@@ -1,4 +1,4 @@
-/** Chooses the few calls, faults and lines of output that show how a run of programs came to a violation. */
+/** Selects the few calls, faults and output lines that show how a run led to a violation. */
 import { hasFailed } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call, LostWrite } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
@@ -13,7 +13,7 @@ import type { CallStory, Pattern, RecordedRun } from "../../campaign/explain/sto
 const CALLS_MAX = 10;
 const EVENTS_MAX = 4;
 const ALTERNATIVES_MAX = 2;
-/** The share of the best score that an alternative needs. */
+/** An alternative pattern is shown only if it scores at least this fraction of the best score. */
 const CLOSE = 0.7;
 
 type Data = Readonly<Record<string, unknown>>;
@@ -69,7 +69,7 @@ export function callStory(run: RecordedRun, violation: Violation): CallStory {
   };
 }
 
-/** The final check of a generated workload reads again and again, and writes to see whether the service works. */
+/** Drops the repeated reads and the test writes that a generated workload's final check makes to see whether the service works. */
 function withoutProbes(calls: readonly Call[], { operations }: Violation): readonly Call[] {
   if (operations.every(({ id }) => id === FINAL_ID)) return calls;
   const [asked, probes] = [new Set<string>(), new Set<number | null>()];
@@ -83,7 +83,7 @@ function withoutProbes(calls: readonly Call[], { operations }: Violation): reado
   return calls.filter(({ id }) => !probes.has(id));
 }
 
-/** Programs also lose what does not matter, such as the end of a log. So calls that explain the violation come first. */
+/** Finds the lost disk write to blame, if any. A strong call pattern takes priority, because many lost writes are harmless. */
 function lossOf(
   { calls, lostWrites = [] }: RecordedRun,
   { operations, steps }: Violation,
@@ -93,7 +93,7 @@ function lossOf(
   const lost = lostWrites.filter(({ source }) => source !== null);
   if (steps !== undefined || (best !== undefined && best.weight > 0.5)) return undefined;
   if (mishap !== undefined) {
-    // A torn file keeps its program from working again.
+    // Blame the machine's last lost write if it has not responded since, because a torn file can stop a program from working.
     const last = lost.findLast(
       ({ machine, lostAt }) => machine === mishap.machine && lostAt.event < mishap.index,
     );
@@ -118,13 +118,13 @@ function lossOf(
   const untilUs =
     operations.length === 0 ? Infinity : Math.max(...operations.map(({ returnUs }) => returnUs));
   const own = lost.findLast(({ operation }) => ids.has(operation));
-  // The torn end of a file also spoils what is appended to it.
+  // Earlier losses count too, because a torn end of a file corrupts whatever is appended later.
   const firstUs = Math.min(...operations.map(({ callUs }) => callUs));
   const earlier = lost.filter(({ lostAt }) => lostAt.timeUs <= untilUs);
   return own ?? earlier.find(({ lostAt }) => lostAt.timeUs >= firstUs) ?? earlier.at(-1);
 }
 
-/** The run of a race has the same requests in many other trials, which are no part of its story. */
+/** Returns only the calls of the violating race attempt. The same run repeats these requests in many other attempts. */
 function callsOfTrial(calls: readonly Call[], { operations }: Violation): Call[] {
   const fromUs = Math.min(...operations.map(({ callUs }) => callUs));
   const toUs = Math.max(...operations.map(({ returnUs }) => returnUs));
@@ -134,7 +134,7 @@ function callsOfTrial(calls: readonly Call[], { operations }: Violation): Call[]
   );
 }
 
-/** A write that is lost has no call that shows it: its receiver crashes some time later. */
+/** Finds the first crash of a machine that had acknowledged one of these writes, since the crash may have lost the write. */
 function crashAfter(calls: readonly Call[], events: readonly TraceEvent[]): TraceEvent | undefined {
   const writes = calls.filter(({ access }) => access.writes.length > 0);
   return events.find(
@@ -144,7 +144,7 @@ function crashAfter(calls: readonly Call[], events: readonly TraceEvent[]): Trac
   );
 }
 
-/** The fault stands for the crash, if it begins with it. */
+/** Adds the crash to the shown events, or instead the fault that started at the same instant. */
 function withCrash(
   shown: TraceEvent[],
   crash: TraceEvent | undefined,
@@ -155,7 +155,7 @@ function withCrash(
   return [...new Set([...shown, fault ?? crash])].sort((a, b) => a.index - b.index);
 }
 
-/** Whether the violation is about this end of a program, or about this assertion. */
+/** Whether the event is the program exit or the failed assertion that the violation reports. */
 function isReportedIn({ kind, machine, data }: TraceEvent, { invariant, summary }: Violation): boolean {
   if (kind !== "journal") return false;
   const { type, code = 0, status, message } = data as Data;
@@ -168,7 +168,7 @@ function isReportedIn({ kind, machine, data }: TraceEvent, { invariant, summary 
   );
 }
 
-/** The best pattern at each line, the best first. */
+/** Returns the best pattern for each source line, highest score first. */
 function ranked(patterns: readonly Pattern[], relevance: Relevance): Pattern[] {
   const scored = patterns
     .map((pattern) => ({ pattern, score: pattern.weight * (1 + relevance.of(pattern.calls)) }))
@@ -182,7 +182,7 @@ function ranked(patterns: readonly Pattern[], relevance: Relevance): Pattern[] {
   return [...byLine.values()];
 }
 
-/** The calls that a machine dealt with last before an event. */
+/** Returns the last few calls that the event's machine sent or received before the event. */
 function before(
   { machine, index, timeUs }: TraceEvent,
   calls: readonly Call[],
@@ -208,7 +208,7 @@ function nearestTo({ operations }: Violation, calls: readonly Call[], relevance:
     (hasFailed(call) ? 2 : 1) *
     (call.access.writes.length > 0 ? 2 : 1) *
     (ids.has(call.operation) && call.parent === null ? 8 : 1);
-  // Of calls that say the same, such as attempts to connect, the first is enough.
+  // Keep only the first of several identical calls, such as connection attempts.
   const distinct = new Map(
     (own.length > 0 ? own : calls)
       .toReversed()
@@ -263,7 +263,7 @@ function eventsAround(
       return false;
     return Math.max(timeUs, Number(endMs ?? 0) * 1000) >= fromUs && isThere(machine);
   });
-  // A power loss crashes all machines, also that of the clients.
+  // A power loss crashes every machine, including the clients' machine.
   const isOfFault = ({ cause, timeUs }: TraceEvent): boolean =>
     faults.some(
       (fault) =>
@@ -274,7 +274,7 @@ function eventsAround(
       (event.kind === "machine.crash" && event.machine !== CLIENTS && !isOfFault(event)) ||
       (event.kind === "journal" && (event.data as Data)["type"] === "ended"),
   );
-  // Output matters if it names what the violation names, or if a program prints it as it deals with one of the calls.
+  // Keep output that mentions an identifier from the violation, or that a program printed while handling one of the calls.
   const output = during.filter(({ kind, data, machine, timeUs, activity }) => {
     const text = kind === "journal" ? (data as Data)["text"] : undefined;
     if (typeof text !== "string") return false;

@@ -1,4 +1,4 @@
-/** Calls and their patterns in words. Each sentence says only what the bytes and their times show. */
+/** Describes calls and call patterns in sentences, which state only what the recorded bytes and times show. */
 import { isRemote } from "../../campaign/report/calls/call-outcome.ts";
 import { basename } from "../nodejs/host/paths.ts";
 import type { Call, LostWrite, SourceLine } from "../../engine/contract/call.ts";
@@ -7,7 +7,7 @@ import { actorOf, idempotencyKeyOf } from "./patterns.ts";
 
 export const lineText = ({ file, line }: SourceLine): string => `${basename(file)}:${line}`;
 
-/** An HTTP request names its host by itself. */
+/** Prefixes the request summary with the target machine, unless the summary already names the host, as in HTTP. */
 export function askedText({ protocol, kind, to, request }: Call): string {
   return protocol === "http" || protocol === "http2" || kind === "connect"
     ? request.summary
@@ -48,7 +48,7 @@ export function patternText({ kind, calls }: Pattern): string {
     ({ request }) => request.summary === first.request.summary && request.body === first.request.body,
   );
   const times = calls.length === 2 ? "twice" : `${calls.length} times`;
-  // Requests of different operations have nothing that a key could stand for.
+  // Mention idempotency keys only for retries. They do not apply to requests of different operations.
   const isRetry =
     isRemote(first) &&
     calls.every(({ operation, parent }) => parent === null || operation === first.operation);

@@ -1,4 +1,4 @@
-/** The story of a violation as plain data in words. The terminal, the page and `--json` all show this. */
+/** Converts the calls that led to a violation into plain data, which the terminal, the HTML report and `--json` all display. */
 import { outcomeText } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call, CallMoment, LostWrite, SourceLine } from "../../engine/contract/call.ts";
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
@@ -17,27 +17,27 @@ export interface CallStep extends CallMoment, Omit<PageStep, "mark"> {
 interface Observation {
   readonly kind: Pattern["kind"] | "lost-write";
   readonly text: string;
-  /** Ids. */
+  /** The ids of the calls involved. */
   readonly calls: readonly number[];
-  /** The distinct stacks of these calls. */
+  /** The distinct stack traces of the calls involved. */
   readonly stacks: readonly (readonly SourceLine[])[];
 }
 
 export interface DescribedCalls {
   readonly steps: readonly CallStep[];
-  /** The pattern that the steps show. */
+  /** The suspicious pattern, such as a race or a lost write, that was found in the steps. */
   readonly observation: Observation | null;
   readonly alternatives: readonly Observation[];
-  /** The calls of the steps, in full. */
+  /** The full record of each call that appears in `steps`. */
   readonly calls: readonly Call[];
 }
 
-/** Of a printed stack trace, the first frame is enough. */
+/** Matches the frames of a printed stack trace, so that all but the first can be removed. */
 const LATER_FRAMES = /( \| at [^|]*) \| at .*/;
 const OUTPUT_LENGTH_MAX = 240;
 
 export function describeCalls({ calls, events, pattern, alternatives, loss }: CallStory): DescribedCalls {
-  // A race is decided by the order in which the receiver handles calls, and not by that of sending.
+  // For a race, sort calls by when the receiver handled them, because that order decides the outcome.
   const momentOf = ({ sentAt, answeredAt, receivedAt }: Call): CallMoment =>
     pattern?.kind === "race" ? (answeredAt ?? receivedAt ?? sentAt) : sentAt;
   const placed = [

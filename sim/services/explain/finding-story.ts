@@ -1,4 +1,4 @@
-/** The story of a violation as the report of a campaign has it: a few lines, the user's line, and why. */
+/** Summarizes a violation for the campaign report: a few steps, the suspect source line and an explanation. */
 import { hasFailed, isRemote } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
@@ -11,7 +11,7 @@ import { describeCalls } from "./described-calls.ts";
 import { stepLines } from "./render-calls.ts";
 import type { Pattern } from "../../campaign/explain/story-of-calls.ts";
 
-/** Only the line of a thrown error is certain. A pattern of calls also occurs in correct runs. */
+/** Only a thrown error sets `isCertain`, because suspicious call patterns also occur in correct runs. */
 export function findingStory(replay: Replay, violation: Violation): FindingStory {
   const own = ownStoryOf(violation);
   if (violation.steps !== undefined || violation.source !== undefined) return own;
@@ -36,7 +36,7 @@ export function findingStory(replay: Replay, violation: Violation): FindingStory
   };
 }
 
-/** A race begins with its read. But a helper that reads for several callers is not where the mistake is. */
+/** Picks the source line to blame. For a race this is the read, unless the read is in a helper with several callers. */
 function lineOf({ kind, calls }: Pattern, all: readonly Call[]): Call["source"] {
   const [{ source }, last] = [calls[0] as Call, calls.at(-1) as Call];
   const callers = all.flatMap(({ stack }) => {
@@ -47,7 +47,7 @@ function lineOf({ kind, calls }: Pattern, all: readonly Call[]): Call["source"] 
   return kind === "race" && new Set(callers).size <= 1 ? (source ?? last.source) : (last.source ?? source);
 }
 
-/** A request of the clients has its line in the machine file, which no repair changes. */
+/** Picks the line of the most suspect call. Skips the test clients' requests, because a fix would not change the test's own code. */
 function nearestLine(calls: readonly Call[]): Call["source"] {
   const known = calls.filter((call) => call.source !== null && (call.from !== CLIENTS || !isRemote(call)));
   const call =

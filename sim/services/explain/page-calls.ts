@@ -1,4 +1,4 @@
-/** Calls and their stories, as the page wants them. */
+/** Converts recorded calls, and the explanations of violations, into data for the HTML report. */
 import { hasFailed, outcomeText } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call, CallMessage, RecordedCalls } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
@@ -40,7 +40,7 @@ export function withRequests({ calls }: Replay, operations: readonly PageOperati
   });
 }
 
-/** By the id of each operation that is one HTTP request. */
+/** Maps operation ids to their requests, for operations that consist of exactly one HTTP request. */
 function sentRequests(calls: readonly Call[]): ReadonlyMap<string, Call> {
   const sent = calls.filter(
     ({ from, isHousekeeping, kind }) => from === CLIENTS && !isHousekeeping && kind !== "connect",
@@ -52,7 +52,7 @@ function sentRequests(calls: readonly Call[]): ReadonlyMap<string, Call> {
   );
 }
 
-/** Such as `POST /coupons/1/redeem {"user":2}`, without the host. */
+/** Formats a request without its host, as in `POST /coupons/1/redeem {"user":2}`. */
 const requestLine = ({ request }: Call): string => request.summary.replace(/^(\S+ )[^\s/]+(?=\/)/, "$1");
 
 function pageCalls({ calls, outcome }: Replay): PageCall[] {
@@ -94,7 +94,7 @@ function messageText({ summary, headers = {}, body = "" }: CallMessage): string 
   return summary.includes(body) ? head : `${head}\n\n${body}`;
 }
 
-/** For each invariant. A story takes a pass over all calls, and later ones are mostly alike. */
+/** Explain at most this many violations per invariant. Each takes a pass over all calls, and later ones are mostly alike. */
 const STORIES_MAX = 10;
 
 export function pageStory(replay: Replay, violation: Violation, all: readonly Violation[]): PageStory | null {
@@ -134,11 +134,11 @@ export function pageStory(replay: Replay, violation: Violation, all: readonly Vi
   };
 }
 
-/** The chosen calls of a trial, and all that its requests have caused. */
+/** Returns the chosen calls, plus every call that the violation's operations caused. */
 const callsAround = (calls: readonly Call[], { operations }: Violation, chosen: readonly Call[]): Call[] =>
   calls.filter((call) => chosen.includes(call) || operations.some(({ id }) => id === call.operation));
 
-/** A trial knows its calls. This adds the requests of the client, and the ends of programs in between. */
+/** Builds the explanation of an injected fault from the chosen calls, the client's requests, and any crashes or exits during them. */
 function faultStory({ calls, events }: Replay, violation: Violation, chosen: readonly Call[]): CallStory {
   const shown = callsAround(calls, violation, chosen).filter(
     (call) => chosen.includes(call) || (call.from === CLIENTS && call.kind !== "connect"),
@@ -154,7 +154,7 @@ function faultStory({ calls, events }: Replay, violation: Violation, chosen: rea
   return { pattern: null, alternatives: [], calls: shown, events: ends };
 }
 
-/** The user's code around the lines that made calls, without the secrets that are written in it. */
+/** Returns the user's source code around each line that made a call, with secrets redacted. */
 function sourceExcerpts({ calls, hideSecrets }: RecordedCalls): PagePrograms["sources"] {
   if (hideSecrets === undefined) return {};
   const wanted = new Map<string, Set<number>>();

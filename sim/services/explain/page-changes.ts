@@ -1,4 +1,4 @@
-/** What each call has changed. Reading a store in the middle of a run would change the run, so only trials have its rows. */
+/** Describes what each call changed. Reading a database mid-run would alter the run, so only search trials record actual rows. */
 import type { Call } from "../../engine/contract/call.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { shortened } from "../../engine/text/shortened.ts";
@@ -17,7 +17,7 @@ const VERBS: Readonly<Record<string, string>> = {
 const ROW_COUNT = /^(?:INSERT|UPDATE|DELETE|MERGE|OK,) (\d+)|^(\d+) rows: |"n":(\d+)/;
 const VALUE_LENGTH_MAX = 80;
 
-/** For writes to databases, from the statement and its answer: such as `orders: 1 row inserted, then rolled back`. */
+/** Describes a database write from its statement and response, as in `orders: 1 row inserted, then rolled back`. */
 export function describeChanges(calls: readonly Call[]): (call: Call) => string | null {
   const transactions = groupBy(calls, ({ transaction }) => transaction);
   return (call) => {
@@ -33,12 +33,12 @@ export function describeChanges(calls: readonly Call[]): (call: Call) => string 
   };
 }
 
-/** Null if the answer does not tell. */
+/** Returns the number of rows written, or null if the response does not show it. */
 function rowCountOf({ protocol, kind, access, action, answer }: Call): number | null {
   const isSql = protocol === "postgres" || protocol === "mysql";
   if (answer === null || answer.isError || access.writes.length === 0 || !(isSql || protocol === "mongodb"))
     return null;
-  // These count the rows of their last SELECT, and an updated row twice.
+  // These counts mislead: `WITH` reports the rows of its last SELECT, and a MySQL upsert counts an updated row twice.
   if (/^with\b/i.test(kind) || (protocol === "mysql" && action?.write === "upsert")) return null;
   const digits = ROW_COUNT.exec(isSql ? answer.summary.replace(/\{.*/s, "") : answer.summary)
     ?.slice(1)
@@ -46,7 +46,7 @@ function rowCountOf({ protocol, kind, access, action, answer }: Call): number | 
   return digits === undefined ? (isSql && answer.summary.startsWith("{") ? 1 : null) : Number(digits);
 }
 
-/** @param rest the calls of a transaction, from a write on */
+/** @param rest the write, followed by the remaining calls of its transaction */
 function endText(rest: readonly Call[]): string {
   const last = rest.at(-1) as Call;
   const outcome = transactionOutcome(last, last.answer);
@@ -59,7 +59,6 @@ function endText(rest: readonly Call[]): string {
     : "";
 }
 
-/** @param calls those of the trial */
 export function pageRows(rows: readonly ChangedRow[], calls: readonly Call[]): PageRow[] {
   return rows.map(({ table, keyFields, before, after }) => {
     const textOf = (row: ChangedRow["after"], name: string): string | null =>

@@ -1,14 +1,14 @@
-/** Lays two racing transactions side by side. Statements outside a transaction count as one if the same actor makes them. */
+/** Lays out two racing transactions side by side. Outside a transaction, statements are grouped by their machine and operation. */
 import type { Call } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { PageRace } from "../../campaign/report/page/calls/payload.ts";
 import type { CallStory } from "../../campaign/explain/story-of-calls.ts";
 import { actorOf } from "./patterns.ts";
 
-/** A call, and a later one of another actor that conflicts with it. */
+/** Two conflicting calls from different transactions. */
 type Crossing = readonly [earlier: Call, later: Call];
 
-/** Comparing them takes quadratic time. */
+/** Limits the search for conflicting statements, which takes quadratic time. */
 const STATEMENTS_MAX = 500;
 
 const orderOf = ({ answeredAt, receivedAt, sentAt }: Call): number =>
@@ -55,7 +55,7 @@ function conflictsOf({ to, access: a }: Call, { to: other, access: b }: Call): s
   return [...new Set(names)];
 }
 
-/** The first statement that conflicts with an open transaction, among those that the violation is about. */
+/** Finds the first statement that conflicts with another open transaction, among the transactions involved in the violation. */
 function crossingOf(
   calls: readonly Call[],
   shown: readonly Call[],

@@ -1,7 +1,6 @@
 /**
- * Finds the two things in calls that most failures of services come from: a write that arrives more than once, and a
- * write that rests on a read which another write has overtaken. Both also occur in correct runs, so they are
- * observations and not verdicts.
+ * Finds the two call patterns behind most service failures: a write that arrives more than once, and a write based on a read that
+ * another write has made stale. Both also occur in correct runs, so they are reported as observations and prove nothing.
  */
 import { hasFailed, isRemote } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call } from "../../engine/contract/call.ts";
@@ -10,17 +9,17 @@ import { pushTo } from "../../engine/kernel/collections.ts";
 import { matchedNothing, transactionOutcome } from "../calls/actions.ts";
 import type { Pattern } from "../../campaign/explain/story-of-calls.ts";
 
-/** Background work that sends the same more often is polling. */
+/** Background work that repeats a request more often than this is treated as polling. */
 const REPEATS_MAX = 5;
-/** A write is taken to rest on so many earlier calls of its actor. */
+/** A write is assumed to depend on at most this many earlier calls made for the same request. */
 const LOOK_BACK = 8;
 
-/** One operation may send several requests at once, which then race. */
+/** Identifies the request that a call was made for. One operation may send several concurrent requests, which can race. */
 const requestOf = (call: Call): string => `${actorOf(call)} ${call.parent}`;
 
 /**
- * @param idle the polls among them, which change nothing
- * @param namesIn the identifiers of the violation that a request mentions
+ * @param idle the polls that changed nothing
+ * @param namesIn returns the identifiers from the violation that a call's request mentions
  */
 export function findPatterns(
   calls: readonly Call[],
@@ -61,7 +60,7 @@ class CallIndex {
     this.byTarget = grouped(this.writes, ({ to, access }) => access.writes.map((name) => `${to} ${name}`));
   }
 
-  /** The call with which a write becomes visible: itself, outside of a transaction. */
+  /** Returns the commit that makes a write visible (undefined if none), or the write itself outside a transaction. */
   commitOf(call: Call): Call | undefined {
     const last = this.byTransaction.get(call.transaction)?.at(-1);
     if (last === undefined) return call;
@@ -69,7 +68,7 @@ class CallIndex {
     return outcome === "committed" || (outcome === "unknown" && last.receivedAt !== null) ? last : undefined;
   }
 
-  /** When a write became visible, as in `CallMoment.order`. */
+  /** Returns the position in the event order (`CallMoment.order`) at which a write became visible. */
   effectOf(write: Call): number {
     return orderOf(this.commitOf(write) ?? write);
   }
@@ -78,7 +77,7 @@ class CallIndex {
     return names.flatMap((name) => this.byTarget.get(`${machine} ${name}`) ?? []);
   }
 
-  /** Whether they were made for two requests, of which the second was sent while its caller waited for the first. */
+  /** Whether the two calls were made for different parent requests that overlapped in time. */
   areConcurrent(first: Call, second: Call): boolean {
     const [a, b] = [this.byId.get(first.parent), this.byId.get(second.parent)];
     if (a === undefined || b === undefined || a === b) return false;
@@ -86,7 +85,7 @@ class CallIndex {
     return later.sentAt.order < (earlier.endedAt?.order ?? Infinity);
   }
 
-  /** The actor's calls before and after this one. */
+  /** Returns the calls just before and after this one that were made for the same request. */
   around(call: Call): { readonly before: Call[]; readonly after: Call[] } {
     const own = this.byActor.get(requestOf(call)) ?? [];
     const at = own.indexOf(call);
@@ -97,7 +96,7 @@ class CallIndex {
   }
 }
 
-/** A service may fail after it has done its work. A database does not. */
+/** Whether a call may have changed state. A service can return an error after doing its work, but a database does not. */
 function mayHaveEffect(call: Call): boolean {
   const { receivedAt, answer } = call;
   if (answer === null) return receivedAt !== null;
@@ -118,7 +117,7 @@ function repeats(index: CallIndex, namesIn: (call: Call) => readonly string[]): 
     if (first === undefined || second === undefined) return [];
     const isRetry =
       calls.every(({ operation }) => operation === first.operation) && !index.areConcurrent(first, second);
-    // Clients send the same twice on purpose. What the service makes of that is the story.
+    // Test clients send duplicates on purpose, so report only the duplicate calls that the service makes as a result.
     if (first.from === CLIENTS && isRemote(first) && !(isRetry && hasFailed(first))) return [];
     if (calls.length > REPEATS_MAX && (first.operation === null || !isRetry)) return [];
     if (first.transaction !== null && first.transaction === second.transaction) return [];
@@ -126,7 +125,7 @@ function repeats(index: CallIndex, namesIn: (call: Call) => readonly string[]): 
     const isIdempotent =
       /^(?:PUT|DELETE|H?SET|H?DEL|SADD|P?EXPIRE) /i.test(first.kind) ||
       (key !== undefined && key === idempotencyKeyOf(second));
-    // What went wrong after the first attempt is often why there was a second.
+    // A failure after the first attempt often explains why there was a second.
     const reason = [first, ...index.around(first).after].find(
       (call) => call.id < second.id && hasFailed(call),
     );
@@ -174,12 +173,12 @@ function racesOf(write: Call, index: CallIndex): Pattern[] {
         invalidation !== undefined &&
         invalidation.kind !== write.kind &&
         index.effectOf(invalidation) < index.effectOf(write);
-      // Filling a missing key from another machine loses no update.
+      // Two requests that both fill a missing key with data from another machine do not lose an update.
       const isDoubleFill =
         read.answer?.status === "nil" && reads.some(({ id, to }) => id > read.id && to !== read.to);
       let weight = isSameTarget ? 0.4 : 0.3;
       if (isLostUpdate && !isDoubleFill) weight = usesResult(write, read) ? 1 : 0.6;
-      // A stale copy loses no data, and a later write ends it.
+      // A stale copy loses no data, so it weighs less than a lost update, and less still if a later write replaces it.
       else if (isStaleCopy)
         weight = index
           .writesTo(write.to, write.access.writes)
@@ -199,7 +198,7 @@ function racesOf(write: Call, index: CallIndex): Pattern[] {
   });
 }
 
-/** Whether a write sets a field that was read, or has the number next to one that was read. A plain value has no fields. */
+/** Whether a write sets a field that was read, or contains a number that was read, plus or minus 1. True if the read had no fields. */
 function usesResult({ request }: Call, { answer }: Call): boolean {
   const fields = [...(answer?.body ?? "").matchAll(/"(\w+)":"?(\d*)/g)];
   const words = new Set(request.summary.split(/\bwhere\b/i)[0]?.match(/[\w#]+/g));
@@ -210,7 +209,7 @@ function usesResult({ request }: Call, { answer }: Call): boolean {
   );
 }
 
-/** False if both select by the same column, with different values. */
+/** Whether two statements may touch the same rows. False if they filter on the same column with different values. */
 function mayOverlap(a: Call, b: Call): boolean {
   const others = conditionsOf(b);
   return [...conditionsOf(a)].every(([column, value]) => (others.get(column) ?? value) === value);
@@ -222,7 +221,7 @@ function conditionsOf({ request: { body = "" } }: Call): Map<string, string> {
   return new Map([...pairs].map(([, column = "", value = ""]) => [column, value]));
 }
 
-/** Who makes a call: an operation on a machine, or the background work of a machine. */
+/** Names the maker of a call: a machine and an operation, or just the machine for background work. */
 export const actorOf = ({ from, operation }: Call): string =>
   operation === null ? from : `${from} (${operation})`;
 

@@ -1,6 +1,6 @@
 /**
- * How much calls have to do with a violation. An invariant is the user's own function, so its message is all there is
- * to go by: calls are ranked by the words and values that they share with it, and rare ones count more (TF-IDF).
+ * Scores how relevant calls are to a violation. An invariant is the user's own function, so only its message is available. Calls
+ * are ranked by the words and values that they share with that message, and rare ones count more (TF-IDF).
  */
 import type { Call } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
@@ -8,7 +8,7 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 const STOP_WORDS =
   /^(?:a|an|and|are|as|at|by|do|for|from|get|gets|in|into|is|it|its|no|not|nothing|of|ok|on|or|the|this|to|was|with)$/;
 
-/** `charged` and `/charges` give the same term. Labels of JSON fields and of results give none, since every row has them all. */
+/** Splits text into stemmed terms, so `charged` matches `/charges`. Skips JSON keys and column aliases, which every row has. */
 function termsOf(text: string): Set<string> {
   const words =
     text
@@ -44,18 +44,18 @@ export class Relevance {
     }
   }
 
-  /** The identifiers of the violation in a text, such as `c5#1`. */
+  /** Returns the identifiers, such as `c5#1`, that occur in both the text and the violation. */
   namesIn(text: string): string[] {
     return this.termsIn(text).filter((term) => /\d/.test(term) && (/\p{L}/u.test(term) || term.length > 4));
   }
 
-  /** 0 if they share nothing with it. */
+  /** Scores the calls. Returns 0 if they share no term with the violation. */
   of(calls: readonly Call[]): number {
     const all = calls.flatMap((call) => this.shared.get(call) ?? []);
     let sum = 0;
     for (const term of new Set(all)) {
       const share = all.filter((each) => each === term).length / calls.length;
-      // A small number often occurs by chance.
+      // Small numbers count less, because they often match by chance.
       sum +=
         (/^\d{1,2}$/.test(term) ? 0.25 : 1) *
         Math.sqrt(share) *

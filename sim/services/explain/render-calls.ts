@@ -1,4 +1,4 @@
-/** Calls in the terminal. */
+/** Renders recorded calls for the terminal. */
 import { instant } from "../../engine/text/time-text.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
 import type { Page } from "../../campaign/report/text/page.ts";

@@ -3,8 +3,8 @@ import { changedModule } from "./changed-module.ts";
 import { type ProgramInstance, runningInstance } from "./program-instance.ts";
 
 /**
- * `node:async_hooks` of one instance. Node keeps each storage that is in use, and each makes all promises dearer, also those of later
- * instances. So they end with the instance.
+ * `node:async_hooks` for a simulated program. Hooks and `AsyncLocalStorage` objects are disabled when the program ends, because
+ * Node would keep them, and each one slows down every later promise.
  */
 export function createAsyncHooks(instance: ProgramInstance): typeof asyncHooks {
   class OwnAsyncLocalStorage<Store> extends AsyncLocalStorage<Store> {
@@ -14,7 +14,7 @@ export function createAsyncHooks(instance: ProgramInstance): typeof asyncHooks {
     }
   }
 
-  /** It hears only of this program's resources. */
+  /** Creates a hook whose callbacks fire only while this program is running. */
   function createHook(callbacks: asyncHooks.HookCallbacks): asyncHooks.AsyncHook {
     const own = (["init", "before", "after", "destroy", "promiseResolve"] as const).map((name) => {
       const callback: unknown = Reflect.get(callbacks, name);

@@ -1,4 +1,4 @@
-/** The modules that come with Node, as one instance of a program gets them from `require` and `import`. */
+/** Provides Node's built-in modules to a simulated program's `require` and `import`. */
 import { EventEmitter } from "node:events";
 import type http from "node:http";
 import { createRequire } from "node:module";
@@ -53,7 +53,7 @@ export interface BuiltInParts {
 
 const realRequire = createRequire(import.meta.url);
 
-/** Only compute, or work on what the program gives them. */
+/** Modules that need no simulation, because they only compute or work on objects that the program passes in. */
 const SAME: ReadonlySet<string> = new Set(
   `assert assert/strict buffer events punycode
   querystring readline stream stream/consumers stream/promises stream/web string_decoder tty zlib
@@ -61,16 +61,16 @@ const SAME: ReadonlySet<string> = new Set(
   _stream_transform _stream_wrap _stream_writable _tls_common _tls_wrap`.split(/\s+/),
 );
 
-/** Programs may load these, for some part that they never use here. */
+/** Programs may import these modules, but calling their functions throws. */
 const UNSIMULATED: ReadonlySet<string> = new Set(["repl", "trace_events", "wasi"]);
 
-/** What to do instead of using them. */
+/** Advice for the error message when a program uses one of these unsupported modules. */
 const INSTEAD: Readonly<Record<string, string>> = {
   child_process: "make the command a program of its own on another machine, or do its work in this one",
   domain: "catch errors where they happen, and keep what belongs to a request in an AsyncLocalStorage",
 };
 
-/** Looks like Node's own, which is not loaded: it changes all emitters of the process for good. */
+/** A stub for `node:domain`. Loading the real module would permanently change every `EventEmitter` in the process. */
 const DOMAIN = {
   Domain: class Domain extends EventEmitter {},
   create() {},
@@ -96,7 +96,7 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
     http() {
       const own = httpOf(instance);
       if (!("WebSocket" in own)) return own;
-      // The machine's class is costly, and is made at its first use.
+      // The simulated `WebSocket` class is expensive to create, so a proxy creates it on first use.
       const Class = () => parts.modules().global["WebSocket"] as typeof WebSocket;
       const value = new Proxy(function WebSocket() {}, {
         get: (_, name): unknown => Reflect.get(Class(), name),
@@ -131,7 +131,7 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
     "path/win32": () => (load("path") as typeof path).win32,
     url: createUrl,
     util() {
-      // Without arguments it takes those of the process, which are the simulator's.
+      // By default `parseArgs` would read the simulator's own arguments, so pass the program's.
       const parseArgs = (given: util.ParseArgsConfig = {}): unknown =>
         util.parseArgs({ ...given, args: given.args ?? parts.process.argv.slice(2) });
       return changedModule(util, { deprecate: createDeprecate(instance), parseArgs });
@@ -157,7 +157,7 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
     const name = id.replace(/^node:/, "");
     return memoized(loaded, name, () => {
       const own = make(name);
-      // Some of them are getters.
+      // Use `defineProperty`, because some of these members are getters.
       for (const [member, value] of Object.entries(refusedFunctions(name, own)))
         Object.defineProperty(own, member, { value, writable: true });
       return own;
@@ -169,7 +169,7 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
     if (maker !== undefined) return maker();
     if (!SAME.has(name) && !UNSIMULATED.has(name)) throw new UnsimulatedError(`the module ${name}`);
     const real = realRequire(`node:${name}`) as object;
-    // What a program puts into a module is not seen by others.
+    // Copy the module where possible, so that one program's changes to it are invisible to other programs.
     if (name === "stream/promises") return real;
     if (SAME.has(name)) return typeof real === "function" ? real : changedModule(real, {});
     return refusedOnUse(name, real);
@@ -178,7 +178,7 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
   return load;
 }
 
-/** Sentry makes a session when it is loaded, and connects it only to report local variables. */
+/** Stubs `node:inspector`. Sentry creates a `Session` on load, but connects it only to report local variables. */
 function createInspector(name: string): object {
   class Session extends EventEmitter {
     disconnect(): void {}
@@ -189,7 +189,7 @@ function createInspector(name: string): object {
   return changedModule(refused, { Session, url: () => undefined });
 }
 
-/** On Windows, Node's functions convert the paths of Windows unless they get an option. */
+/** Makes `node:url` convert file URLs with Linux rules, even on a Windows host. */
 function createUrl(): object {
   const url = realRequire("node:url") as Readonly<
     Record<string, (from: unknown, options: object) => unknown>
@@ -202,7 +202,7 @@ function createUrl(): object {
   return changedModule(url, Object.fromEntries(names.map((name) => [name, asOnLinux(name)])));
 }
 
-/** The module for Linux is also that of its own kind, as in `path.posix.posix`. */
+/** Creates the POSIX `path` module, with the same self-references as Node's, such as `path.posix.posix`. */
 function createPath(): object {
   const posix = changedModule(path.posix, {});
   const win32 = changedModule(path.win32, {});
@@ -210,7 +210,7 @@ function createPath(): object {
   return posix;
 }
 
-/** Constants and classes may be looked at; whoever calls a function learns that it cannot be simulated. */
+/** Copies a module so that its unsupported functions throw when called. Constants and classes can still be read. */
 function refusedOnUse(name: string, module: object): object {
   const forbidden = FORBIDDEN_MODULES[name] ?? /^/;
   const parts = Object.entries(module).flatMap(([property, value]: [string, unknown]) => {

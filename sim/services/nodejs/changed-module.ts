@@ -1,12 +1,12 @@
 import { likeOriginals } from "./like-original.ts";
 
-/** What a module is copied from: all that is simply there, and what has to be defined one by one. */
+/** A module's properties, split into plain values that can be spread and others that need `defineProperty`. */
 interface Template {
   readonly values: object;
   readonly others: Readonly<Record<PropertyKey, PropertyDescriptor>>;
 }
 
-/** Making one takes much longer than copying it, and each instance copies some twenty modules. */
+/** Templates are memoized, because building one is much slower than copying it, and each program copies about twenty modules. */
 const templates = new WeakMap<object, Template>();
 
 function templateOf(module: object): Template {
@@ -24,8 +24,8 @@ function templateOf(module: object): Template {
 }
 
 /**
- * A module that comes with Node, with some parts of an instance's own. All parts are properties of the copy itself: whoever imports
- * them by name looks for these.
+ * Copies a built-in module and overrides the members in `parts`. Every member is an own property of the copy, because named
+ * imports only find own properties.
  */
 export function changedModule<T extends object>(module: T, parts: Readonly<Record<string, unknown>>): T {
   const { values, others } = templateOf(module);

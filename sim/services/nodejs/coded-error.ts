@@ -1,4 +1,4 @@
-/** An error with one of Node's codes, by which programs recognize it. */
+/** Creates an error with a Node-style `code` property, which programs use to recognize it. */
 export function codedError(
   code: string,
   message: string,

@@ -1,5 +1,6 @@
 /**
- * `node:diagnostics_channel` of one instance: channels of its own. On those of Node's own code it hears only what that does for this instance.
+ * `node:diagnostics_channel` with private channels for each program. Messages from Node's own channels are forwarded only to the
+ * program that caused them.
  */
 import channels, { type Channel } from "node:diagnostics_channel";
 import { changedModule } from "./changed-module.ts";
@@ -8,7 +9,7 @@ import { type ProgramInstance, runningInstance } from "./program-instance.ts";
 type Name = string | symbol;
 type Listener = Parameters<Channel["subscribe"]>[0];
 
-/** The channels on which Node's own modules publish. */
+/** Matches the names of the channels on which Node's own modules publish. */
 const OF_NODE = /^(?:tracing:)?(?:http|http2|net|udp|dns|module|process|child_process|worker_threads)\./;
 const EVENTS = ["start", "end", "asyncStart", "asyncEnd", "error"] as const;
 
@@ -18,7 +19,7 @@ export function createDiagnosticsChannel(instance: ProgramInstance): typeof chan
   function channel(name: Name): Channel {
     const known = own.get(name);
     if (known !== undefined) return known;
-    // Node keeps all of them by their names.
+    // Node shares channels globally by name, so use a unique symbol as the name.
     const created = typeof name === "string" ? channels.channel(Symbol(name)) : channels.channel(name);
     Object.defineProperty(created, "name", { value: name, writable: true, enumerable: true });
     own.set(name, created);

@@ -1,6 +1,6 @@
 /**
- * `globalThis` of one instance: what Node has there, and nothing that the simulator or a test runner has added. What a program puts there it
- * also finds by the bare name, as in `global.log = ...; log("hello")`.
+ * Creates `globalThis` for a simulated program. It has Node's globals, but none that the simulator or a test runner added.
+ * Properties that the program adds also work as bare names, as in `global.log = ...; log("hello")`.
  */
 import { runInNewContext } from "node:vm";
 import { nodeSources } from "./internals.ts";
@@ -15,21 +15,21 @@ type Properties = Readonly<Record<PropertyKey, PropertyDescriptor>>;
 
 const real = globalThis as unknown as GlobalObject;
 
-/** Where Node's own texts name what they put there. */
+/** Matches the internal Node source files that define globals. */
 const NAMING = /^internal\/(?:bootstrap\/|process\/pre_execution$)/;
 
 const OF_LANGUAGE: ReadonlySet<string> = new Set(
   runInNewContext("Object.getOwnPropertyNames(globalThis)") as string[],
 );
 
-/** All that the language and Node have there, before any program has run. */
+/** Returns the property descriptors of the globals that JavaScript and Node define. */
 function readTemplate(): Properties {
   const texts = Object.entries(nodeSources()).flatMap(([name, text]) => (NAMING.test(name) ? [text] : []));
   const words = new Set(texts.join("\n").match(/(?<=['.])[A-Za-z]\w*\b/g));
   const names = Object.getOwnPropertyNames(real).filter((name) => OF_LANGUAGE.has(name) || words.has(name));
   const found = [...names, Symbol.toStringTag].map((name) => {
     const property = Object.getOwnPropertyDescriptor(real, name);
-    // Node's own setters write to the real object.
+    // Replace Node's setters, which would write to the real global object.
     return [
       name,
       { ...property, ...(property?.get && lazily(name, property.get.bind(real))), configurable: true },
@@ -40,7 +40,7 @@ function readTemplate(): Properties {
 
 const properties = readTemplate();
 
-/** Made when somebody asks for it. */
+/** Returns a property descriptor that calls `make` on each read, until the property is overwritten. */
 export function lazily(name: PropertyKey, make: () => unknown): PropertyDescriptor {
   return {
     get: make,
@@ -54,7 +54,7 @@ const objects = new WeakMap<ProgramInstance, GlobalObject>();
 
 export const globalObjectOf = (instance: ProgramInstance): object | undefined => objects.get(instance);
 
-/** For the real object, where bare names are looked up. */
+/** Returns an accessor for the real `globalThis` that forwards a bare name to the running program's global object. */
 function forwarding(name: string): PropertyDescriptor {
   const running = (): GlobalObject | undefined => objects.get(runningInstance() as ProgramInstance);
   return {
@@ -64,14 +64,14 @@ function forwarding(name: string): PropertyDescriptor {
   };
 }
 
-/** These take milliseconds to make, so they are not handed to each module but fetched on use. */
+/** The web classes take milliseconds to create, so they are looked up on use instead of being passed to every module. */
 export const webClassReplacements: readonly Replacement[] = WEB_CLASSES.map((name) =>
   replaceProperty(real, name, forwarding(name)),
 );
 
 /**
- * @param own what is another for each instance; an accessor may make it when it is asked for
- * @param replaced called when the program has replaced one of `SCOPED_NAMES`
+ * @param own the globals that differ for each program, which may be lazy accessors
+ * @param replaced called when the program overwrites one of `SCOPED_NAMES`
  */
 export function createGlobalObject(
   instance: ProgramInstance,
@@ -90,10 +90,10 @@ export function createGlobalObject(
   return new Proxy(object, {
     defineProperty(_, name, property) {
       if (!Reflect.defineProperty(object, name, property)) return false;
-      // The Vitest that runs a simulation reads its own globals in real timers, which also fire during a program's turn.
+      // Do not forward Vitest's globals. The outer Vitest reads them from real timers, which can fire while a program is running.
       if (typeof name === "symbol" || name.startsWith("__vitest")) return true;
       if (SCOPED_NAMES.includes(name)) replaced();
-      // Like any patch of a shared object, this holds only during the program's own turns.
+      // Like any patch of a shared object, this property is visible only while this program is running.
       else if (!OF_LANGUAGE.has(name) && activeIsolation() !== null)
         Reflect.defineProperty(real, name, forwarding(name));
       return true;

@@ -1,4 +1,4 @@
-/** What a program finds without importing anything, for one instance. */
+/** Creates the global variables of a simulated program. */
 import realConsole from "node:console";
 import { declarationsOf } from "./assertions/declarations.ts";
 import { SINK_KEY } from "./assertions/reporter.ts";
@@ -27,10 +27,10 @@ import { createWebAssembly } from "./web/web-assembly.ts";
 import { createAtomics } from "./workers/atomics.ts";
 import { createChannels } from "./workers/channels.ts";
 
-/** The global objects whose functions are replaced. */
+/** The global objects that have simulated functions, which must be made to look like the originals. */
 const NAMESPACES = ["process", "performance", "Date", "Math", "crypto", "Atomics"] as const;
 
-/** @returns the modules of the instance, none of them loaded yet, with their global object */
+/** @returns the program's module loader and global object, with no module loaded yet */
 export function createGlobals(
   instance: ProgramInstance,
   process: ProgramProcess,
@@ -79,7 +79,7 @@ export function createGlobals(
     global: {},
   };
   likeOriginals(own, globalThis);
-  // A test runner may have replaced the global console.
+  // Compare with the real console, because a test runner may have replaced the global one.
   likeOriginals(console, realConsole);
   for (const name of NAMESPACES) likeOriginals(own[name], Reflect.get(globalThis, name) as object);
   const object = createGlobalObject(

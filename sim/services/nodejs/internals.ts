@@ -1,26 +1,26 @@
 /**
- * What is borrowed from Node's C++ code and from hidden parts of its modules. `net.Socket` and `net.Server` talk to the operating system through
- * handles; with a handle of our own they run as they are, on simulated connections.
+ * Gives access to Node's internals. `net.Socket` and `net.Server` reach the operating system through native handles, so with a
+ * substitute handle they run unchanged on simulated connections.
  *
- * `JSStream` is the handle that Node has for streams written in JavaScript. Node's HTTP parser and TLS read from it directly, as
- * they do from a real connection.
+ * `JSStream` is Node's handle for streams that are implemented in JavaScript. Node's HTTP parser and TLS read from it directly,
+ * as they do from a real connection.
  */
 import { createRequire } from "node:module";
 import net from "node:net";
 
-/** A request of a socket. `oncomplete` is called at its end. */
+/** A pending socket operation, such as a write. `oncomplete` is called when it finishes. */
 export interface Request {
   oncomplete(status: number, ...details: readonly unknown[]): void;
 }
 
 export interface StreamHandle {
-  /** Called with `undefined` when there is an error, which is in the state. */
+  /** Receives incoming data. On an error it gets `undefined`, and the code is in `streamBaseState`. */
   onread: (buffer?: ArrayBuffer) => void;
   readBuffer(bytes: Uint8Array): void;
-  /** All that is read next comes in this memory. */
+  /** Makes all later reads use this buffer. */
   useUserBuffer(buffer: Uint8Array): void;
   emitEOF(): void;
-  /** Completes a request of Node's own C++ code. */
+  /** Completes a write that Node's C++ code requested. */
   finishWrite(request: object, status: number): void;
   finishShutdown(request: object, status: number): void;
   getAsyncId(): number;
@@ -31,7 +31,7 @@ interface StreamBinding {
   readonly kReadBytesOrError: number;
   readonly kBytesWritten: number;
   readonly kLastWriteWasAsync: number;
-  /** Not every version has it. */
+  /** Missing in some Node versions. */
   readonly kLastWriteErr?: number;
 }
 
@@ -52,8 +52,8 @@ function runAllTicks(): void {
     try {
       return hidden._tickCallback();
     } catch (error) {
-      // A tick that throws leaves its async context on the stack, and Node aborts when it finds that. Its own handler of
-      // uncaught errors clears the stack, and tells our listener.
+      // A tick that throws leaves its async context on the stack, which makes Node abort. Node's handler for uncaught errors
+      // clears that stack, and then calls our `uncaughtException` listener.
       hidden._fatalException(error);
     }
   }
@@ -61,11 +61,11 @@ function runAllTicks(): void {
 
 let runWaiting = runAllTicks;
 
-/** Runs all ticks and promise jobs that wait. */
+/** Runs all pending `process.nextTick` callbacks and promise jobs. */
 export const runTicks = (): void => runWaiting();
 
 /**
- * Does a piece of work, and then the ticks that it has asked for. Earlier ticks and all promise jobs go on waiting.
+ * Runs `work`, then only the ticks that it scheduled. Earlier ticks and all promise jobs stay queued.
  *
  * @param enter runs one tick
  */
@@ -88,17 +88,17 @@ export function withOwnTicks(work: () => void, enter: (tick: () => void) => void
 
 const binding = (process as unknown as { binding(name: string): object }).binding.bind(process);
 
-/** What old packages ask for, and what reaches nothing outside. */
+/** The `process.binding` names that old packages use and that cannot reach outside the simulation. */
 const HARMLESS: ReadonlySet<string> = new Set(["config", "constants", "natives", "util", "uv"]);
 
-/** The part of Node behind `process.binding`. Null for those that would lead out of the simulation. */
+/** Like `process.binding`, but returns null for a binding that could reach outside the simulation. */
 export const harmlessBinding = (name: string): object | null => (HARMLESS.has(name) ? binding(name) : null);
 
-/** The texts of Node's own modules, by name. */
+/** Returns the source code of Node's built-in modules, by name. */
 export const nodeSources = (): Readonly<Record<string, string>> =>
   binding("natives") as Record<string, string>;
 
-/** The prototypes of all that compresses and decompresses. */
+/** Returns the prototypes of all native compression handles in `zlib`. */
 export function compressionHandles(): object[] {
   return Object.values(binding("zlib")).flatMap((each: { readonly prototype?: object } | string) => {
     const { prototype } = each as { readonly prototype?: object };
@@ -109,32 +109,32 @@ export function compressionHandles(): object[] {
 export const { JSStream } = binding("js_stream") as { readonly JSStream: new () => StreamHandle };
 const stream = binding("stream_wrap") as StreamBinding;
 
-/** A write that has to wait, where Node leaves it to the handle to make the request for it: from version 24 on. */
+/** Creates the request object for an asynchronous write. Since Node 24, the handle must create it. */
 export function createWriteRequest(): Request {
   return { oncomplete() {}, writeStatus: null } as Request;
 }
 
-/** A call to a handle says here how it went. */
+/** Reports the result of a write to Node, through its shared state array. */
 export function noteWritten(bytes: number, isAsync: boolean): void {
   if (stream.kLastWriteErr !== undefined) stream.streamBaseState[stream.kLastWriteErr] = 0;
   stream.streamBaseState[stream.kBytesWritten] = bytes;
   stream.streamBaseState[stream.kLastWriteWasAsync] = isAsync ? 1 : 0;
 }
 
-/** @param status a negative number, as operating systems have it */
+/** @param status a negative system error number */
 export function noteReadError(status: number): void {
   stream.streamBaseState[stream.kReadBytesOrError] = status;
 }
 
 type NormalizedArguments = [options: Record<string, unknown>, callback: unknown];
 
-/** What `connect` is given, in whichever form, as options and a callback. */
+/** Converts any argument form of `connect` into options and a callback. */
 export const { _normalizeArgs: normalizeArguments } = net as unknown as {
   readonly _normalizeArgs: (args: readonly unknown[]) => NormalizedArguments;
 };
 const [NORMALIZED] = Object.getOwnPropertySymbols(normalizeArguments([]));
 
-/** Node's own code hands them on in that form. */
+/** Whether the value is a result of `normalizeArguments`, which is how Node passes `connect` arguments internally. */
 export function isNormalized(given: unknown): given is NormalizedArguments {
   return Array.isArray(given) && NORMALIZED !== undefined && Object.hasOwn(given, NORMALIZED);
 }
@@ -152,10 +152,10 @@ export function symbolOf(owner: object, description: string): symbol {
 
 const OWNER = symbolOf(sampleHandle, "owner_symbol");
 const BEGIN_HANDLE = symbolOf(net.Socket.prototype, "kReinitializeHandle");
-/** Where a socket keeps the timer of its `setTimeout`. */
+/** The symbol under which a socket stores its `setTimeout` timer. */
 export const TIMEOUT = symbolOf(sample, "timeout");
 
-/** What Node keeps in an object under a symbol of its own. */
+/** Reads a property that Node stores under a private symbol. */
 export function hiddenOf<T>(owner: object, description: string): T {
   return (owner as Record<symbol, T>)[symbolOf(owner, description)] as T;
 }
@@ -169,7 +169,7 @@ export function setOwner(handle: object, socket: object): void {
   (handle as unknown as Record<symbol, unknown>)[OWNER] = socket;
 }
 
-/** As Node does it for a handle that it makes itself. */
+/** Attaches a handle to a socket, in the same way as Node attaches its own handles. */
 export function giveHandle(socket: net.Socket, handle: StreamHandle): void {
   const begin = (net.Socket.prototype as unknown as Record<symbol, (handle: StreamHandle) => void>)[
     BEGIN_HANDLE

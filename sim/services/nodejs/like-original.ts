@@ -31,7 +31,7 @@ export function likeOriginals<T extends object>(own: T, original: object, keys =
   return own;
 }
 
-/** Returns a function that behaves as `given`, but has the name and the length of the original, and accepts `new` if that does. */
+/** Returns a function that behaves like `given`, but matches the original's name, length and support for `new`. */
 export function likeOriginal<T>(given: T, real: unknown): T {
   if (typeof given !== "function" || typeof real !== "function" || given === real) return given;
   const [own, original] = [given as Callable, real as Callable];
@@ -68,7 +68,7 @@ function createFacade(own: Callable, original: Callable, acceptsNew: boolean): C
   // the program out of the ten frames that V8 keeps.
   const apply = Function.prototype.call.bind(Function.prototype.apply.bind(own));
   const facade = new Proxy(target, { apply });
-  // `util.promisify` leaves a function as it is if it has made that function.
+  // If the original is its own promisified form, make the replacement its own promisified form too.
   if (Reflect.get(original, promisify.custom) === original) Reflect.set(target, promisify.custom, facade);
   return facade;
 }

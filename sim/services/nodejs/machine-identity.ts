@@ -9,7 +9,7 @@ export interface MachineIdentity {
   readonly files: ReadonlyMap<string, string>;
 }
 
-/** All machines have this identity in plans without the rule `own-identities`. */
+/** The identity that all machines share when the run's plan lacks the `own-identities` rule. */
 export const SHARED_IDENTITY: MachineIdentity = { mac: "02:00:00:00:00:01", uptimeMs: 0, files: new Map() };
 
 const UPTIME_MS = { min: 60_000, max: 86_400_000 };
@@ -17,7 +17,7 @@ const UPTIME_MS = { min: 60_000, max: 86_400_000 };
 export function drawIdentity(draw: Draw, hostname: string): MachineIdentity {
   const hexBytes = (label: string, length: number): string[] =>
     Array.from({ length }, (_, at) => draw.at(at).int(label, 0, 255).toString(16).padStart(2, "0"));
-  // The first byte marks an address that no manufacturer has assigned, as in a container.
+  // A first byte of 02 marks a locally administered MAC address, as in a container.
   const mac = ["02", ...hexBytes("mac", 5)].join(":");
   const machineId = hexBytes("machine-id", 16).join("");
   const bootId = hexBytes("boot-id", 16)

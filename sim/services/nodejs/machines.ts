@@ -1,4 +1,4 @@
-/** Machines that each run a Node program, with nothing else around them: no clients, no checks, no faults but those that are asked for. */
+/** A minimal simulation in which each machine runs one Node program. It has no clients, no checks and no automatic faults. */
 import { createSeededChooser } from "../../engine/kernel/choices.ts";
 import { createKernel, type Kernel } from "../../engine/kernel/kernel.ts";
 import type { NetworkOptions } from "../../engine/world/network/network.ts";
@@ -10,7 +10,7 @@ import { createSharedRuntime } from "./shared-runtime.ts";
 import { type StartedInstance, startInstance, type StartOptions } from "./start-instance.ts";
 
 export interface MachinesOptions {
-  /** What each machine runs, by its name. */
+  /** The program to run on each machine, keyed by machine name. */
   readonly programs: Readonly<Record<string, Program>>;
   readonly seed?: number;
   readonly env?: Readonly<Record<string, string>>;
@@ -19,7 +19,7 @@ export interface MachinesOptions {
   readonly wallStartMs?: number;
 }
 
-/** Something that a program wrote. */
+/** A chunk of a program's stdout or stderr. */
 export interface Written {
   readonly atMs: number;
   readonly machine: string;
@@ -36,11 +36,11 @@ export interface Machines {
   readonly kernel: Kernel;
   readonly world: BuiltWorld;
   readonly written: readonly Written[];
-  /** Programs that have ended. They are not started again by themselves. */
+  /** The programs that have ended. They are not restarted automatically. */
   readonly endings: readonly Ended[];
-  /** The newest instance of each machine. */
+  /** The most recently started program on each machine. */
   readonly instances: ReadonlyMap<string, StartedInstance>;
-  /** Ends all programs. Without it they stay in memory. */
+  /** Ends all programs. Call this to free their memory. */
   stop(): void;
 }
 

@@ -1,4 +1,4 @@
-/** `node:os` of one instance: nothing of this computer that is another tomorrow, or elsewhere. */
+/** `node:os` for a simulated program. It reports simulated values, so that runs do not depend on the host. */
 import os from "node:os";
 import { changedModule } from "./changed-module.ts";
 import type { ProgramInstance } from "./program-instance.ts";
@@ -31,7 +31,7 @@ const LOOPBACK_6 = {
   scopeid: 0,
 };
 
-/** Clients of S3 and MongoDB send them to the server. */
+/** These values must not depend on the host, because S3 and MongoDB clients send them to the server. */
 const SYSTEM = {
   platform: () => MACHINE.platform,
   arch: () => MACHINE.arch,
@@ -55,7 +55,7 @@ export function createOs(instance: ProgramInstance, uptimeMs: () => number): typ
     },
     getPriority: () => priority,
     setPriority(...given: readonly [pid: number, priority?: number]) {
-      // Node says what is wrong, in its own words, and finds no such process.
+      // For invalid arguments, let Node throw its usual error. The pid `NOBODY` ensures that no real process is changed.
       const wanted = given.length === 1 ? given[0] : given[1];
       const isUsual =
         typeof given[0] === "number" && Number.isInteger(wanted) && Math.abs(Number(wanted)) <= PRIORITY_MAX;

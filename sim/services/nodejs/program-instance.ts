@@ -1,8 +1,8 @@
 /**
- * One instance of a Node.js program on a machine, from its start to its exit or crash.
+ * A `ProgramInstance` is one execution of a Node.js program on a simulated machine, from its start to its exit or crash.
  *
- * Node's own code, which all instances share, has to know whose work it does. Whatever happens between two events was caused by
- * the first of them, so it is enough to note whose event began last.
+ * All instances share Node's built-in code, which must know which instance it is working for. Everything between two simulated
+ * events is caused by the first one, so it is enough to track which instance received the latest event.
  */
 import { AsyncResource } from "node:async_hooks";
 import type fs from "node:fs";
@@ -16,10 +16,10 @@ import type { Watch } from "./time/watch.ts";
 import type { Modules } from "./program/module-access.ts";
 import type { Assertion, AssertionKind, AssertionSink } from "../../engine/contract/program-reports.ts";
 
-/** Sees what a program writes to its TCP connections. */
+/** Observes the bytes that a program writes to its TCP connections. */
 export type WriteListener = (bytes: Uint8Array, connection: Connection) => void;
 
-/** Takes the reports of `cache-sim/assert`, and those that the simulator makes for the program. */
+/** Receives assertion results, both from `cache-sim/assert` and from the simulator itself. */
 export interface ReportSink extends AssertionSink {
   report(
     kind: AssertionKind,
@@ -33,89 +33,88 @@ export interface ReportSink extends AssertionSink {
 export interface ProgramInstance {
   readonly machine: MachineEnv;
   readonly identity: MachineIdentity;
-  /** The instance that has started this thread or cluster worker. */
+  /** The instance that started this worker thread or cluster worker, or null for a top-level program. */
   readonly parent: ProgramInstance | null;
-  /** Itself, unless it is a worker thread. */
+  /** The main thread of this process. This is the instance itself, unless it is a worker thread. */
   readonly mainThread: ProgramInstance;
-  /** For `workers/child.ts`. */
+  /** Starts a worker thread or child process. Used by `workers/child.ts`. */
   startChild(options: ChildOptions): ProgramInstance & { readonly end: EndOfProgram; release(): void };
   readonly isOver: boolean;
   readonly watch: Watch;
   readonly reporter: ReportSink;
-  /** What the program finds in `process.env`, and may change. */
+  /** The program's `process.env`, which it may modify. */
   readonly env: Record<string, string | undefined>;
   readonly addressing?: Addressing | undefined;
-  /** Where the program is, and where it was started. */
+  /** The folder of the program's main file, and its initial working folder. */
   readonly homes: readonly string[];
-  /** Folders that the machine has from the start, though this computer may not. */
+  /** Folders that exist on the simulated machine from the start, even if the host lacks them. */
   readonly folders: readonly string[];
   readonly commands?: ((line: string) => string | undefined) | undefined;
   readonly onWrite?: WriteListener | undefined;
-  /** False in plans without the rule `idle-sleep`. */
+  /** False if the run's plan lacks the `idle-sleep` rule. */
   readonly sleepsWhenIdle: boolean;
-  /** Where it works: paths begin here. It may go elsewhere. */
+  /** The current working folder, against which relative paths are resolved. */
   folder: string;
-  /** What others may not do with the files that it makes. */
   umask: number;
-  /** One of Node's modules, as the program gets it. */
+  /** Returns this program's version of a built-in Node module. */
   builtIn(name: string): object;
-  /** As `process.emitWarning`. */
+  /** Calls the program's `process.emitWarning`. */
   warn(warning: string | Error, ...rest: readonly unknown[]): void;
   /**
-   * Runs a piece of the program's code that something from outside calls for; never once the instance is over.
+   * Runs program code in response to an outside event. Does nothing once the instance has ended.
    *
-   * @param context in which asynchronous context (see `AsyncLocalStorage`); one of its own by default
+   * @param context the async context to run in (see `AsyncLocalStorage`); a new one by default
    */
   enter(work: () => void, context?: AsyncResource): void;
-  /** Connections that are open; what they have outside of JavaScript's memory is given back when the instance is over. */
+  /** The open connections, whose native memory is freed when the instance ends. */
   readonly connections: Set<{ readonly owner: Socket; letGo(): void }>;
-  /** Ends the program for something that cannot be simulated, and reports where that was. */
+  /** Ends the program because it used something that cannot be simulated, and reports the source line. */
   refuse(error: Error): never;
-  /** Gives back what would outlive it, however it ends. */
+  /** Registers a cleanup function that runs when the instance exits or crashes. */
   atEnd(work: () => void): void;
   /**
-   * Something keeps the program from ending by itself: one more, or one less.
+   * Adds or removes one pending resource that keeps the program from exiting.
    *
-   * @param kind as Node calls it
+   * @param kind Node's name for the resource type, such as `Timeout`
    */
   hold(count: 1 | -1, kind?: string): void;
-  /** How many of each kind there are. */
+  /** The number of resources of each type that keep the program alive. */
   readonly held: ReadonlyMap<string, number>;
-  /** Whether it would end now. */
+  /** Whether nothing keeps the program alive any more. */
   readonly isIdle: boolean;
 }
 
 export interface ChildOptions {
-  /** If it uses what is not simulated, only it ends, and not its parent. */
+  /** If true, using something that cannot be simulated ends only the child, and the parent keeps running. */
   readonly failsAlone?: boolean | undefined;
   readonly machine: MachineEnv;
   readonly isThread: boolean;
   readonly file: string;
-  /** Where it is started. Default: where the parent works. */
+  /** The initial working folder. Defaults to the parent's. */
   readonly folder?: string;
-  /** CommonJS to run in place of the file. */
+  /** CommonJS source code to run instead of `file`. */
   readonly text?: string;
-  /** Code of the simulator to run in place of the file. */
+  /** A simulator function to run instead of `file`. */
   readonly start?: (modules: Modules) => Promise<object>;
   readonly args: readonly string[];
-  /** Options of Node. Default: those of the parent. */
+  /** Node's command-line options. Defaults to the parent's. */
   readonly execArgv: readonly string[] | undefined;
   readonly env: ProgramInstance["env"];
-  /** Sees its output first. Returns true for what is not to be printed. */
+  /** Intercepts the child's output. Returns true to keep the text from being printed. */
   readonly divert: (stream: "stdout" | "stderr", text: string) => boolean;
   readonly ended: (ending: Ending) => void;
 }
 
 export const fsOf = (instance: ProgramInstance): typeof fs => instance.builtIn("fs") as typeof fs;
 
-/** The instance that the machine has started. */
+/** Returns the top-level program that this instance descends from. */
 export function rootOf(instance: ProgramInstance): ProgramInstance {
   return instance.parent === null ? instance : rootOf(instance.parent);
 }
 
 let running: ProgramInstance | null = null;
 
-/** Whose work is being done; null outside of simulated programs. */
+/** Returns the instance whose code is running, or null outside simulated programs. */
 export function runningInstance(): ProgramInstance | null {
   return running;
 }
@@ -125,8 +124,8 @@ export function setRunningInstance(instance: ProgramInstance | null): void {
 }
 
 /**
- * Reports that something is closed. An operating system does so at the end of a turn, after what the program has put off until the
- * next one; until then the program does not end.
+ * Calls `closed` after the pending immediates, because Node runs close callbacks at the end of an event loop turn. Keeps the
+ * program alive until then.
  */
 export function emitClosed(instance: ProgramInstance, closed: () => void): void {
   instance.hold(1);
@@ -138,9 +137,9 @@ export function emitClosed(instance: ProgramInstance, closed: () => void): void 
 }
 
 /**
- * Runs a piece of work in the next turn of the program's event loop, when all that is going on has settled.
+ * Runs `work` in the next turn of the program's event loop, after pending ticks and promise jobs.
  *
- * @returns calls it off
+ * @returns a function that cancels the work
  */
 export function nextTurn(instance: ProgramInstance, work: () => void): () => void {
   const { timers } = instance.machine;

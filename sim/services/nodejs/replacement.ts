@@ -1,6 +1,6 @@
 import { likeOriginal } from "./like-original.ts";
 
-/** Something of Node's own that is another while simulated programs run: Node's code looks for it there each time. */
+/** A patch to one of Node's shared objects, which is installed only while a simulation runs. */
 export interface Replacement {
   install(): void;
   remove(): void;
@@ -8,7 +8,7 @@ export interface Replacement {
 
 let changeCount = 0;
 
-/** Grows whenever one of the replacements that are made here is installed or removed. */
+/** Counts how often any replacement from this module has been installed or removed. */
 export const replacementChangeCount = (): number => changeCount;
 
 function counted(replacement: Replacement): Replacement {
@@ -24,7 +24,7 @@ function counted(replacement: Replacement): Replacement {
   };
 }
 
-/** @param make is given the original */
+/** @param make receives the original method and returns its replacement */
 export function replaceMethod<T extends (...args: never[]) => unknown>(
   owner: object,
   property: string,
@@ -43,7 +43,7 @@ export function replaceMethod<T extends (...args: never[]) => unknown>(
   });
 }
 
-/** Gives one object a method of its own, for good. @param make is given the original */
+/** Permanently overrides a method on a single object. `make` receives the original method. */
 export function wrapMethod<T extends (...args: never[]) => unknown>(
   owner: object,
   property: PropertyKey,
@@ -53,7 +53,7 @@ export function wrapMethod<T extends (...args: never[]) => unknown>(
   Object.defineProperty(owner, property, { value, writable: true, configurable: true });
 }
 
-/** Puts an accessor in the place of a property, or where there is none. */
+/** Replaces a property with an accessor, or adds the accessor if the property does not exist. */
 export function replaceProperty(
   owner: object,
   property: PropertyKey,

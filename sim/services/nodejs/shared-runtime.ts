@@ -1,6 +1,6 @@
 /**
- * Node's own code, which programs on all machines of a run share with the simulator: in this run it works for them. Errors that nobody
- * has caught are those of the program whose event was the last.
+ * Installs the patches that make Node's shared built-in code work for simulated programs during a run. An uncaught error is
+ * attributed to the program that ran last.
  */
 import { createQuiescence } from "../../engine/kernel/quiescence.ts";
 import type { Tripwire } from "../../engine/kernel/tripwire.ts";
@@ -62,14 +62,14 @@ function failed(report: (instance: StartedInstance) => void, error: unknown): vo
   report(instance);
 }
 
-/** Takes the place of the tripwire: programs have nothing of the real world to touch. */
+/** Implements `Tripwire`, the detector of real I/O, but reports no leaks, because simulated programs cannot reach the real world. */
 export function createSharedRuntime(): Tripwire {
   let others: readonly (readonly [event: string, others: readonly Listener[]])[] | null = null;
   const isolation = new Isolation();
   const quiescence = createQuiescence();
   /**
-   * Trials pause a run thousands of times, and reading all shared objects again would cost more than most waits. Until another
-   * callback runs, only the simulator does, which changes them by replacements alone. So this is their count, and null after that.
+   * Lets a resumed run skip re-reading all shared objects, which is slow when a search pauses thousands of times. Holds the
+   * replacement change count at the pause, or null once code outside the simulator may have run.
    */
   let countAtPause: number | null = null;
   return {
@@ -80,7 +80,7 @@ export function createSharedRuntime(): Tripwire {
       emptyPools();
       for (const replacement of replacements) replacement.install();
       isolation.engage(isUnchanged);
-      // A test runner has listeners of its own.
+      // Remove other listeners, such as a test runner's, for the duration of the run.
       others = Object.entries(listeners).map(([event, listener]) => {
         const found = process.listeners(event as "exit") as Listener[];
         process.removeAllListeners(event);
@@ -90,7 +90,7 @@ export function createSharedRuntime(): Tripwire {
     },
     release() {
       if (others === null) return;
-      // Patches come off first: a program may have put a function of its own in place of a replacement.
+      // Undo the programs' patches first, because a program may have patched one of our replacements.
       isolation.release();
       for (const replacement of replacements) replacement.remove();
       for (const [event, found] of others) {

@@ -1,4 +1,3 @@
-/** Starts an instance of a program on a machine. */
 import { AsyncResource } from "node:async_hooks";
 import { dirname } from "node:path/posix";
 import { MachineStopped } from "../../engine/world/machines/hooks.ts";
@@ -22,36 +21,35 @@ import { useDateClass } from "./time/date.ts";
 import { createWatch } from "./time/watch.ts";
 import { withoutPortablePaths } from "./host/paths.ts";
 
-/** What others may not do with new files, unless a program says something else. */
 const UMASK = 0o022;
 
 export interface StartOptions {
   readonly program: Program;
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Where it is started; by default where it is. */
+  /** The initial working folder. Defaults to the folder of the program's file. */
   readonly folder?: string;
   readonly identity?: MachineIdentity | undefined;
   readonly output: Output;
   readonly onWrite?: ProgramInstance["onWrite"];
   /** Default: true. */
   readonly sleepsWhenIdle?: boolean;
-  /** Called once. The machine is to end this instance at once. */
+  /** Called once, when the program ends. The machine must then stop this instance immediately. */
   readonly ended: (ending: Ending) => void;
-  /** A worker of its cluster has died of an uncaught error. The primary runs on. */
+  /** Called when a cluster worker dies of an uncaught error. The primary keeps running. */
   readonly workerFailed?: (ending: Ending) => void;
 }
 
 export interface StartedInstance extends ProgramInstance {
-  /** The machine has ended this instance, in whatever way. To be called for each, also when a run is over. */
+  /** Frees the instance's resources. Must be called for every instance after it ends, or when the run is over. */
   release(): void;
-  /** Signals and errors that come from outside. */
+  /** Delivers signals and errors to the program from outside. */
   readonly end: EndOfProgram;
-  /** What the program exports, once its modules are evaluated. */
+  /** Resolves to the program's exports once its modules have been evaluated. */
   readonly exports: Promise<object>;
 }
 
-/** @param child for a worker thread, or a worker of a cluster */
+/** @param child set when starting a worker thread or a cluster worker */
 export function startInstance(
   machine: MachineEnv,
   options: StartOptions,

@@ -1,6 +1,6 @@
 /**
- * Node runs ticks and promise jobs after most calls that its C++ code makes into a program. Whatever a simulated connection brings comes in
- * one event, in which such calls may follow each other, such as for the parts of a body; so they are run here.
+ * Node runs ticks and promise jobs after most callbacks from C++. A simulated connection can make several such callbacks in a
+ * single event, for example one per body chunk, so this module runs the ticks between them.
  */
 import { TLSSocket } from "node:tls";
 import { HttpParser, runTicks } from "./internals.ts";
@@ -17,16 +17,16 @@ const withTicks = (call: Call, isDirect: (owner: unknown) => boolean = () => tru
   };
 
 interface Parser {
-  /** It reads from its connection by itself, with no code of JavaScript between them. Those of clients do not. */
+  /** True if the parser reads directly from the native handle, without JavaScript in between. Client parsers do not. */
   readonly _consumed?: boolean;
   [callbackId: number]: Call;
 }
 
-/** Parsers are used again. */
+/** The parsers that are already wrapped. Node reuses parsers, and each must be wrapped only once. */
 const changed = new WeakSet<object>();
 
 export const tickReplacements: readonly Replacement[] = [
-  // Only parts of bodies are delivered this way; heads and ends of messages are not.
+  // Node runs ticks only after body chunks, and not after a message's headers or its end.
   replaceMethod(HttpParser.prototype, "initialize", (original: Call): Call => {
     return function initialize(this: Parser, ...args) {
       const { kOnBody } = HttpParser;
@@ -38,7 +38,7 @@ export const tickReplacements: readonly Replacement[] = [
     } as Call;
   }),
 
-  // TLS reports each record that it has opened.
+  // TLS calls `onread` once for each record that it decrypts.
   replaceMethod(TLSSocket.prototype, "_init", (original: Call): Call => {
     return function init(this: { readonly _handle: { onread: Call } }, ...args) {
       Reflect.apply(original, this, args);

@@ -1,4 +1,4 @@
-/** A program uses something of Node that no simulated machine has. */
+/** Thrown when a program uses a Node feature that cannot be simulated. */
 import { runningInstance } from "./program-instance.ts";
 
 export class UnsimulatedError extends Error {
@@ -14,13 +14,13 @@ export class UnsimulatedError extends Error {
 }
 
 /**
- * Stands in for a function or a class that a program may have in hand, but not use. Whoever does ends the program, also where errors are
- * caught: it would go on as none of its users knows it.
+ * Creates a stub for an unsupported function or class. Calling it ends the program even if the error is caught, because
+ * continuing would test behavior that never occurs in production.
  */
 export function refusal(what: string, original: object = function refused() {}, hint?: string): object {
   const refuse = (name: string): never => {
     const error = new UnsimulatedError(name, hint);
-    // Its stack begins where the program is.
+    // Start the stack trace at the program's call site.
     Error.captureStackTrace(error, name === what ? traps.apply : traps.construct);
     const instance = runningInstance();
     if (instance === null) throw error;

@@ -5,7 +5,7 @@ const USE_TIMERS = "it has a real timer; use setTimeout";
 const USE_FS = "it opens real files; read them with node:fs, and use zlib.ZipBuffer";
 const PROFILES = "it measures the real process; profile the program outside the simulator";
 
-/** By module and name, with the reason and what to do instead. */
+/** The error hint for each unsupported function, keyed by module and function name. */
 const REASONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   http: { setGlobalProxyFromEnv: "it would hold for all machines; give an agent its own proxyEnv" },
   net: { BoundSocket: "it binds a real port; use server.listen" },
@@ -20,7 +20,7 @@ const REASONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   zlib: { ZipFile: USE_FS, zipFiles: USE_FS },
 };
 
-/** @param module what this version lacks stays missing there, since programs look for it */
+/** Returns throwing stubs, but only for functions that `module` has, because programs use feature detection. */
 export function refusedFunctions(name: string, module: object): Record<string, object> {
   const present = Object.entries(REASONS[name] ?? {}).filter(([member]) => member in module);
   return Object.fromEntries(

@@ -1,4 +1,4 @@
-/** Backends as processes. */
+/** Runs backends, such as databases and fake HTTP services, as real processes. */
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { chmodSync, existsSync } from "node:fs";
@@ -20,9 +20,9 @@ import { identityFor } from "../nodejs/tls/public-authority.ts";
 const EXIT_MS = 10;
 
 /**
- * Resolves when the machine accepts connections.
+ * Starts a backend, and resolves once it accepts connections.
  *
- * @param file of the system, from which paths begin
+ * @param file the file that defines the system; relative paths are resolved from it
  * @param isTroubled whether random faults may still occur
  */
 export async function serveBackend(
@@ -41,13 +41,13 @@ export async function serveBackend(
 }
 
 /**
- * Starts an installed server, and resolves when clients may connect. It has this process's network and clock, so it is paused
- * and killed with it.
+ * Starts an installed database server, and resolves once clients can connect. It shares this process's network and clock, so it
+ * is paused and killed with this process.
  *
- * @param snapshot the folder with the files from which it starts; none where simulations use PGlite
+ * @param snapshot the folder with the server's initial data; undefined if simulations use PGlite
  */
 async function serveInstalled(server: InstalledServer, snapshot: string | undefined): Promise<void> {
-  // Beside the machine's disk, whose faults it is spared. The server's user has to get there.
+  // Keep the data next to the machine's disk folder, so that disk faults miss it. The server's OS user needs access to the path.
   const machine = dirname(process.cwd());
   for (const each of [dirname(machine), machine]) chmodSync(each, 0o711);
   const data = join(machine, "server");

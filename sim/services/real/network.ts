@@ -1,7 +1,6 @@
 /**
- * The network of a program on one machine: names of other machines lead to them, and its name and ports are the
- * machine's own, whatever other machines listen on. This replaces what of `net`, `dns` and `os` leads out of the process, so
- * clients and frameworks notice nothing.
+ * Gives a real process the network view of one machine: other machines' names resolve to them, and its own host name and ports do
+ * not clash with theirs. It patches `net`, `dns` and `os`, so that clients and frameworks work unchanged.
  */
 import { subscribe } from "node:diagnostics_channel";
 import dns from "node:dns";
@@ -17,7 +16,7 @@ import { closeOtherWaysOut } from "./other-ways-out.ts";
 
 export interface ProgramLink {
   send(message: ToSimulator): void;
-  /** Called with operations that this program is to do. */
+  /** Called when the simulator asks this program to perform a client operation. */
   onPerform: (message: Extract<ToProgram, { kind: "perform" }>) => void;
   /** Called when random faults end. */
   onCalm: () => void;
@@ -35,7 +34,7 @@ const LOOPBACK = "127.0.0.1";
 /** @param address where the simulator listens for this machine */
 export async function joinNetwork(address: string): Promise<ProgramLink> {
   const waiting = new Map<number, (answer: Answer) => void>();
-  /** The real ports of this program, by those that it asked for. */
+  /** Maps each port that the program asked for to the real port that it listens on. */
   const ports = new Map<number, number>();
   let lastId = 0;
   const link: ProgramLink = { send: (message) => sendMessage(socket, message), onPerform() {}, onCalm() {} };
@@ -62,7 +61,7 @@ export async function joinNetwork(address: string): Promise<ProgramLink> {
   replaceListen(ports, link);
   replaceLookup(ask);
   trustServicesOfOthers();
-  // Programs with the same name would take each other for themselves.
+  // Give each machine its own host name, because programs that identify themselves by it would otherwise collide.
   const { HOSTNAME: name } = process.env;
   if (name !== undefined) Object.assign(os, { hostname: () => name });
   syncBuiltinESMExports();
@@ -74,7 +73,7 @@ function replaceConnect(
   ask: (question: Record<string, unknown>) => Promise<Answer>,
 ): void {
   const { connect } = net.Socket.prototype as unknown as { connect: (...args: unknown[]) => Socket };
-  // Child processes and worker threads listen on ports that are not known here.
+  // Track whether there are child processes or worker threads, because they may listen on ports that `ports` does not list.
   let hasChildren = false;
   for (const channel of ["child_process", "worker_threads"]) subscribe(channel, () => (hasChildren = true));
   function connectInside(this: Socket, ...args: unknown[]): Socket {
@@ -83,7 +82,7 @@ function replaceConnect(
     const host = options.host ?? "localhost";
     if (isPath(options)) return connect.call(this, options, called);
     if (isLoopback(host) && !ports.has(port) && !hasChildren) {
-      // The port may be that of the developer's own database.
+      // Refuse unknown local ports, which might belong to a real service such as the developer's own database.
       const error = Object.assign(systemError("ECONNREFUSED", "connect", `${host}:${port}`), {
         address: host,
         port,
@@ -96,7 +95,7 @@ function replaceConnect(
       return connect.call(this, { ...options, host: LOOPBACK, port: ports.get(port) ?? port }, called);
     }
     if (called !== undefined) this.once("connect", called);
-    // Until it knows where to go, it keeps what is written.
+    // Mark the socket as connecting, so that it buffers writes until the real port is known.
     (this as { connecting: boolean }).connecting = true;
     void ask({ kind: "connect", host, port }).then((answer) => {
       if (this.destroyed || answer.kind !== "reached") return;
@@ -116,7 +115,7 @@ function replaceConnect(
   Object.assign(net.Socket.prototype, { connect: connectInside });
 }
 
-/** `net.connect` gives its socket the arguments as one list, and programs give them in several forms. */
+/** Normalizes the argument forms of `connect` and `listen`, including the single array that `net.connect` passes. */
 function connectionOptions(args: readonly unknown[]): [options: Options, called: Callback | undefined] {
   const list = Array.isArray(args[0]) ? (args[0] as unknown[]) : args;
   const [first, second] = list;
@@ -126,7 +125,7 @@ function connectionOptions(args: readonly unknown[]): [options: Options, called:
   return [{ port: Number(first ?? 0), ...(typeof second === "string" && { host: second }) }, called];
 }
 
-/** Requests of `node:http` have null there. */
+/** Whether the options name a Unix socket. Checks the type, because `node:http` passes `path: null`. */
 function isPath({ path }: Options): boolean {
   return typeof path === "string";
 }
@@ -193,7 +192,7 @@ function replaceLookup(ask: (question: Record<string, unknown>) => Promise<Answe
   });
 }
 
-/** They belong to backends, and are known to whoever trusts all that Node does. */
+/** Adds the simulator's root CA to the default trusted CAs, so that programs accept the certificates of fake HTTPS backends. */
 function trustServicesOfOthers(): void {
   const { createSecureContext } = tls;
   Object.assign(tls, {

@@ -1,6 +1,6 @@
 /**
- * What else leads out of a process: datagrams, and questions to name servers. The simulator carries connections only, so these
- * get nowhere, but for this machine. No program under test may reach a real service by accident.
+ * Blocks UDP and DNS queries from leaving this computer, so that a program under test cannot reach a real service by accident.
+ * The simulator forwards only connections.
  */
 import dgram, { type SocketOptions } from "node:dgram";
 import dns from "node:dns";
@@ -8,7 +8,7 @@ import { isLoopback, systemError } from "./addresses.ts";
 
 type Callback = (...args: unknown[]) => void;
 
-/** @param find the addresses of a machine, by its name */
+/** @param find resolves a machine name to its addresses */
 export function closeOtherWaysOut(find: (host: string) => Promise<readonly string[]>): void {
   keepDatagrams();
   const answers = (name: string) => async (host: string) => {
@@ -31,7 +31,7 @@ export function closeOtherWaysOut(find: (host: string) => Promise<readonly strin
   }
 }
 
-/** A socket looks up each address that it sends to, or is to listen on. */
+/** Restricts UDP to loopback by replacing `lookup`, which a socket calls for every address that it binds or sends to. */
 function keepDatagrams(): void {
   const { createSocket } = dgram;
   const lookup = (host: string, _family: unknown, callback: Callback): void => {

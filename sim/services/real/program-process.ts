@@ -1,6 +1,6 @@
 /**
- * Runs a program of the user as a process: the file in the first argument, with the rest of them. The
- * environment says where the simulator listens. The program of the clients also does their operations.
+ * Runs a user's program as a real process. The first argument is its file, and the rest are passed to it. Environment variables
+ * give the simulator's address. The client program also performs the workload's operations.
  */
 import { createRequire } from "node:module";
 import process from "node:process";
@@ -18,13 +18,13 @@ import { serveBackend } from "./backend.ts";
 import { serveClients } from "./serve-clients.ts";
 
 const GIVEN = ["cache-sim/node", "cache-sim/system"];
-/** A program whose modules take longer works in them, such as a worker with a loop. */
+/** After this time a program counts as started even if its modules are still running, as with a top-level worker loop. */
 const STARTING_MS_MAX = 1000;
 
 const [, , file = "", ...args] = process.argv;
 const address = process.env["CACHE_SIM_LINK"] ?? "";
 const isOfClients = process.env["CACHE_SIM_CLIENTS"] === "1";
-/** The name of a backend, if this is one. The file is then that of the system. */
+/** The backend's name, if this process is a backend. In that case `file` is the file that defines the system. */
 const backend = process.env["CACHE_SIM_BACKEND"];
 const { settings, env } = JSON.parse(process.env["CACHE_SIM_LOADING"] ?? "{}") as {
   readonly settings?: LoadSettings;
@@ -43,7 +43,7 @@ const reporter = new Reporter((note) => link.send({ kind: "note", note, waits: f
 Object.defineProperty(globalThis, SINK_KEY, { value: reporter });
 const modules = createModules({
   scope: createRealScope(),
-  // Here a program writes to the real disk.
+  // A real process writes to the real disk, so treat any file that is not an installed package as possibly changed.
   files: { ...projectFiles, isChanged: (path) => !isInstalled(path) },
   builtIn: createRequire(file),
   evaluating() {},
@@ -60,10 +60,10 @@ if (backend !== undefined) {
 }
 if (isOfClients) {
   serveClients(link, (exported as { readonly system: ServiceSystem }).system);
-  // Clients do not end by having nothing to do.
+  // Keep the client process alive while it is idle.
   setInterval(() => {}, 1_000_000);
 }
-// What the program does right after its start, such as listening, comes first.
+// Report the start only after the program's immediate startup work, such as calling `listen`.
 setImmediate(reportStart);
 
 async function loadGiven(name: string): Promise<object> {

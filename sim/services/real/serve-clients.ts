@@ -4,10 +4,10 @@ import { answerOf, answerOfError, unknownOutcome } from "../machine-file/service
 import type { ServiceSystem } from "../machine-file/service-system.ts";
 import type { ProgramLink } from "./network.ts";
 
-/** How soon a client asks again that only looks. */
+/** The delay before a failed audit operation is retried. */
 const AGAIN_MS = 50;
 
-/** Does the operations of clients, each with the function that the system's file has for it. */
+/** Performs the client operations that the simulator requests, by calling the functions in `system.operations`. */
 export function serveClients(link: ProgramLink, system: ServiceSystem): void {
   link.onPerform = ({ id, request, machine }) => {
     void perform(system, request, machine).then((answer) => link.send({ kind: "answer", id, answer }));
@@ -28,7 +28,7 @@ async function perform(
         .then(() => system.operations[f]?.run({ input, key, machine, signal }))
         .then(answerOf)
         .catch(answerOfError);
-      // A client that only looks may ask again, as after a broken connection.
+      // Only the audit operation is retried, which is safe because it only reads.
       if (answer.result === "ok" || f !== system.audit || signal.aborted) return answer;
       lastError = `; last error: ${answer.error}`;
       await sleep(AGAIN_MS);
@@ -39,7 +39,7 @@ async function perform(
     return unknownOutcome(`no answer within ${deadlineMs} ms${lastError}`);
   }
   const late = giveUp();
-  // It is told to end when there is an answer.
+  // Ignore the rejection that occurs when a response arrives and aborts the timeout.
   late.catch(() => {});
   const answer = await Promise.race([ask(), late]);
   controller.abort();

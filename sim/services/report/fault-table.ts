@@ -1,4 +1,4 @@
-/** The table of requests against faults: what the search for partial failures has tried, and what has held. */
+/** Builds the table of requests by fault type, which shows what the partial-failure search tried and what passed. */
 import { subjectName } from "../../engine/contract/subject.ts";
 import { type FaultCount, TRIAL_FAULTS, type TrialFault } from "../../campaign/trials/trials.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -12,9 +12,9 @@ import { cell } from "../../campaign/report/campaign/markdown.ts";
 
 export interface FaultTable {
   readonly subject: string;
-  /** The faults that were tried with any request. */
+  /** The table's columns: every fault type that was tried on at least one request. */
   readonly faults: readonly TrialFault[];
-  /** Those with failures come first, then those with warnings. */
+  /** One row per request. Rows with failures come first, then rows with warnings. */
   readonly rows: readonly { readonly request: string; readonly cells: readonly (FaultCount | undefined)[] }[];
 }
 
@@ -37,7 +37,7 @@ export function faultTablesOf(rows: readonly CampaignRow[]): FaultTable[] {
   });
 }
 
-/** Such as `3/4 !`. */
+/** Formats a cell as passed/tried, such as `3/4 !`, where `!` marks a failure and `?` a warning. */
 export function faultCellText(count: Pick<FaultCount, "held" | "warned" | "failed"> | undefined): string {
   if (count === undefined) return "-";
   const { held, warned, failed } = count;

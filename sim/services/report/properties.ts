@@ -1,4 +1,4 @@
-/** Which properties of a service have held, and how often each was put to the test. */
+/** Summarizes which properties of a service held, and how often each was tested. */
 import { mergeTested } from "../../engine/contract/tested.ts";
 import { trialChecksOf } from "../../campaign/trials/trials.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
@@ -9,25 +9,25 @@ import { counted } from "../../campaign/report/text/units.ts";
 import { CHECK_NAMES } from "../calls/checks/check-levels.ts";
 
 /**
- * In the order in which they are shown. `accepted`: the machine file accepts what was found. `no violation`: of the user's own
- * invariant, where nobody else can tell whether it had anything to judge.
+ * The verdicts, in display order. `accepted` means that the user's configuration accepts what was found. `no violation` is for
+ * user-defined invariants, where the simulator cannot tell whether a run gave them anything to check.
  */
 const VERDICTS = ["broken", "warning", "accepted", "held", "no violation", "not tested"] as const;
 
 export interface Property {
   readonly name: string;
-  /** The names of the checks that stand for it, if they are not its own. */
+  /** The built-in checks that test this property. Empty for a user-defined invariant. */
   readonly checks: readonly string[];
   readonly verdict: (typeof VERDICTS)[number];
-  /** How often it was judged, such as `12 runs, 340 faults`. Empty if never, or if the report does not say. */
+  /** How often the property was checked, such as `12 runs, 340 faults`. Empty if never or unknown. */
   readonly tests: string;
-  /** What it takes to test it. */
+  /** A sentence that says what is needed to test the property. */
   readonly requires: string;
-  /** Those of its findings. */
+  /** The ids of the findings that violate the property. */
   readonly ids: readonly string[];
 }
 
-/** @param rows those of one variant */
+/** @param rows the results for one variant of the system */
 export function propertiesOf(rows: readonly DocumentRow[], groups: readonly FindingGroup[]): Property[] {
   const { bugKinds = [], invariants = [] } = rows.map(({ tally }) => tally.tested).reduce(mergeTested) ?? {};
   const failures = groups.flatMap(({ id, findings }) =>
@@ -52,7 +52,7 @@ export function propertiesOf(rows: readonly DocumentRow[], groups: readonly Find
       [runCount, "run"],
     ] as const;
     const tests = amounts.flatMap(([amount, noun]) => (amount === 0 ? [] : counted(amount, noun))).join(", ");
-    // Duplicates share their trials with partial failures, which answer for what is wrong in these.
+    // A scenario can serve several checks, such as partial failures and duplicates. Charge its warnings only to its first check.
     const leading = trials.filter(({ scenario }) => checks.includes(trialChecksOf(scenario)[0] ?? ""));
     const isEarlierReport = rows.every(({ tally }) => tally.routes === undefined);
     const facts: Readonly<Record<Property["verdict"], boolean>> = {

@@ -1,4 +1,4 @@
-/** The requests of a service against races and faults, with those that never worked. */
+/** Builds the table of race and fault results for each of a service's requests, including requests that never succeeded. */
 import { mergeRoutes, type Route } from "../../engine/contract/tested.ts";
 import type { FaultCount, RaceCount, TrialFault } from "../../campaign/trials/trials.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
@@ -7,24 +7,24 @@ import { faultTablesOf } from "./fault-table.ts";
 
 export interface RouteRow {
   readonly request: string;
-  /** Why it never worked. Null if it has. */
+  /** Why the request never succeeded, or null if it did. */
   readonly problem: string | null;
-  /** Why it is in no trial, if the search says so. */
+  /** Why the search skipped this request, if it gave a reason. */
   readonly skipped: string | null;
   readonly races: RaceCount | undefined;
   readonly scaleOut: RaceCount | undefined;
-  /** One for each of the table's faults. */
+  /** One cell for each entry of `RouteTable.faults`. */
   readonly cells: readonly (FaultCount | undefined)[];
 }
 
 export interface RouteTable {
   readonly hasRaces: boolean;
   readonly faults: readonly TrialFault[];
-  /** Failures first, then warnings, and what never worked last. */
+  /** Sorted with failures first, then warnings, and requests that never succeeded last. */
   readonly rows: readonly RouteRow[];
 }
 
-/** @param rows those of one variant */
+/** @param rows the results for one variant of the system */
 export function routeTableOf(rows: readonly CampaignRow[]): RouteTable {
   const tallies = rows.map(({ tally }) => tally);
   const routes = mergeRoutes(tallies.flatMap((tally) => tally.routes ?? []));

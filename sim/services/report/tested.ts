@@ -1,4 +1,4 @@
-/** What a campaign of services has tested, and what not. Every format has it beside its verdict. */
+/** Summarizes what a service campaign did and did not test. Every report format shows this next to its verdict. */
 import { subjectName } from "../../engine/contract/subject.ts";
 import { mergeRoutes, mergeTested } from "../../engine/contract/tested.ts";
 import { isTrialCheck, isTrialScenario, type RaceCount } from "../../campaign/trials/trials.ts";
@@ -10,10 +10,10 @@ import { count, span } from "../../campaign/report/text/units.ts";
 import { type TrialCounts, trialCountsOf, unracedIn } from "../../campaign/trials/trial-tally.ts";
 
 const NAMES_MAX = 8;
-/** A kind of bug only where some runs leave that start out. */
+/** This kind of bug is listed only if some runs skip the service's first start. */
 const FIRST_START = "bugs in the first start";
 
-/** For each variant, over all scenarios. Nothing for other systems than services. */
+/** Summarizes each variant of the system across all scenarios. Empty for systems that are not services. */
 export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
   return [...groupBy(rows, ({ policy }) => policy)].flatMap(([subject, own]) => {
     const tested = own.map(({ tally }) => tally.tested).reduce(mergeTested);
@@ -56,7 +56,7 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
 
 type Searched = Pick<ListedTested, "races" | "faults" | "scaleOut" | "searchedWriteCount" | "notSearched">;
 
-/** The headline count of every format. A write counts once for each variant. Null if no search ran, or no write is known. */
+/** Counts the searched write requests, once per variant, for the report's headline. Null if no search ran or no write is known. */
 export function searchedWritesOf(
   rows: readonly CampaignRow[],
 ): { searchedWriteCount: number; notSearched: string[] } | null {
@@ -91,7 +91,7 @@ function listedCounts<Counts extends TrialCounts>({
   return { ...counts, ordersInAll: counts.ordersInAll + Math.max(0, counts.orders - ordersExpected) };
 }
 
-/** A user who has run only searches does not need the whole list of what other scenarios check. JSON reports keep it. */
+/** Collapses the bug kinds that need random faults into one phrase, for users who ran only searches. JSON reports keep the list. */
 function withRandomFaultKindsJoined(tested: ListedTested): ListedTested {
   const joined = tested.notLookedFor.filter((kind) =>
     BUG_KINDS.some(({ name, checks }) => name === kind && !checks.some(isTrialCheck)),
@@ -104,17 +104,17 @@ function withRandomFaultKindsJoined(tested: ListedTested): ListedTested {
   };
 }
 
-/** Plain text. A line that is not true of all variants names its own. */
+/** Returns the summary as plain text. A line that applies to only some variants names them. */
 export function testedLines(rows: readonly CampaignRow[]): string[] {
   const hasOnlySearches = rows.every(({ scenario }) => isTrialScenario(scenario));
   const tested = listedTested(rows).map((each) =>
     hasOnlySearches ? withRandomFaultKindsJoined(each) : each,
   );
-  // A search that its time budget has cut off has judged pairs, though none of its runs has ended.
+  // A search that ran out of time may have results even though no run finished, so fall back to its progress lines.
   return tested.length === 0 ? trialLines(rows) : [...linesOf(PARTS, tested), ...unchangedLines(rows)];
 }
 
-/** Only how far the scenarios of trials have come. */
+/** Returns only the progress of the race, partial-failure and scale-out searches. */
 export const trialLines = (rows: readonly CampaignRow[]): string[] => [
   ...linesOf(
     [...HEADLINE_PARTS, ...TRIAL_PARTS],
@@ -219,7 +219,7 @@ export function untestedPairsLine(table: readonly RaceCount[]): string | null {
     : `Not tried: pairs with ${some(requests)} that never overlapped, or whose sequential orders fail or give different responses when repeated`;
 }
 
-/** Only reads are cut off, since any write may be the one that a pull request has added. */
+/** Shortens a request list by dropping only reads, because any write might be the one that a pull request added. */
 function withAllWrites(requests: readonly string[]): string {
   if (requests.length <= NAMES_MAX) return some(requests);
   const writes = requests.filter((request) => !/^(?:GET|HEAD) /.test(request));

@@ -1,4 +1,4 @@
-/** What a single pair of requests adds to a campaign's tally. */
+/** Computes what one searched pair of requests adds to a campaign's totals. */
 import type { TrialCatalog } from "../trials/trial-catalog.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import type { JobTally } from "../../campaign/search/tally.ts";
@@ -16,11 +16,11 @@ const NOT_JUDGED = "one of its pairs never overlapped, or gives different respon
 
 interface OwnCounts extends Partial<TrialCounts> {
   readonly table?: readonly object[];
-  /** The pair that was tried to its end without a verdict, if any. */
+  /** The seed of the pair that was fully tried but got no verdict, if any. */
   readonly untestedSeed?: number | undefined;
 }
 
-/** @param judgedSeed the pair that has a verdict, if any */
+/** @param judgedSeed the seed (1-based index) of the pair that got a verdict, if any */
 export function pairCounts(
   {
     scenario,
@@ -37,7 +37,7 @@ export function pairCounts(
 ): Partial<JobTally> {
   const routes = judgedSeed === null ? [] : (pairs[judgedSeed - 1]?.routes ?? []);
   const writes = requests?.writes;
-  // Trials of a write that never worked have not tested it.
+  // A write that never succeeded does not count as searched.
   const isSearched = (label: string): boolean =>
     routes.includes(label) && requests?.worked.includes(label) === true;
   const counts = {
@@ -65,7 +65,7 @@ export function pairCounts(
   return { [COUNTS_FIELD[scenario]]: counts };
 }
 
-/** Counts the results of the first races against the totals and obligations of the whole catalog, which was listed after them. */
+/** Recounts early race results against the full catalog of request pairs, which was built after those races ran. */
 export function recounted(part: SeedResults, whole: TrialCatalog): SeedResults {
   const { pairs = 0, orders = 0, ordersExpected = 0, table = [] } = part.tally.races ?? {};
   let { races } = pairCounts(whole, null, { pairs, orders, ordersExpected, table });

@@ -1,4 +1,4 @@
-/** Searches some pairs of requests in one run, and then runs the small plan of each suspect. */
+/** Searches a batch of request pairs in one run, then confirms each suspected bug with a small run of its own. */
 import { performance } from "node:perf_hooks";
 import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -35,7 +35,7 @@ const NOT_REPEATABLE = "No race was tried, since the write is rejected or respon
 const REFUSED_ALONE =
   "Nothing was compared, since a single instance refuses the requests, or they have no data for jobs";
 
-/** Trials count what they have judged in orders and faults, and not in runs. */
+/** Like `tallyOutcome`, but omits the per-run `judged` counts, because searches count interleavings and faults instead. */
 const tallyTrials: typeof tallyOutcome = (seed, outcome, failures) => {
   const tally = without(tallyOutcome(seed, outcome, failures), "judged");
   const warnings = tally.warnings?.map((each) => ({
@@ -49,7 +49,7 @@ const tallyTrials: typeof tallyOutcome = (seed, outcome, failures) => {
   };
 };
 
-/** An operation that succeeded before the search has worked, even if no trial needs it. */
+/** Marks operations as working if they succeeded before the search began, even if the search never used them. */
 function withSurveyed(tally: JobTally, { requests }: TrialCatalog): JobTally {
   const { tested, routes = [] } = tally;
   if (tested === undefined) return tally;
@@ -72,7 +72,7 @@ function storyIn(
   return found === undefined ? {} : { story: { ...ownStoryOf(found), summary: found.summary } };
 }
 
-/** @param last what the pair's own plan gave, if it was a new suspect. Null if that plan was stopped */
+/** @param last the result of the confirmation run, or of the search if none was needed. Null if the confirmation was stopped. */
 export function warningOf(
   { scenario }: Pick<TrialCatalog, "scenario">,
   { suspicion }: PairResult,
@@ -88,7 +88,7 @@ export function warningOf(
 
 const heldPairs = () => import("../machine-file/changes/held-pairs.ts");
 
-/** `--changed` remembers the pairs that hold. Any other search forgets those that fail, so that `--changed` cannot skip them. */
+/** `--changed` records the pairs that pass. Other searches erase a failing pair's record, so `--changed` cannot skip it. */
 export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { policy } = task.job;
   const catalog = task.job.trials as TrialCatalog;
@@ -114,7 +114,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   const startedMs = performance.now();
   const failedSeeds: number[] = [];
   const verdicts = new Map<number, boolean>();
-  /** Other pairs with the same route and cause would add nothing to the finding. */
+  /** Causes that are already confirmed. Confirming more pairs with the same route and cause would add nothing. */
   const confirmedCauses = new Set<string>();
   let tally = emptyTally;
   let wasStopped = false;
@@ -125,7 +125,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   }
 
   function runPlan(plan: Plan, afterPair?: RunOptions["afterPair"]): Promise<Outcome> {
-    // The time budget ends a campaign only once something is done.
+    // Report progress after each pair, because the time budget can end a campaign only once something is done.
     let doneCount = 0;
     const show = (): void =>
       control.show(slot, {
@@ -146,26 +146,27 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   function add(seed: number, own: JobTally): void {
     if (hasFailed(task, own, isExpected)) failedSeeds.push(seed);
     tally = mergeTallies(tally, own);
-    // `--changed` joins blocks, and must report the same suspects as their own searches.
+    // Reset at each block boundary, so that `--changed`, which merges blocks of pairs, reports the same suspects as a full
+    // search.
     if (seed % PAIRS_PER_RUN === 0) confirmedCauses.clear();
   }
 
   const system = systemOf(registry, { system: job.system as string });
   const isNew = ({ isSuspect, cause = "" }: PairResult): boolean => isSuspect && !confirmedCauses.has(cause);
 
-  /** Runs the small plan of a new suspect. */
+  /** Tallies one pair. A newly suspected bug is first confirmed with a small run of its own. */
   async function tallyOf(seed: number, result: PairResult, search: Outcome | undefined): Promise<JobTally> {
     const confirmed = isNew(result)
       ? await runPlan(planOf(registry, job, seed, result.suspectTrial)).catch(unlessStopped)
       : null;
     const last = confirmed?.record.pairs?.[0] ?? result;
     const { races = [], isUntested } = last;
-    // The confirmation skips the trials that came before its suspect.
+    // The confirmation run skips the attempts before the failing one, so take the counts from the search if they are larger.
     const { orderCount: orders, faults = [] } =
       (last.isSuspect || last.isAccepted === true) && last.orderCount < result.orderCount ? result : last;
     if (confirmed && last.isSuspect) confirmedCauses.add(result.cause ?? "");
     const { name, warning, cause } = warningOf(catalog, result, confirmed === undefined ? null : last);
-    // A search describes the first warning of each cause.
+    // Match by cause, because a search records details only for the first warning of each cause.
     const story = storyIn(confirmed ?? search, (each) => each.cause === (cause ?? warning));
     const rows = catalog.scenario === PARTIAL_FAILURES ? faults : races;
     if (confirmed !== undefined) verdicts.set(seed, orders > 0);
@@ -196,7 +197,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
     };
   }
 
-  /** Passes over the pairs that `--changed` skips. */
+  /** Returns the next seed to search, after counting any pairs that `--changed` skips. */
   function nextSeed(): number {
     let seed = seeds.first + tally.seedCount;
     while (seed <= seeds.last && catalog.pairs[seed - 1]?.isUnchanged === true)
@@ -206,7 +207,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
 
   const isOver = (): boolean => wasStopped || (task.failsFast === true && failedSeeds.length > 0);
   try {
-    // A campaign that may end early confirms each new suspect at once, which costs the search a boot.
+    // If the campaign may end early, interrupt the search to confirm each new suspect, at the cost of booting the system again.
     const goesOn = (result: PairResult): boolean => task.mayEndEarly !== true || !isNew(result);
     for (let first = nextSeed(); first <= seeds.last && !isOver(); first = nextSeed()) {
       const results: PairResult[] = [];

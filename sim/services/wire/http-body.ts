@@ -1,7 +1,7 @@
 /** Collects the body of an HTTP message. */
 import zlib from "node:zlib";
 
-/** Named so, since older versions of Node.js lack zstd. */
+/** The zlib function for each encoding. These are names rather than imports because older Node versions lack zstd. */
 const DECOMPRESS: Readonly<Record<string, string>> = {
   gzip: "unzipSync",
   deflate: "unzipSync",
@@ -14,7 +14,7 @@ export class Body {
   private readonly chunks: Buffer[] = [];
   private readonly bytesMax: number;
 
-  /** @param bytesMax a longer one is kept as an empty one */
+  /** @param bytesMax a body longer than this is recorded as empty */
   constructor(bytesMax: number) {
     this.bytesMax = bytesMax;
   }
@@ -23,7 +23,7 @@ export class Body {
     if (typeof chunk !== "string" && !(chunk instanceof Uint8Array)) return;
     if ((this.length += chunk.length) > this.bytesMax) return void (this.chunks.length = 0);
     const named = typeof encoding === "string" ? (encoding as BufferEncoding) : undefined;
-    // A copy, since its owner may use the memory again.
+    // Copy the chunk, because the caller may reuse its memory.
     this.chunks.push(typeof chunk === "string" ? Buffer.from(chunk, named) : Buffer.from(chunk));
   };
 
@@ -33,7 +33,8 @@ export class Body {
 
   bytes(encoding = ""): Buffer {
     const decompress = Reflect.get(zlib, DECOMPRESS[encoding.toLowerCase()] ?? "") as
-      typeof zlib.unzipSync | undefined;
+      | typeof zlib.unzipSync
+      | undefined;
     const bytes = Buffer.concat(this.chunks);
     try {
       return decompress?.(bytes, { maxOutputLength: this.bytesMax }) ?? bytes;

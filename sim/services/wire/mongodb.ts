@@ -1,15 +1,15 @@
-/** The messages of MongoDB, whose documents are left as bytes. */
+/** Reads and writes MongoDB wire messages, leaving their BSON documents as raw bytes. */
 import type { Input, Reading } from "../../engine/wire/input.ts";
 
 export const OP_MSG = 2013;
-/** The header, the flags, and the kind of the first section. */
+/** The combined size of the message header, the flags, and the first section's kind byte. */
 export const HEAD_BYTES = 21;
 
 export function* readMongodb(input: Input): Reading<Buffer> {
   return yield* input.take((yield* input.peek(4)).readInt32LE());
 }
 
-/** @param documents those of an `insert`, in a section of their own */
+/** @param documents the documents of an `insert`, which are sent in a separate section */
 export function opMsg(command: Uint8Array, documents: readonly Uint8Array[] = []): Buffer {
   const section = documents.length === 0 ? [] : [Buffer.from("\x01\0\0\0\0documents\0"), ...documents];
   const message = Buffer.concat([Buffer.alloc(HEAD_BYTES), command, ...section]);

@@ -1,10 +1,10 @@
-/** The packets of MySQL and MariaDB, and their fields. */
+/** Parses MySQL and MariaDB protocol packets. */
 import { Fields, type Input, type Reading } from "../../engine/wire/input.ts";
 
 export const HEADER_BYTES = 4;
 /** A payload of this size continues in the next packet. */
 export const PAYLOAD_BYTES_MAX = 0xff_ffff;
-/** The first byte of a payload. */
+/** The first byte of a response payload, which gives its type. */
 export const [OK, EOF, ERROR] = [0, 0xfe, 0xff];
 const NULL = 0xfb;
 
@@ -19,7 +19,7 @@ export function* readPayload(input: Input): Reading<Buffer> {
   return payload.length < PAYLOAD_BYTES_MAX ? payload : Buffer.concat([payload, yield* readPayload(input)]);
 }
 
-/** A length-encoded integer. */
+/** Reads a length-encoded integer. */
 export function countOf(fields: Fields): number {
   const first = fields.byte();
   if (first === 0xfc) return fields.take(2).readUInt16LE();
@@ -27,17 +27,17 @@ export function countOf(fields: Fields): number {
   return first === 0xfe ? Number(fields.take(8).readBigUInt64LE()) : first;
 }
 
-/** A length-encoded string. */
+/** Reads a length-encoded string. */
 export const bytesOf = (fields: Fields): Buffer => fields.take(countOf(fields));
 
-/** The next value of a row in the text protocol. */
+/** Reads the next value of a row in the text protocol. */
 export function cellOf(fields: Fields): Buffer | null {
   if (fields.rest[0] !== NULL) return bytesOf(fields);
   fields.take(1);
   return null;
 }
 
-/** @param hasExtendedTypes a capability of MariaDB, which adds a string */
+/** @param hasExtendedTypes whether MariaDB's extended type capability is on, which adds one string to the packet */
 export function columnOf(payload: Buffer, hasExtendedTypes = false): Column {
   const fields = new Fields(payload);
   const names = Array.from({ length: hasExtendedTypes ? 7 : 6 }, () => bytesOf(fields));
@@ -45,11 +45,11 @@ export function columnOf(payload: Buffer, hasExtendedTypes = false): Column {
   return { name: String(names[4]), type: fields.byte(), isUnsigned: (fields.byte() & 32) !== 0 };
 }
 
-/** Where the user's name begins in a login. */
+/** The offset of the user name in a login packet. */
 export const USER_AT = 32;
 const CONNECT_WITH_DATABASE = 0x8;
 
-/** Empty if the login names none. */
+/** Returns the database that a login packet selects, or an empty string if there is none. */
 export function databaseOfLogin(login: Buffer): string {
   if (login.length <= USER_AT || (login.readUInt32LE(0) & CONNECT_WITH_DATABASE) === 0) return "";
   const passwordAt = login.indexOf(0, USER_AT) + 1;

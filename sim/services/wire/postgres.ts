@@ -1,4 +1,4 @@
-/** PostgreSQL's protocol, version 3: messages with a letter, their length and their content. */
+/** Version 3 of the PostgreSQL wire protocol. Each message has a type letter, a length and a body. */
 import { Fields, type Input, readAll, type Reading } from "../../engine/wire/input.ts";
 
 export interface Message {
@@ -6,27 +6,27 @@ export interface Message {
   readonly body: Buffer;
 }
 
-/** What a client begins with: version 3 of the protocol, and who it is. */
+/** A client's startup message, for protocol version 3 and the user `postgres`. */
 export const STARTUP = Buffer.from("\0\0\0\x17\0\x03\0\0user\0postgres\0\0", "latin1");
 
 const LENGTH_BYTES = 4;
 const HEAD_BYTES = 5;
 
-/** The body of a message that begins a connection, which has no letter. It takes nothing until all of it is there. */
+/** Reads the body of a connection's first message, which has no type letter. Consumes no input until the message is complete. */
 export function* readFirstMessage(input: Input): Reading<Buffer> {
   return (yield* input.take((yield* input.peek(LENGTH_BYTES)).readInt32BE())).subarray(LENGTH_BYTES);
 }
 
-/** It takes nothing until all of the message is there. */
+/** Reads one message. Consumes no input until the message is complete. */
 export function* readMessage(input: Input): Reading<Message> {
   const whole = yield* input.take(1 + (yield* input.peek(HEAD_BYTES)).readInt32BE(1));
   return { type: String.fromCharCode(whole[0] as number), body: whole.subarray(HEAD_BYTES) };
 }
 
-/** The complete messages. They are copies, since PGlite reuses its memory. */
+/** Parses all complete messages. Copies the bytes first, because PGlite reuses its memory. */
 export const messagesOf = (bytes: Uint8Array): Message[] => readAll(Buffer.from(bytes), readMessage);
 
-/** @param parts texts end with a zero, and numbers have four bytes */
+/** Encodes a message. Strings are null-terminated, and numbers are 32-bit big-endian. */
 export function message(type: string, ...parts: readonly (string | number | Uint8Array)[]): Buffer {
   const body = Buffer.concat(parts.map(bytesOf));
   const head = Buffer.alloc(HEAD_BYTES);
@@ -43,7 +43,7 @@ function bytesOf(part: string | number | Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Texts that end with a zero, from the beginning of a message, and the rest of it. */
+/** Reads `count` null-terminated strings from the start of a body, and also returns the remaining bytes. */
 export function textsOf(body: Buffer, count: number): readonly [texts: readonly string[], rest: Buffer] {
   const texts: string[] = [];
   let from = 0;
@@ -55,11 +55,11 @@ export function textsOf(body: Buffer, count: number): readonly [texts: readonly 
   return [texts, body.subarray(from)];
 }
 
-/** The message that begins a session. It has a length, as all messages, but no letter. */
+/** Encodes a startup message, which has a length like other messages but no type letter. */
 export const startupOf = (version: number | Uint8Array, fields: Readonly<Record<string, string>>): Buffer =>
   message("?", version, ...Object.entries(fields).flat(), "").subarray(1);
 
-/** @param first as `readFirstMessage` returns it */
+/** @param first a startup message body from `readFirstMessage` */
 export function startupFieldsOf(first: Buffer): Record<string, string> {
   const texts = first.toString("utf8", LENGTH_BYTES).split("\0");
   return Object.fromEntries(
@@ -69,7 +69,7 @@ export function startupFieldsOf(first: Buffer): Record<string, string> {
 
 export interface Problem {
   readonly severity?: "ERROR" | "FATAL";
-  /** SQLSTATE */
+  /** The SQLSTATE error code. */
   readonly code: string;
   readonly text: string;
   readonly hint?: string;
@@ -80,7 +80,7 @@ export function errorMessage({ severity = "ERROR", code, text, hint }: Problem):
   return message("E", ...fields, Buffer.from([0]));
 }
 
-/** A text as a literal of SQL. */
+/** Quotes text as a SQL string literal. */
 export function quoted(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
 }
@@ -93,7 +93,7 @@ export function errorFieldsOf(body: Buffer): ReadonlyMap<string, string> {
 
 export interface Column {
   readonly name: string;
-  /** The OID of its type. */
+  /** The OID of the column's type. */
   readonly type: number;
   readonly isBinary: boolean;
 }
@@ -115,7 +115,7 @@ export function valuesOf(fields: Fields, textOf: (bytes: Buffer) => string = Str
   });
 }
 
-/** The rows of an answer, as texts. */
+/** Returns the rows of a query response, with each value as text. */
 export function rowsOf(answer: readonly Message[]): (string | null)[][] {
   return answer.filter(({ type }) => type === "D").map(({ body }) => valuesOf(new Fields(body)));
 }

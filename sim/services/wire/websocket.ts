@@ -1,4 +1,4 @@
-/** Reads one side of a WebSocket (RFC 6455), with permessage-deflate (RFC 7692). */
+/** Parses the messages in one direction of a WebSocket (RFC 6455), with support for permessage-deflate (RFC 7692). */
 import { constants, inflateRawSync } from "node:zlib";
 import type { Input, Reading } from "../../engine/wire/input.ts";
 
@@ -15,7 +15,7 @@ export function* readMessages(
 ): Reading {
   const parts: Buffer[] = [];
   let firstFlags = 0;
-  /** A compressed message may refer to earlier ones. */
+  /** Recent decompressed output, kept because a compressed message may refer back to earlier messages. */
   let dictionary: Buffer = Buffer.alloc(1);
   for (;;) {
     const { flags, payload } = yield* readFrame(input);

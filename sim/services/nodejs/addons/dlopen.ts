@@ -1,4 +1,4 @@
-/** `process.dlopen` of one instance. An addon is loaded once, for real. One that does more than compute is refused at its first call. */
+/** `process.dlopen` for a simulated program. Each real addon loads once, and one that does I/O fails at its first call. */
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeSync } from "node:fs";
 import { resolve } from "node:path/posix";
@@ -14,13 +14,13 @@ import { noteInput } from "../files/inputs.ts";
 import { addonForHost } from "../host/binaries.ts";
 import { hostPath } from "../host/paths.ts";
 
-/** Databases, network clients, watchers and the like. */
+/** An addon that links to any of these functions does real I/O, as databases, network clients and file watchers do. */
 const INPUT_OUTPUT =
   `fsync fdatasync getaddrinfo setsockopt inotify_add_watch FSEventStreamCreate forkpty execvp posix_spawn
   uv_poll_start uv_timer_start uv_tcp_init uv_udp_init uv_spawn`.split(/\s+/);
 const RANDOMNESS = ["getrandom", "getentropy", "arc4random_buf", "RAND_bytes", "uv_random", "/dev/urandom"];
 
-/** The first name of each kind that it has. */
+/** The first I/O function and the first source of randomness that an addon links to, if any. */
 interface AddonImports {
   readonly inputOutput: string | undefined;
   readonly randomness: string | undefined;
@@ -28,16 +28,16 @@ interface AddonImports {
 
 interface Addon {
   readonly exports: unknown;
-  /** Null until its first call. */
+  /** Null until the addon is first called. */
   imports: AddonImports | null;
 }
 
 const STDERR = 2;
 const addons = new Map<string, Addon>();
-/** The signal with which each has ended a trial, if it has. */
+/** For each addon file, the signal that killed its test load, or undefined if it loaded safely. */
 const crashes = new Map<string, string | undefined>();
 
-/** A fault while an addon loads would end this process without a word, so another process tries first. */
+/** Test-loads an addon in a child process and returns the fatal signal, if any. A crash in this process would end it silently. */
 function crashOf(file: string): string | undefined {
   const script = `try { process.dlopen({ exports: {} }, process.argv[1]); }
     finally { require("fs").writeSync(1, "survived"); process.exit(); }`;
@@ -55,13 +55,13 @@ function load(file: string, flags: readonly number[]): Addon {
   const addon: Addon = addons.get(file) ?? { exports: {}, imports: null };
   if (addons.has(file)) return addon;
   noteInput(file);
-  // The flags are those of Linux.
+  // Programs pass Linux flag values, so drop them on other platforms.
   process.dlopen(addon, hostPath(file), ...(process.platform === "linux" ? flags : []));
   addons.set(file, addon);
   return addon;
 }
 
-/** The note is for the user, and no part of a run. */
+/** Returns what the addon links to, and warns about real randomness. The warning goes to the real stderr, outside the simulation. */
 function inspect(file: string, name: string): AddonImports {
   const imports = importsOf(file);
   if (imports.randomness !== undefined && imports.inputOutput === undefined) {
@@ -107,8 +107,8 @@ export function createDlopen(instance: ProgramInstance) {
 }
 
 /**
- * What an addon can do besides computing, judged by the functions of the system that it links to. Their names are C strings in
- * ELF and Mach-O files alike. This is no sandbox: it misses raw system calls, and calls made by the addon's own libraries.
+ * Detects I/O and randomness in an addon from the system functions that it links to. Their names are C strings in both ELF and
+ * Mach-O files. This is not a sandbox: it misses raw system calls, and calls made by the addon's own libraries.
  */
 function importsOf(file: string): AddonImports {
   const bytes = readFileSync(hostPath(file));

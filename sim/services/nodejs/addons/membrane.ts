@@ -1,4 +1,4 @@
-/** An instance's own copy of what an addon exports. All its functions, classes and methods call the addon through one gate. */
+/** Copies an addon's exports for one program. Every copied function, class and method calls the addon through a `Gate` function. */
 import type { Native } from "./native-call.ts";
 
 export type Gate = (name: string, call: Native, args: readonly unknown[]) => unknown;
@@ -39,7 +39,7 @@ export function copyExports(exports: unknown, gate: Gate): unknown {
     return own;
   }
 
-  /** An object that the addon has made of one of its classes belongs to the copy of that class. */
+  /** If the addon returns an instance of one of its classes, gives it the prototype of the copied class. */
   function adopt(value: unknown): unknown {
     const prototype = isObject(value) ? copies.get(Object.getPrototypeOf(value)) : undefined;
     if (prototype !== undefined) Object.setPrototypeOf(value, prototype);

@@ -1,4 +1,4 @@
-/** One call of an addon. Virtual time stands still while its threads work, and the program gets the result in the next turn. */
+/** Calls a native addon. Virtual time stops while the addon's threads work, and the result arrives in the next event loop turn. */
 import { createHook } from "node:async_hooks";
 import { isPromise } from "node:util/types";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
@@ -8,12 +8,12 @@ import { realWork } from "../work/real-work.ts";
 
 export type Native = (...args: unknown[]) => unknown;
 
-/** In real time. An addon that takes longer waits for something. */
+/** The real-time limit for an addon call. An addon that takes longer is assumed to be waiting for something external. */
 const WORK_S_MAX = 60;
 
 const [setTimeoutNow, clearTimeoutNow] = [setTimeout, clearTimeout];
 
-/** An addon that is going to call back from another thread makes an asynchronous resource. One that only stores a callback does not. */
+/** Counts new async resources. An addon creates one only if it is going to call back from another thread. */
 let resourceCount = 0;
 const resources = createHook({ init: (_id, type) => void (type !== "PROMISE" && resourceCount++) });
 
@@ -37,7 +37,7 @@ function callWithCallback(
   at: number,
 ): unknown {
   const callback = args[at] as Native;
-  /** Set while the result is awaited. */
+  /** Non-null while the addon's asynchronous result is pending. */
   let defer: ((notify: () => void) => void) | null = null;
   let wasCalled = false;
   function onResult(this: unknown, ...results: unknown[]): unknown {
@@ -50,7 +50,7 @@ function callWithCallback(
   let result: unknown;
   resources.enable();
   try {
-    // It may be a class, which the addon constructs.
+    // Use a proxy, because the callback may be a class that the addon constructs.
     result = call(
       ...args.with(
         at,

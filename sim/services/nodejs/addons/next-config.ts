@@ -9,7 +9,7 @@ interface Module {
 export const isNextConfigCompiler = (file: string): boolean =>
   file.endsWith("/next/dist/build/next-config-ts/transpile-config.js");
 
-/** The exports of that file. As in Next.js, the settings are CommonJS whatever their package says, and so have `__dirname`. */
+/** Replaces Next.js's config compiler. Like Next.js, it always loads the config as CommonJS, so `__dirname` is defined. */
 export function nextConfigCompiler(parent: Module, Class: new (file: string) => Module): object {
   return {
     async transpileConfig({ nextConfigPath: file }: { readonly nextConfigPath: string }): Promise<unknown> {

@@ -1,10 +1,10 @@
-/** Remembers what the addons that hash passwords return. A remembered result comes in the same way as one from the addon's thread. */
+/** Memoizes password-hashing addons. A memoized result is delivered in the same way as one from the addon's thread. */
 import { isPromise } from "node:util/types";
 import { areHashesWatched, noteHash } from "../work/hash-watch.ts";
 import { memo, memoKey, type MemoValue } from "../work/memo.ts";
 import type { Native } from "./native-call.ts";
 
-/** By package: the functions that depend on their arguments alone. Those of `@node-rs` that hash draw their own salt. */
+/** The pure functions of each package. The hash functions of `@node-rs` are omitted because they generate their own salt. */
 const PURE: readonly (readonly [file: RegExp, members: readonly string[]])[] = [
   [/^bcrypt\//, ["encrypt", "encrypt_sync", "compare", "compare_sync"]],
   [/^argon2\//, ["hash"]],
@@ -18,7 +18,7 @@ const setImmediateNow = setImmediate;
 const isValue = (value: unknown): value is MemoValue =>
   typeof value === "string" || typeof value === "boolean" || Buffer.isBuffer(value);
 
-/** @param addon its `name` is the path of its file from the name of its package on */
+/** @param addon `name` is the path of the addon's file, starting at its package name */
 export function withMemo(
   addon: { readonly name: string; readonly file: string },
   member: string,
@@ -41,7 +41,7 @@ export function withMemo(
     function keep(value: unknown): void {
       if (!isValue(value)) return;
       memo.set(key as string, value);
-      // A login follows a sign-up, and would hash the same again.
+      // Also memoize the matching `compare`, because a login usually follows a sign-up and would compute the same hash.
       const [password] = inputs;
       if (member.startsWith("encrypt") && typeof password === "string" && BCRYPT_HASH.test(String(value)))
         memo.set(keyOf(member.replace("encrypt", "compare"), password, value) as string, true);
@@ -59,13 +59,13 @@ export function withMemo(
   };
 }
 
-/** Shows the watch of hashes what these addons make of a password. */
+/** Wraps a hash function so that it reports each password and its hash to `noteHash`. */
 export function withHashNote(name: string, member: string, call: Native): Native {
   if (!areHashesWatched() || !PURE.some(([file]) => file.test(name)) || !/^(?:encrypt|hash)/.test(member))
     return call;
   return (...args) => {
     const [first, last] = [args[0], args.at(-1)];
-    // That of `argon2` takes one object.
+    // The `argon2` addon takes one options object, which contains the password.
     const note = (hash: unknown): void =>
       noteHash([(Object(first) as { password?: unknown }).password ?? first], hash);
     if (typeof last === "function")

@@ -1,6 +1,6 @@
 /**
- * Prisma 5 and 6 query through a native engine, which opens real connections. Their client package also has that engine as
- * WebAssembly, for edge runtimes, where it sends its SQL through a driver adapter. So each `PrismaClient` is given these two.
+ * Prisma 5 and 6 use a native query engine, which opens real connections. They also ship a WebAssembly build that sends SQL
+ * through a driver adapter. This module makes every `PrismaClient` use that build and an adapter.
  */
 import type { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path/posix";
@@ -12,7 +12,7 @@ import { UnsimulatedError } from "../unsimulated-error.ts";
 import { createWebAssembly } from "../web/web-assembly.ts";
 import { inputExists, readInput, readInputText, realInputPath } from "../files/inputs.ts";
 
-/** What `prisma generate` writes into a client. */
+/** The configuration that `prisma generate` writes into a client. */
 interface Config {
   readonly clientVersion: string;
   readonly activeProvider: string;
@@ -35,9 +35,9 @@ type Require = (file: string) => unknown;
 
 interface Adapter {
   readonly name: string;
-  /** The first version of Prisma in which both it and the engine exist. */
+  /** The first Prisma version that has both this adapter and the WebAssembly engine. */
   readonly since: string;
-  /** @param file its main module */
+  /** @param file the adapter package's main module */
   readonly create: (require: Require, file: string, url: URL) => object;
 }
 
@@ -49,7 +49,7 @@ interface PgAdapter {
   connect?: () => Promise<{ readonly client: Pool }>;
 }
 
-/** The native engine's `2 * cpus + 1` depends on the computer. This is its value for four. */
+/** The default pool size. The native engine uses `2 * cpus + 1`, which varies by host, so this assumes four CPUs. */
 const CONNECTIONS = 9;
 const POOL_TIMEOUT_S = 10;
 
@@ -70,7 +70,7 @@ function createPg(require: Require, file: string, url: URL): object {
     allowExitOnIdle: true,
   };
   const options = { schema: url.searchParams.get("schema") ?? undefined };
-  // With the native engine, a broken connection fails its query and never ends the process.
+  // Ignore pool errors to match the native engine, where a broken connection fails its query but never ends the process.
   const quiet = (pool: Pool): Pool =>
     pool.on("error", () => {}).on("connect", (client) => client.on("error", () => {}));
   if (PrismaPg.prototype.connect === undefined) {
@@ -104,7 +104,7 @@ function createMariadb(require: Require, file: string, url: URL): object {
   );
 }
 
-/** By the `provider` of the schema. */
+/** Driver adapters, keyed by the `provider` in the Prisma schema. */
 const ADAPTERS: Readonly<Record<string, Adapter>> = {
   postgresql: { name: "@prisma/adapter-pg", since: "5.11.0", create: createPg },
   mysql: { name: "@prisma/adapter-mariadb", since: "6.11.1", create: createMariadb },
@@ -113,14 +113,14 @@ const ADAPTERS: Readonly<Record<string, Adapter>> = {
 const isBefore = (version: string, other: string): boolean =>
   version.localeCompare(other, "en", { numeric: true }) < 0;
 
-/** Whether the package in a folder has this version, but for its patch level. */
+/** Whether the package in `folder` has the same major and minor version as `version`. */
 export function isOfVersion(folder: string, version: string): boolean {
   const file = join(folder, "package.json");
   const own = inputExists(file) ? (JSON.parse(readInputText(file)) as { version?: string }).version : "";
   return own?.split(".", 2).join() === version.split(".", 2).join();
 }
 
-/** What a client of this version needs before it runs. Undefined if nothing that can be installed will do. */
+/** Returns the packages that this Prisma version needs in order to be simulated, or undefined if it is unsupported. */
 export function packagesForPrisma(
   provider: string,
   version: string,
@@ -130,7 +130,7 @@ export function packagesForPrisma(
   return { adapter: name, packages: [`${name}@${version}`, ...(isBefore(version, "6.6.0") ? ["pg"] : [])] };
 }
 
-/** The step after which such a client runs. */
+/** Tells the user what to install or change so that this Prisma version can be simulated. */
 export function adviceOnPrisma(provider: string, version: string): string {
   const { packages } = packagesForPrisma(provider, version) ?? {};
   if (packages !== undefined)
@@ -143,7 +143,7 @@ export function adviceOnPrisma(provider: string, version: string): string {
     : `Prisma has no other engine for ${provider}`;
 }
 
-/** Prisma loads these only for a client without an adapter. */
+/** Loads the client's `.env` files, which Prisma skips when the client has an adapter. */
 function loadEnvFiles(
   instance: ProgramInstance,
   { dirname: folder = "", relativeEnvPaths = {} }: Config,
@@ -167,7 +167,7 @@ function urlOf({ env }: ProgramInstance, { inlineDatasources = {} }: Config, opt
   return found;
 }
 
-/** By its file. Decoding and compiling take longer than many runs. */
+/** Compiled engines, memoized by file, because decoding and compiling one takes longer than many runs do. */
 const engines = new Map<string, object>();
 
 function compiledEngine(stem: string): object {
@@ -187,7 +187,7 @@ function compiledEngine(stem: string): object {
 
 export const isPrismaRuntime = (file: string): boolean => file.endsWith("/runtime/library.js");
 
-/** @param file of `exports`: that of `@prisma/client`, or a copy in a generated client */
+/** @param file the path of the module that `exports` came from, in `@prisma/client` or in a generated client */
 export function withoutNativeEngine(exports: object, file: string, require: Require): object {
   const { getPrismaClient } = exports as { getPrismaClient?: (config: object) => Client };
   if (getPrismaClient === undefined) return exports;
@@ -195,9 +195,9 @@ export function withoutNativeEngine(exports: object, file: string, require: Requ
   function clientOf(config: Config): Client {
     const { activeProvider: provider, clientVersion: version, generator } = config;
     const instance = runningInstance() as ProgramInstance;
-    // With pnpm, only the project's own files see what it has installed.
+    // Also search from the project's folders, because pnpm hides the project's dependencies from other packages.
     const places = [dirname(file), config.dirname ?? [], instance.folder, instance.homes].flat();
-    /** The folder of a package in the client's version: adapters of others have another interface. */
+    /** Finds a package whose version matches the client's, because the adapter interface differs between versions. */
     const find = (name: string): string | undefined =>
       places
         .flatMap((from) => packageFolders(from).map((each) => join(each, name)))

@@ -1,4 +1,4 @@
-/** sharp computes, but libvips opens files by their paths. It gets bytes instead, so that it uses the machine's disk and not the real one. */
+/** Makes sharp use the simulated disk. Its libvips library would open real files by path, so it is given buffers instead. */
 import type fs from "node:fs";
 import { extname } from "node:path/posix";
 import { isLikeMachine } from "../host/binaries.ts";
@@ -9,7 +9,7 @@ type Options = Readonly<Record<string, unknown>>;
 type Callback = (error: unknown, ...results: readonly unknown[]) => void;
 type Operation = (options: Options, callback: Callback) => void;
 
-/** By the extension of the output file. */
+/** sharp's output format for each file extension. */
 const FORMATS: Readonly<Record<string, string>> = {
   ".jpg": "jpeg",
   ".jpeg": "jpeg",
@@ -33,7 +33,7 @@ export const isSharp = (exports: object): boolean => "libvipsVersion" in exports
 export function useMachineFiles(instance: ProgramInstance, sharp: object): void {
   const files = instance.builtIn("fs") as typeof fs;
 
-  /** Inputs are also nested, as in `composite`. */
+  /** Replaces each input file path with the file's contents. Recurses because inputs can be nested, as in `composite`. */
   function withBytes(value: unknown): unknown {
     if (Array.isArray(value)) return value.map(withBytes);
     if ((value as object | null)?.constructor !== Object) return value;
@@ -81,7 +81,8 @@ export function useMachineFiles(instance: ProgramInstance, sharp: object): void 
     metadata: reading(metadata),
     stats: reading(stats),
     pipeline: writing(reading(pipeline)),
-    // On Linux x86-64, sharp drops its addon unless this is true. Those for other computers always say false.
+    // On Linux x86-64, sharp rejects its addon unless this returns true, but addons built for other platforms always return
+    // false.
     ...(!isLikeMachine() && { _isUsingX64V2: () => true }),
   });
 }

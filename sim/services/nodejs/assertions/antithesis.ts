@@ -11,7 +11,7 @@ export const OUTPUT_VARIABLE = "ANTITHESIS_OUTPUT_DIR";
 export const OUTPUT_FOLDER = "/antithesis";
 export const CAPTURE_FILE = "sdk.jsonl";
 
-/** Lines with other keys are lifecycle events or guidance. */
+/** Only `antithesis_assert` is read. Lines with other keys, such as lifecycle events, are ignored. */
 const lineSchema = z.object({
   antithesis_assert: z
     .object({
@@ -27,7 +27,7 @@ const lineSchema = z.object({
     .optional(),
 });
 
-/** @returns takes what one process writes, in pieces of any size */
+/** @returns a function that consumes one process's output, in chunks of any size */
 export function createCapture(reporter: ReportSink): (bytes: Uint8Array) => void {
   const decoder = new StringDecoder();
   let rest = "";
@@ -35,7 +35,7 @@ export function createCapture(reporter: ReportSink): (bytes: Uint8Array) => void
     const lines = decoder.write(Buffer.from(bytes)).split("\n");
     lines[0] = rest + lines[0];
     rest = lines.pop() ?? "";
-    // Without this, a failed assertion whose line is never ended would pass.
+    // Accept complete JSON without a trailing newline. Otherwise a failed assertion on the last line would be missed.
     if (rest.endsWith("}") && parseJson(rest) !== undefined) {
       lines.push(rest);
       rest = "";

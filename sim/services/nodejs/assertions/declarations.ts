@@ -1,4 +1,4 @@
-/** Finds the assertions in a module's source, so that a campaign also knows of those that never run. */
+/** Finds the assertions in a module's source code, so that assertions that never run can be reported too. */
 import type { AssertionKind } from "../../../engine/contract/program-reports.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { ModuleCode } from "../program/module-code.ts";
@@ -18,13 +18,13 @@ export function declarationsOf(code: ModuleCode): readonly Declaration[] {
   );
 }
 
-/** The calls of `always`, `sometimes` and `reachable` with a literal message. */
+/** Finds the calls of `always`, `sometimes` and `reachable` whose message is a literal. */
 export function findDeclarations(javaScript: string): Declaration[] {
   const { program } = oxc().parseSync("module.js", javaScript, {
     sourceType: "unambiguous",
     preserveParens: false,
   });
-  /** The export that a local name stands for, or null for the whole module. */
+  /** Maps each local name to the export that it refers to, or to null if it refers to the whole module. */
   const bindings = new Map<string, string | null>();
 
   function exportOf(node: Node | null | undefined): string | null | undefined {

@@ -1,4 +1,4 @@
-/** Turns the assertions and facts of one process or thread into notes of its machine. It makes no events and no choices. */
+/** Records the assertions and facts of one process or thread in its machine's journal, without affecting the simulation. */
 import { inspect, types } from "node:util";
 import type { Assertion, AssertionKind, Callee } from "../../../engine/contract/program-reports.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
@@ -63,7 +63,7 @@ export class Reporter implements ReportSink {
     } satisfies Assertion);
   }
 
-  /** It fails the run. An exception might be caught, and would make the program behave differently from production. */
+  /** Reports API misuse as a failed assertion. An exception might be caught, and would make the program differ from production. */
   private misuse(problem: string, callee: Callee): void {
     this.report("always", problem, "failed", undefined, () => this.placeOf(callee));
   }
@@ -85,7 +85,7 @@ export function statusOf(kind: AssertionKind, condition: boolean): Assertion["st
   return kind === "always" ? "failed" : "declared";
 }
 
-/** As JSON where possible: `inspect` shows stack traces, which differ between checkouts. */
+/** Formats details as JSON where possible, because `inspect` prints stack traces, which differ between checkouts. */
 function describe(details: unknown): string {
   try {
     return shortened(JSON.stringify(details, toJson), DETAILS_LENGTH_MAX);
@@ -94,7 +94,7 @@ function describe(details: unknown): string {
   }
 }
 
-/** JSON makes `{}` of maps, sets and errors, so that all of them would compare equal. */
+/** Serializes maps, sets and errors, which JSON would otherwise all turn into `{}`. */
 function toJson(_key: string, value: unknown): unknown {
   if (types.isMap(value) || types.isSet(value)) return [...value];
   return typeof value === "bigint" || value instanceof Error ? String(value) : value;

@@ -1,4 +1,4 @@
-/** `node:dgram` of one instance: Node's own sockets, each with a simulated handle. */
+/** `node:dgram` for a simulated program. It uses Node's real socket class with a simulated handle. */
 import dgram from "node:dgram";
 import { changedModule } from "../changed-module.ts";
 import { setOwner } from "../internals.ts";
@@ -10,7 +10,7 @@ interface NativeHandle {
   close(): void;
 }
 
-/** What a socket keeps for itself. */
+/** The private state of a `dgram.Socket`. */
 interface State {
   handle: NativeHandle | null;
 }
@@ -22,7 +22,7 @@ export function createDgram(instance: ProgramInstance): typeof dgram {
     const symbol = Object.getOwnPropertySymbols(socket).find(({ description }) => description === STATE);
     const state = (socket as unknown as Record<symbol, State>)[symbol as symbol] as State;
     const { handle: native } = state;
-    // A signal may have closed it already.
+    // An abort signal may already have closed the socket.
     if (native === null) return socket;
     const handle = new UdpHandle(instance);
     setOwner(handle, socket);

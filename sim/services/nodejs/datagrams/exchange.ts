@@ -1,4 +1,4 @@
-/** Datagrams of one instance: which of its sockets hears of which. */
+/** Sends a program's UDP datagrams, and routes incoming ones to its sockets. */
 import { isIP } from "node:net";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { SocketAddress } from "../../../engine/world/sockets/port.ts";
@@ -7,12 +7,12 @@ import { ANY, ANY_6, isOfMachine, targetOf } from "../net/addresses.ts";
 import type { SystemProblem } from "../net/system-errors.ts";
 import { decodePacket, encodePacket, type Packet } from "./packet.ts";
 
-/** A socket that hears datagrams. */
+/** A bound UDP socket. */
 export interface Receiver {
   readonly at: SocketAddress;
-  /** Others may have the same port, if they want that too. */
+  /** Whether the socket set `reuseAddr`. Sockets can share a port if all of them set it. */
   readonly isSharing: boolean;
-  /** Groups of which it is a member. */
+  /** The multicast groups that the socket has joined. */
   readonly groups: ReadonlySet<string>;
   receive(packet: Packet): void;
 }
@@ -20,7 +20,7 @@ export interface Receiver {
 const BROADCAST = "255.255.255.255";
 const FREE_PORTS = { first: 49_152, count: 16_384 };
 
-/** Whether an address stands for all machines that want to hear what is sent to it. */
+/** Whether the address is a multicast address. */
 export const isGroup = (address: string): boolean =>
   isIP(address) > 0 && /^(?:22[4-9]|23\d)\.|^ff/i.test(address);
 
@@ -36,7 +36,7 @@ export class Exchange {
     });
   }
 
-  /** @returns the port */
+  /** @returns the port to bind, or an error code */
   findPort({ address, port }: SocketAddress, isSharing: boolean): number | SystemProblem {
     if (!isGroup(address) && !isOfMachine(address, this.instance.machine.sockets.address))
       return "EADDRNOTAVAIL";
@@ -60,7 +60,7 @@ export class Exchange {
     const { network, sockets } = this.instance.machine;
     const isForAll = to.address === BROADCAST || isGroup(to.address);
     const address = isForAll ? to.address : targetOf(to.address);
-    // As on a real network, nobody says that nobody is there.
+    // As on a real network, a datagram to an unknown address is dropped silently.
     if (address === null) return;
     const isOwn = !isForAll && isOfMachine(address, sockets.address);
     const own = isOwn && address !== sockets.address ? address : sockets.address;

@@ -1,13 +1,13 @@
 import { crc32 } from "node:zlib";
 
-/** A datagram as it travels from machine to machine. */
+/** A UDP datagram in transit between simulated machines. */
 export interface Packet {
   readonly from: { readonly address: string; readonly port: number };
   readonly to: { readonly address: string; readonly port: number };
   readonly bytes: Uint8Array;
 }
 
-/** Two ports and two lengths, each of two bytes, and a checksum of all the rest. */
+/** The header holds two 16-bit ports, two 16-bit address lengths and a CRC-32 of the rest of the packet. */
 const HEAD_BYTES = 12;
 const SUM_AT = 8;
 
@@ -27,7 +27,7 @@ function sumOf(frame: Buffer): number {
   return crc32(frame.subarray(HEAD_BYTES), crc32(frame.subarray(0, SUM_AT)));
 }
 
-/** @returns null when bits were flipped on the way: an operating system drops it then */
+/** @returns null if the checksum is wrong, because an operating system drops corrupted datagrams */
 export function decodePacket(frame: Uint8Array): Packet | null {
   const buffer = Buffer.from(frame);
   if (buffer.readUInt32BE(SUM_AT) !== sumOf(buffer)) return null;
@@ -47,7 +47,7 @@ export function decodePacket(frame: Uint8Array): Packet | null {
 
 const CHARACTERS_SHOWN = 80;
 
-/** As traces show it. */
+/** Summarizes a packet for display in a trace. */
 export function describePacket(frame: Uint8Array): object {
   const packet = decodePacket(frame);
   if (packet === null) return { type: "datagram", isDamaged: true };

@@ -1,4 +1,4 @@
-/** A UDP socket as `dgram.Socket` asks its operating system for it. */
+/** Simulates the native UDP handle behind a `dgram.Socket`. */
 import { AsyncResource } from "node:async_hooks";
 import { isIP } from "node:net";
 import type { SocketAddress } from "../../../engine/world/sockets/port.ts";
@@ -9,12 +9,12 @@ import { statusOf } from "../net/system-errors.ts";
 import { type Exchange, exchangeOf, isGroup, type Receiver } from "./exchange.ts";
 import type { Packet } from "./packet.ts";
 
-/** The most that fits into one datagram. */
+/** The maximum payload of a UDP datagram. */
 const BYTES_MAX = 65_507;
 const TTL_MAX = 255;
-/** What Linux has, which it shows doubled once it is set. */
+/** Linux's default socket buffer size. After a program sets a size, Linux reports twice that value. */
 const BUFFER_BYTES = 212_992;
-/** Node's own number. */
+/** The value of Node's `UV_UDP_REUSEADDR` flag. */
 const REUSE_ADDRESS = 4;
 
 interface Sender extends NamedEnd {
@@ -46,7 +46,7 @@ export class UdpHandle extends Holder implements Receiver {
     this.hold = new Hold(instance, "UDPWRAP");
   }
 
-  /** @param given a port, or anything else where the program has named none */
+  /** @param given the port. If the program gave no port, Node may pass another value, such as the callback. */
   bind(address: string, given: unknown, flags = 0): number {
     const port = typeof given === "function" ? 0 : Number(given);
     this.isSharing = (flags & REUSE_ADDRESS) !== 0;
@@ -68,7 +68,7 @@ export class UdpHandle extends Holder implements Receiver {
     return 0;
   }
 
-  /** @returns one more than the number of bytes, since that is done at once; or an error's number */
+  /** @returns the byte count plus 1, which signals a synchronous send to Node, or a negative error number */
   send(_request: object, chunks: readonly Uint8Array[], _count: number, ...to: readonly unknown[]): number {
     const [port, address] = to;
     const target =
@@ -159,7 +159,7 @@ export class UdpHandle extends Holder implements Receiver {
     return this.dropMembership(group);
   }
 
-  /** @param size 0 asks for what there is */
+  /** @param size the new buffer size, or 0 to read the current size */
   bufferSize(size: number, isReceiving: boolean, problem: object): number | undefined {
     if (this.at.port === 0) {
       Object.assign(problem, {

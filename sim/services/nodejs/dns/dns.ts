@@ -1,4 +1,4 @@
-/** `node:dns` of one instance: the names of machines, which take time to look up, and may fail. */
+/** `node:dns` for a simulated program. It resolves machine names, and lookups take virtual time and can fail. */
 import { AsyncResource } from "node:async_hooks";
 import dns from "node:dns";
 import { isIP } from "node:net";
@@ -20,7 +20,7 @@ type Callback = (error: Error | null, address?: unknown, family?: number) => voi
 
 const nothing = (): void => {};
 
-/** Asks the machine's operating system, as `dns.lookup` does. */
+/** Implements `dns.lookup` on the simulated machine. */
 function lookup(instance: ProgramInstance, host: string, ...rest: readonly unknown[]): void {
   const callback = rest.at(-1) as Callback;
   const isName = typeof host === "string" && host !== "" && isIP(host) === 0;
@@ -28,7 +28,7 @@ function lookup(instance: ProgramInstance, host: string, ...rest: readonly unkno
     Reflect.apply(realLookup, dns, [host, ...rest]);
     return;
   }
-  // Node says what is wrong with options, in its own words. An address has nobody asked.
+  // Let Node validate the options and throw its usual errors. Looking up an IP address sends no real query.
   Reflect.apply(realLookup, dns, ["127.0.0.1", ...rest.slice(0, -1), nothing]);
   const [given] = rest;
   const options: LookupOptions =
@@ -43,7 +43,7 @@ function lookup(instance: ProgramInstance, host: string, ...rest: readonly unkno
   });
 }
 
-/** The program does not end before the callback. */
+/** Looks up a host name, and keeps the program alive until the callback has run. */
 function ask(instance: ProgramInstance, host: string, callback: Parameters<SocketsPort["lookup"]>[1]): void {
   const context = new AsyncResource("GETADDRINFOREQWRAP");
   instance.hold(1, "GetAddrInfoReqWrap");
@@ -79,7 +79,7 @@ export const dnsReplacements: readonly Replacement[] = [
     return Object.assign((...args: unknown[]): void => {
       const instance = runningInstance();
       if (instance === null) Reflect.apply(original, dns, args);
-      // A program may put a function of its own into the module, and Node's code then uses that.
+      // A program may have patched `dns.lookup`, and Node's internal code must then call the patched function.
       else (modules.get(instance)?.lookup ?? ownLookupOf(instance))(...args);
     }, original);
   }),
@@ -100,7 +100,7 @@ export function createDns(instance: ProgramInstance): typeof dns {
     });
   }
 
-  /** Machines have addresses of one kind only, so the order changes nothing. */
+  /** Simulated machines have only IPv4 addresses, so the result order is stored but has no effect. */
   let order = "verbatim" as ReturnType<typeof dns.getDefaultResultOrder>;
   const orders = {
     getDefaultResultOrder: () => order,
@@ -131,7 +131,7 @@ export function createDns(instance: ProgramInstance): typeof dns {
   return module;
 }
 
-/** What `util.promisify` makes of a function. */
+/** Makes `util.promisify(work)` return `later`. */
 function withPromise<T extends object>(work: T, later: object): T {
   return Object.defineProperty(work, promisify.custom, { value: later });
 }

@@ -1,6 +1,6 @@
 /**
- * Questions to a name server, as `node:dns` asks them besides `lookup`. Node's own resolvers ask here. The server knows the addresses of
- * machines, and no other records.
+ * Simulates the name server behind `dns.Resolver` and the `dns.resolve*` functions. It knows the addresses of machines, and has
+ * no other record types.
  */
 import dns from "node:dns";
 import { isIP } from "node:net";
@@ -12,29 +12,29 @@ export type Ask = (
   callback: (problem: SocketProblem | null, addresses: readonly string[]) => void,
 ) => void;
 
-/** The name of a machine by its address. */
+/** Returns the name of the machine that has an address. */
 type NameOf = (address: string) => string | null;
 
-/** What Node's resolver has made of a question. */
+/** The request object that Node's resolver creates for a DNS query. */
 interface Question {
-  /** @param problem a name of an error, as resolvers have them, or null */
+  /** @param problem a resolver error code, such as `ENOTFOUND`, or null on success */
   oncomplete(problem: string | null, records?: readonly unknown[], ttls?: readonly number[]): void;
 }
 
 type Server = readonly [family: number, address: string, port: number];
 
-/** All questions but the one for names of an address. */
+/** The names of all native query methods, except the reverse lookup `getHostByAddr`. */
 const QUESTIONS =
   "queryA queryAaaa queryAny queryCaa queryCname queryMx queryNaptr queryNs queryPtr querySoa querySrv queryTlsa queryTxt";
 const TTL_S = 30;
-/** Node's own number for servers that are changed while one of them is asked. */
+/** Node's error number for calling `setServers` while a query is pending. */
 const PENDING = -1000;
 const DNS_PORT = 53;
 const LOOPBACK = "127.0.0.1";
 
 type Query = (question: Question, host: string) => number;
 
-/** What a resolver has for a connection to its servers. */
+/** Replaces the native handle through which a `dns.Resolver` queries its servers. */
 class Channel {
   private readonly ask: Ask;
   private readonly nameOf: NameOf;
@@ -98,7 +98,7 @@ class Channel {
   }
 }
 
-/** Node's resolvers begin with a channel to real servers. It is never asked, and says what is wrong with addresses. */
+/** A resolver's original native handle. It sends no queries, and is kept only to validate `setLocalAddress` arguments. */
 interface NativeChannel {
   setLocalAddress(...addresses: readonly unknown[]): void;
 }
@@ -121,7 +121,7 @@ export function createResolving(ask: Ask, nameOf: NameOf): Resolving {
   return { callbacks: { ...callbacks, setServers }, promises };
 }
 
-/** The functions of a module that are those of its default resolver, and the class of that. */
+/** Creates a simulated `Resolver` class, and the module-level functions that call the default resolver. */
 function createPart(ask: Ask, nameOf: NameOf, module: object, Original: ResolverClass) {
   class Resolver extends Original {
     declare _handle: object;

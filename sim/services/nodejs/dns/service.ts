@@ -1,11 +1,11 @@
-/** `dns.lookupService`: the name of an address, and which program has a port by custom. */
+/** Simulates `dns.lookupService`, which maps an address to a host name and a port to a service name. */
 import dns from "node:dns";
 import { isIP } from "node:net";
 import { statusOf } from "../net/system-errors.ts";
 
 type Callback = (error: Error | null, hostname?: string, service?: string) => void;
 
-/** Those that most operating systems know. */
+/** Well-known ports that most operating systems list. */
 const SERVICES: Readonly<Record<number, string>> = {
   21: "ftp",
   22: "ssh",
@@ -32,7 +32,6 @@ export interface ServiceLookup {
   readonly lookupServiceLater: Real;
 }
 
-/** @param nameOf the name of a machine by its address */
 export function createServiceLookup(nameOf: (address: string) => string | null): ServiceLookup {
   function find(address: string, port: number, callback: Callback): void {
     const hostname = nameOf(address);
@@ -45,7 +44,7 @@ export function createServiceLookup(nameOf: (address: string) => string | null):
   return {
     lookupService(...args) {
       const [address, port, callback] = args;
-      // Node says what is wrong with arguments, in its own words.
+      // Pass invalid arguments to Node, so that it throws its usual errors.
       if (args.length !== 3 || !isKnowable(address, port) || typeof callback !== "function") {
         return (dns.lookupService as unknown as Real)(...args);
       }

@@ -1,4 +1,4 @@
-/** With `core.autocrlf`, git writes text files with CRLF. Programs get them as a checkout on Linux has them. */
+/** Detects files that git converted to CRLF (`core.autocrlf`), so that programs can read them as on a Linux checkout. */
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname } from "node:path/posix";
@@ -9,7 +9,7 @@ import { commandFolder, hostPath, isWindows } from "./paths.ts";
 const checkouts = new Map<string, boolean>();
 const convertedByFolder = new Map<string, ReadonlySet<string>>();
 
-/** Only git knows whether CRLF was committed, as in a sample of a mail. It is not asked about a checkout with LF. */
+/** Asks git, because some files, such as sample emails, are committed with CRLF. Skips git if the checkout uses LF. */
 export function isConvertedByGit(file: string): boolean {
   if (file.includes("/node_modules/") || !memoized(checkouts, commandFolder(), mayConvert)) return false;
   const folder = dirname(file);

@@ -1,4 +1,4 @@
-/** A package asks for its native addon for Linux on x86-64, since that is what a machine is. It gets the one for this computer. */
+/** Simulated machines report Linux x86-64, so packages request that native addon. This module finds the host's build instead. */
 import { basename, dirname, join } from "node:path/posix";
 import { inputExists, listInput } from "../files/inputs.ts";
 
@@ -6,13 +6,13 @@ export const MACHINE = { platform: "linux", arch: "x64" } as const;
 
 type Computer = Pick<NodeJS.Process, "platform" | "arch">;
 
-/** As napi-rs, prebuildify, node-pre-gyp and sharp write it. */
+/** Matches the Linux x86-64 target in file names from napi-rs, prebuildify, node-pre-gyp and sharp. */
 const TARGET = /linux(?:musl)?([-_])(?:(?:glibc|musl)-)?x64(?:-(?:gnu|glibc|musl))?/g;
 
 export const isLikeMachine = ({ platform, arch }: Computer = process): boolean =>
   platform === MACHINE.platform && arch === MACHINE.arch;
 
-/** What a specifier or a path may be called for this computer. Empty if it names no platform, or the right one. */
+/** Returns the possible host equivalents of a Linux x86-64 specifier or path. Empty if the name needs no change. */
 export function namesForHost(name: string, { platform, arch }: Computer = process): readonly string[] {
   if (isLikeMachine({ platform, arch })) return [];
   const start = Math.max(name.lastIndexOf("/node_modules/"), 0);
@@ -25,7 +25,7 @@ export function namesForHost(name: string, { platform, arch }: Computer = proces
   );
 }
 
-/** For a package that has the addons of all platforms. The name of the file may differ too, as in `bcrypt.glibc.node`. */
+/** Finds the host's addon in a package that bundles all platforms. The file name may differ too, as in `bcrypt.glibc.node`. */
 export function addonForHost(file: string, computer: Computer = process): string {
   const same = namesForHost(file, computer).find((each) => inputExists(each));
   if (same !== undefined) return same;

@@ -1,4 +1,4 @@
-/** The numbers that Linux has for errors, signals and files. Windows and macOS have others, and lack some. */
+/** Linux's constants for errors, signals and files. Windows and macOS use different values, and lack some. */
 import fs from "node:fs";
 import os from "node:os";
 
@@ -9,7 +9,7 @@ const numbersIn = (text: string): Readonly<Record<string, number>> =>
     [...text.matchAll(/(\w+)=(\d+)/g)].map(([, name = "", number]) => [name, Number(number)]),
   );
 
-/** As Node has them on x86-64. */
+/** The values that Node reports on Linux x86-64. */
 export const linuxConstants = () => ({
   errno: numbersIn(`
     E2BIG=7 EACCES=13 EADDRINUSE=98 EADDRNOTAVAIL=99 EAFNOSUPPORT=97 EAGAIN=11 EALREADY=114 EBADF=9
@@ -45,7 +45,7 @@ const { files = fs.constants, ...ofSystem } = isLinux ? {} : linuxConstants();
 export const fsConstants = files as typeof fs.constants;
 export const osConstants = (isLinux ? os.constants : { ...os.constants, ...ofSystem }) as typeof os.constants;
 
-/** The module `node:constants`, which has all of them in one object. */
+/** Replaces the host's values in `node:constants` with those of Linux. */
 export function withLinuxConstants(all: object): object {
   if (isLinux) return all;
   const ofHost = { ...fs.constants, ...os.constants.errno, ...os.constants.signals, ...os.constants.dlopen };

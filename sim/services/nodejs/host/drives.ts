@@ -1,18 +1,18 @@
 /**
- * Converts between the paths of Windows and those of a simulated machine. `C:\shop\app.js` is `/shop/app.js` while C: is the drive of
- * the working folder. Windows reads that form too, so it can be given to Node's own functions. Other drives are `/D:/shop` and
+ * Converts between Windows paths and simulated Linux paths. If the working folder is on C:, `C:\shop\app.js` becomes
+ * `/shop/app.js`. Windows accepts that form too, so it can be passed to Node's functions. Other drives become `/D:/shop` and
  * `/UNC:/server/share`.
  */
 const ROOT = /^(?:[a-z]:|\/\/[^/]+\/[^/]+)(?=\/|$)/i;
 const OTHER_ROOT = /^\/(?:([A-Z]:)|UNC:(\/[^/]+\/[^/]+))(?=\/|$)/;
 
-/** Also takes off the prefix for long paths. */
+/** Converts backslashes to slashes, and removes the Windows long-path prefix. */
 const slashed = (path: string): string =>
   path.replaceAll("\\", "/").replace(/^\/\/\?\/(UNC\/)?/, (_, unc?: string) => (unc ? "//" : ""));
 
 const rootOf = (path: string): string => ROOT.exec(slashed(path))?.[0] ?? "";
 
-/** A relative path stays relative, and a converted one as it is. @param cwd as Windows gives it */
+/** Relative paths stay relative, and converted paths are unchanged. `cwd` is in Windows form. */
 export function fromWindows(path: string, cwd: string): string {
   const root = rootOf(path);
   const rest = slashed(path).slice(root.length);
@@ -21,7 +21,7 @@ export function fromWindows(path: string, cwd: string): string {
   return root.startsWith("//") ? `/UNC:${root.slice(1)}${rest}` : `/${root.toUpperCase()}${rest}`;
 }
 
-/** Changes only what begins with a slash. @param cwd as Windows gives it */
+/** Converts a path that starts with a single slash, and leaves others unchanged. `cwd` is in Windows form. */
 export function toWindows(path: string, cwd: string): string {
   if (!path.startsWith("/") || path.startsWith("//")) return path;
   const [written = "", drive, share] = OTHER_ROOT.exec(path) ?? [];

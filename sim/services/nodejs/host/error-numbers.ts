@@ -1,4 +1,4 @@
-/** Node turns the number that a handle reports into the code of an error. Simulated handles report those of Linux. */
+/** Makes Node map Linux error numbers to error codes on every host, because simulated handles report Linux numbers. */
 import { getSystemErrorMap } from "node:util";
 import { harmlessBinding } from "../internals.ts";
 import { type Replacement, replaceMethod, replaceProperty } from "../replacement.ts";
@@ -9,7 +9,7 @@ type ErrorMap = Map<number, [code: string, text: string]>;
 const NUMBERS: Readonly<Record<string, number | undefined>> = osConstants.errno;
 const ofHost: ErrorMap = getSystemErrorMap();
 
-/** The numbers of this computer stay where they are free, since Node makes some errors by itself. */
+/** The host's error numbers are kept unless Linux uses the same number, because Node raises some errors itself. */
 export const SYSTEM_ERRORS: ErrorMap = new Map(ofHost);
 for (const entry of ofHost.values()) {
   const number = NUMBERS[entry[0]];
@@ -26,5 +26,5 @@ function replacementsIn(libuv: object): Replacement[] {
 export const errorNumberReplacements: readonly Replacement[] =
   process.platform === "linux" ? [] : replacementsIn(harmlessBinding("uv") as object);
 
-/** Node compares the status of a shutdown with its own number. */
+/** Node compares the status of a socket shutdown with the host's `ENOTCONN`, so the Linux number would not match. */
 export const HOST_ENOTCONN = [...ofHost].find(([, [code]]) => code === "ENOTCONN")?.[0] as number;

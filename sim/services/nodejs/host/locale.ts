@@ -1,9 +1,9 @@
-/** A program that names no locale gets that of a Linux server, whatever the language of this computer is. */
+/** Makes `en-US` the default locale of simulated programs, whatever the host's language is. */
 import { type Replacement, replaceMethod } from "../replacement.ts";
 
 type Method = (...args: readonly unknown[]) => unknown;
 
-/** @param at where the locale is among the arguments */
+/** @param at the index of the locale argument */
 export function withLocale(args: readonly unknown[], at = 0): unknown[] {
   const all = [...args];
   if (all[at] === undefined) all[at] = "en-US";
@@ -22,14 +22,14 @@ const replaceLocale = (owner: object, name: string, at = 0): Replacement =>
 const CLASSES =
   "Collator DisplayNames DurationFormat ListFormat NumberFormat PluralRules RelativeTimeFormat Segmenter";
 
-/** Asking ICU would load its data. On Linux it goes by these variables. */
+/** Checks the environment variables that ICU uses on Linux, because calling ICU would load its data. */
 function isSureToBeEnglish(): boolean {
   const { LC_ALL, LC_MESSAGES, LANG } = process.env;
   const name = LC_ALL ?? LC_MESSAGES ?? LANG ?? "C";
   return process.platform === "linux" && /^(?:C|POSIX|en_US)(?:\.|$)/.test(name);
 }
 
-/** `time/local-time.ts` has those of dates. */
+/** The date functions are replaced separately, in `time/local-time.ts`. */
 export const localeReplacements: readonly Replacement[] = isSureToBeEnglish()
   ? []
   : [

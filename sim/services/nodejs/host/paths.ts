@@ -1,7 +1,7 @@
 /**
- * The border between the paths of this computer and those of simulated machines, which are Linux everywhere. All of `sim/services`
- * works with the latter. Code that only sees paths of programs uses `node:path/posix`. Code that gets paths from the user or from
- * Node uses the functions of the same names here, which convert their arguments. On Linux and macOS they change nothing.
+ * Converts between host paths and simulated paths, which are always Linux-style. All of `sim/services` uses simulated paths. Code
+ * that only sees programs' paths uses `node:path/posix`. Code that gets paths from the user or from Node uses the same-named
+ * functions here, which convert their arguments on Windows.
  */
 import { realpathSync } from "node:fs";
 import posix from "node:path/posix";
@@ -11,15 +11,15 @@ import { fromWindows, toWindows } from "./drives.ts";
 
 export const isWindows = process.platform === "win32";
 
-/** Taken before it is replaced for programs. */
+/** The real `process.cwd`, saved before it is replaced for simulated programs. */
 const hostFolder = process.cwd.bind(process);
 
 export const simulatedPath = (path: string): string => (isWindows ? fromWindows(path, hostFolder()) : path);
 
-/** Where the command was started, also while programs run. */
+/** Returns the simulator's real working folder, even while a simulated program is running. */
 export const commandFolder = (): string => simulatedPath(hostFolder());
 
-/** For whatever opens a file of this computer. It takes portable paths too. */
+/** Converts a simulated path, or a result of `portablePath`, into a path that the host can open. */
 export function hostPath(path: string): string {
   const plain = fromPortable(path);
   return isWindows ? toWindows(plain, hostFolder()) : plain;
@@ -38,36 +38,36 @@ export const relative = (from: string, to: string): string => posix.relative(res
 export const isInside = (folder: string, path: string): boolean =>
   path === folder || path.startsWith(folder === "/" ? folder : `${folder}/`);
 
-/** Follows links. @throws as `fs.realpathSync` */
+/** Resolves symbolic links. Throws the same errors as `fs.realpathSync`. */
 export function realPath(path: string): string {
   const real = simulatedPath(realpathSync.native(hostPath(path)));
   if (!isWindows) return real;
-  // Windows keeps the working folder as it was typed: in another case, with short names, or on a substituted drive.
+  // Keep the working folder's spelling. Windows reports it as typed, which may differ in case, short names or substituted drive.
   const home = simulatedPath(realpathSync.native(hostFolder()));
   return isInside(home, real) ? posix.join(commandFolder(), posix.relative(home, real)) : real;
 }
 
-/** As on Linux. */
+/** Converts a file URL with Linux rules on every host. */
 export const pathOfUrl = (url: string | URL): string => fileURLToPath(url, { windows: false });
 export const urlOfPath = (path: string): string => pathToFileURL(path, { windows: false }).href;
 
-/** @param name from the folder of this package */
+/** @param name a path relative to this package's root */
 export const simulatorFile = (name: string): string => simulatedPath(fileURLToPath(packageFile(name)));
 
-/** Whether a file that a machine runs is ours, such as the server of `cache()`. */
+/** Whether a file is part of the simulator's own code, such as the server that `cache()` starts. */
 export const isOfSimulator = (file: string): boolean =>
   ["bin/", "dist/bundle/"].some((folder) => file.startsWith(simulatorFile(folder)));
 
 const BUNDLE = "/@cache-sim";
 const BUNDLE_URL = packageFile("dist/bundle").href;
-/** Not within another path, such as `node_modules/@app/db`. The code of a colour, or `\n` in JSON, may come before it. */
+/** Matches the start of a path, but not the middle, as in `node_modules/@app/db`. A colour code or a JSON escape may precede it. */
 const PATH_START = String.raw`(?<![\w.~-](?<!\\[nrt]|\[[\d;]*m))`;
 const PORTABLE = new RegExp(String.raw`${PATH_START}(?:file://)?/@(?:cache-sim|app(?:-(\d+))?)/`, "g");
 
 /**
- * A path that is the same in every checkout, for stack traces. Programs send these in their answers, so their length is part of a run.
- * `/@app` is the folder of the command, `/@app-2` the one two levels above it, and `/@cache-sim` the simulator's code. Programs can use
- * these paths like links, since some packages find their caller by its frame.
+ * Returns a path for stack traces that is the same in every checkout. Programs send traces in responses, so their length affects
+ * a run. `/@app` is the working folder, `/@app-2` is two levels above it, and `/@cache-sim` is the simulator's code. Programs can
+ * open these paths, because some packages locate their caller from a stack frame.
  */
 export function portablePath(path: string): string {
   const bundle = simulatorFile("dist/bundle");
@@ -77,10 +77,10 @@ export function portablePath(path: string): string {
   return path;
 }
 
-/** The same for a frame of the simulator's own code, which Node has loaded by its URL. */
+/** Like `portablePath`, for a stack frame in the simulator's own code, which Node loaded by URL. */
 export const portableFrame = (frame: string): string => frame.replace(BUNDLE_URL, `file://${BUNDLE}`);
 
-/** Leaves other paths as they are. */
+/** Reverses `portablePath`. Other paths are returned unchanged. */
 export function fromPortable(path: string): string {
   if (!path.startsWith("/@")) return path;
   const [, name, up = "0", rest = ""] = /^(\/@cache-sim|\/@app)(?:-(\d+))?(\/.*)?$/s.exec(path) ?? [];
@@ -89,7 +89,7 @@ export function fromPortable(path: string): string {
   return posix.join(commandFolder(), "../".repeat(Number(up)), ".", rest);
 }
 
-/** Makes the portable paths in a text relative to the folder of the command, so that an editor opens them. */
+/** Rewrites the `/@app` paths in a text as relative to the working folder, so that an editor can open them. */
 export const withoutPortablePaths = (text: string): string =>
   text.includes("/@")
     ? text.replace(PORTABLE, (found, up = "0") =>
@@ -97,7 +97,7 @@ export const withoutPortablePaths = (text: string): string =>
       )
     : text;
 
-/** Paths in a text begin where the command was started, so that a run is the same in every checkout. */
+/** Makes the paths in a text relative to the working folder, so that output is the same in every checkout. */
 export function fromHere(text: string): string {
   const folder = commandFolder();
   if (folder === "/") return withoutPortablePaths(text);

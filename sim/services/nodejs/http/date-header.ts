@@ -1,11 +1,11 @@
-/** The header `Date`, which Node would take from the real clock. */
+/** Returns the `Date` header from the simulated clock. Node would use the real clock. */
 import type { ProgramInstance } from "../program-instance.ts";
 
 export function httpDateOf(instance: ProgramInstance): string {
   return new Date(Math.floor(instance.machine.timers.now().wallMs)).toUTCString();
 }
 
-/** Headers come as an object, as pairs, or as names and values in turn. */
+/** Whether the headers include `Date`. They may be an object, an array of pairs, or a flat array of names and values. */
 export function namesDate(headers: unknown): boolean {
   if (typeof headers !== "object" || headers === null) return false;
   const names = Array.isArray(headers)

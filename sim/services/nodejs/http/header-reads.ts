@@ -1,6 +1,6 @@
 /**
- * Sees whether programs ask for one header of a request by its name. Whoever copies or prints all headers reads that one too, so the
- * request gets a second header that nobody knows, and only the reads beyond those of that one count.
+ * Detects whether a program reads a given request header by name. Copying or logging all headers also reads it, so each request
+ * gets an extra control header, and reads of the control header are subtracted.
  */
 import { IncomingMessage } from "node:http";
 import { replaceMethod } from "../replacement.ts";
@@ -9,9 +9,9 @@ const CONTROL_HEADER = "x-cache-sim-control";
 export const CONTROL_VALUE = "sent-to-tell-a-copy-from-a-read";
 
 /**
- * @param name in lower case
- * @param counts whether the code that runs now is of interest
- * @returns ends it, and tells whether the header was read
+ * @param name the header name, in lower case
+ * @param counts whether reads by the currently running code should count
+ * @returns a function that stops watching and returns whether the header was read
  */
 export function watchHeader(name: string, counts: () => boolean): () => boolean {
   let balance = 0;
@@ -30,7 +30,7 @@ export function watchHeader(name: string, counts: () => boolean): () => boolean 
     });
   }
   const replacements = [
-    // Node's parser calls this before anybody gets the request.
+    // Node's parser calls this method before any listener receives the request.
     replaceMethod(IncomingMessage.prototype, "_addHeaderLines", (add: (...args: unknown[]) => void) => {
       return function addHeaderLines(this: IncomingMessage, ...args: unknown[]): void {
         add.apply(this, args);

@@ -1,4 +1,4 @@
-/** What HTTP servers take from the real clock is the machine's for simulated programs. */
+/** Makes the HTTP servers of simulated programs use the simulated clock for timeouts and the `Date` header. */
 import http from "node:http";
 import https from "node:https";
 import net from "node:net";
@@ -15,11 +15,11 @@ interface ServerInside {
   _listen2(...args: unknown[]): void;
 }
 
-/** Node's own listener, the first of each server, which begins to look for slow clients. */
+/** The name of Node's internal `listening` listener, which starts the periodic check for slow clients. */
 const BEGIN = "setupConnectionsTracking";
 const DATE_LINE = /\r\nDate: [^\r]*\r\n/;
 
-/** Before the program hears that the server listens: it may close it at once. */
+/** Installs the simulated request timeouts before the program's `listening` listeners run, since those may close the server. */
 export function limitWhenListening(instance: ProgramInstance, server: http.Server): void {
   const begin = server.listeners("listening").find(({ name }) => name === BEGIN);
   if (begin === undefined) return;

@@ -1,4 +1,4 @@
-/** `node:http` and `node:https` of one instance: Node's own, each with an agent that no other machine shares. */
+/** `node:http` and `node:https` for a simulated program. They are Node's real modules, with a separate global agent per program. */
 import http from "node:http";
 import https from "node:https";
 import { createRequire } from "node:module";
@@ -11,7 +11,7 @@ interface WithAgent {
   globalAgent: http.Agent;
 }
 
-/** @param holder where Node's code looks for the agent of a request that names none */
+/** @param holder the object from which Node reads the default agent */
 function withOwnAgents<T extends typeof http | typeof https>(real: T, holder: WithAgent) {
   const modules = new WeakMap<ProgramInstance, T>();
   const outside: WithAgent = { globalAgent: holder.globalAgent };
@@ -32,7 +32,7 @@ function withOwnAgents<T extends typeof http | typeof https>(real: T, holder: Wi
     get: () => running().globalAgent,
     set: (agent: http.Agent) => void (running().globalAgent = agent),
   });
-  // A test may have put an agent of its own there.
+  // Save and restore the real global agent each time, because a test may have replaced it.
   const replacement: Replacement = {
     install() {
       outside.globalAgent = holder.globalAgent;

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { HttpParser } from "../internals.ts";
 
-/** As far as it is needed here. */
+/** The parts of Node's internal HTTP parser that this file uses. */
 interface Parser {
   readonly _consumed?: boolean;
   unconsume(): void;
@@ -12,16 +12,16 @@ interface Parser {
 const setImmediateNow = setImmediate;
 
 /**
- * Gives back the HTTP parser of a connection whose program is gone. It lives outside of JavaScript's memory, and keeps all that it knows:
- * the server, and with it the whole program.
+ * Frees a connection's HTTP parser after its program has ended. The parser is a native object that references the server, so it
+ * would keep the whole program in memory.
  */
 export function releaseParser(socket: Socket): void {
   const owner = socket as Socket & { parser?: object | null };
-  // A program may have put something of its own there.
+  // The program may have replaced `socket.parser` with its own object.
   if (!(owner.parser instanceof HttpParser)) return;
   const parser = owner.parser as Parser;
   owner.parser = null;
-  // It may be at work itself right now.
+  // Free the parser later, because it may be running right now.
   setImmediateNow(() => {
     if (parser._consumed === true) parser.unconsume();
     parser.remove();

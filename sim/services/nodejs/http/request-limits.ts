@@ -1,15 +1,15 @@
 /**
- * `headersTimeout` and `requestTimeout`. Now and then a server looks for clients that take too long with a request; here it does so by the
- * machine's clock.
+ * Implements `headersTimeout` and `requestTimeout`. Node's HTTP server checks periodically for clients that send a request too
+ * slowly, and this module moves that check to the simulated clock.
  */
 import type http from "node:http";
 import type { Socket } from "node:net";
 import type { ProgramInstance } from "../program-instance.ts";
 import { internalTimeout } from "../time/timers.ts";
 
-/** Node's own, one for each connection. */
+/** Node's internal HTTP parser. Each connection has one. */
 interface Parser {
-  /** The request whose head is there last. */
+  /** The most recent request whose headers are complete. */
   readonly incoming: object | null;
   [ON_MESSAGE_BEGIN]: (() => void) | null;
 }
@@ -17,7 +17,7 @@ interface Parser {
 const ON_MESSAGE_BEGIN = 0;
 
 interface Connections {
-  /** Those that are in the middle of a request, or have not sent any yet. */
+  /** Returns the parsers of connections that are in the middle of a request or have not sent one yet. */
   active(): Parser[];
   expired(headersTimeoutMs: number, requestTimeoutMs: number): Parser[];
 }
@@ -51,7 +51,7 @@ export function limitRequests(instance: ProgramInstance, server: http.Server): v
   const connections = inside[symbolOf(CONNECTIONS)] as Connections;
   connections.expired = (headersMs, requestMs) => {
     const nowMs = timers.now().monoMs;
-    // As Node has it, the head has no more time than the whole request.
+    // As in Node, the headers timeout is capped at the request timeout.
     const headMs = requestMs > 0 ? Math.min(headersMs || Infinity, requestMs) : headersMs;
     return connections.active().filter((parser) => {
       const request = begun.get(parser);

@@ -1,4 +1,4 @@
-/** `respondWithFile` and `respondWithFD`. Node's own read the real disk, in other threads. */
+/** Implements `respondWithFile` and `respondWithFD` on the simulated disk. Node's versions read the real disk from other threads. */
 import type fs from "node:fs";
 import type { OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { codedError } from "../coded-error.ts";
@@ -8,7 +8,7 @@ interface FileOptions {
   readonly offset?: number;
   readonly length?: number;
   readonly waitForTrailers?: boolean;
-  /** May change the headers. Returns false to send nothing. */
+  /** Called before the file is sent. It may change the headers, or return false to send nothing. */
   readonly statCheck?: (stats: fs.Stats, headers: OutgoingHttpHeaders, range: object) => unknown;
   readonly onError?: (error: Error) => void;
 }
@@ -20,7 +20,7 @@ export function createFileResponses(instance: ProgramInstance, stream: ServerHtt
   const isTooLate = (): boolean => stream.destroyed || stream.closed || stream.headersSent;
 
   function check(headers: OutgoingHttpHeaders): void {
-    // Node says what is wrong, in its own words.
+    // Call `respond` only so that Node throws its usual error.
     if (isTooLate()) stream.respond();
     const status = Number(headers[":status"] ?? 200);
     if (WITHOUT_BODY.has(status) || (stream as { readonly headRequest?: boolean }).headRequest === true) {

@@ -1,4 +1,4 @@
-/** `node:http2` of one instance: Node's own, with nghttp2, on simulated sockets and the machine's clock. */
+/** `node:http2` for a simulated program. It runs Node's real implementation (nghttp2) on simulated sockets and the simulated clock. */
 import type http from "node:http";
 import type http2 from "node:http2";
 import { Duplex } from "node:stream";
@@ -16,7 +16,7 @@ const UNKNOWN_PROTOCOL_MS = 10_000;
 
 let loaded: typeof http2 | null = null;
 
-/** Loads Node's module and hooks its native sessions, whose class only a session reveals. Real sessions stay as they are. */
+/** Loads `node:http2` and patches its native session class, found through a sample session. Real sessions are unaffected. */
 function load(): typeof http2 {
   const real = process.getBuiltinModule("http2");
   const sample = real.performServerHandshake(
@@ -58,7 +58,7 @@ export function createHttp2(instance: ProgramInstance): typeof http2 {
   return changedModule(real, { connect, createSecureServer });
 }
 
-/** Node turns away a client without HTTP/2, and destroys its socket after some real time. */
+/** Node destroys the socket of a client without HTTP/2 after a real timeout. This moves that timeout to the simulated clock. */
 function limitUnknownProtocols(
   instance: ProgramInstance,
   server: http2.Http2SecureServer,
@@ -67,7 +67,7 @@ function limitUnknownProtocols(
   server.on("secureConnection", (socket: TLSSocket) => {
     if (!socket.writableEnded || socket.alpnProtocol === "h2" || server.listenerCount("unknownProtocol") > 0)
       return;
-    // Node's listener clears its timer.
+    // Call Node's `close` listener, which cancels the real timer.
     (socket.listeners("close").at(-1) as () => void)();
     const timer = internalTimeout(instance, { callback: () => socket.destroy(), delayMs });
     socket.once("close", () => timer.close());

@@ -16,7 +16,7 @@ function withCaller<T>(isNative: boolean, work: () => T): T {
 
 export const intoNative = (work: () => void): void => withCaller(true, work);
 
-/** If native code calls the result, what it throws is uncaught one tick later. */
+/** Wraps a callback so that, when native code calls it, any error is rethrown on the next tick. */
 export function guarded<Args extends unknown[]>(
   callback: (...args: Args) => unknown,
 ): (...args: Args) => unknown {

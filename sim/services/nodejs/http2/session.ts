@@ -1,4 +1,4 @@
-/** Puts an HTTP/2 session on the machine's clock, and frees its native memory when the program is gone. */
+/** Puts an HTTP/2 session on the simulated clock, and frees its native memory when the program ends. */
 import type { Http2Session, Http2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import { hiddenOf, ownerOf, setOwner, type StreamHandle } from "../internals.ts";
@@ -11,7 +11,7 @@ import { Transport } from "./transport.ts";
 
 type Acknowledged = (isAcknowledged: boolean, durationMs: number, payload?: Buffer) => void;
 
-/** Node's C++ object. */
+/** The C++ object behind an `Http2Session`. */
 export interface NativeSession {
   consume(stream: StreamHandle): void;
   receive(bytes: Uint8Array): void;
@@ -22,7 +22,7 @@ export interface NativeSession {
   ongracefulclosecomplete: () => void;
 }
 
-/** Native code keeps a callback until the peer answers. An emptied box no longer keeps the program in memory. */
+/** Holds a callback that native code retains until the peer responds. Clearing it lets an ended program be garbage-collected. */
 interface Box {
   callback: Acknowledged | null;
 }
@@ -31,7 +31,7 @@ const SERVER = 0;
 const PING_BYTES = 8;
 const setImmediateNow = setImmediate;
 const nothing = (): void => {};
-/** Node's callbacks do nothing for such an owner. */
+/** A stub session that looks destroyed, so that Node's internal callbacks do nothing. */
 const DESTROYED = { destroyed: true, destroy: nothing };
 
 const callbackOf =
@@ -39,7 +39,7 @@ const callbackOf =
   (...results) =>
     box.callback?.(...results);
 
-/** For a client this comes before it is connected. */
+/** Patches a session to use simulated timers and streams. A client session is patched before it connects. */
 export function adoptSession(instance: ProgramInstance, session: Http2Session): void {
   wrapMethod(session, "setTimeout", withMachineTimer);
   wrapMethod(session, "emit", guarded);
@@ -50,13 +50,13 @@ export function adoptSession(instance: ProgramInstance, session: Http2Session): 
   });
 }
 
-/** @returns what the native session is to read and write in place of the socket */
+/** @returns the stream that the native session should use instead of the socket */
 export function connectSession(instance: ProgramInstance, native: NativeSession, socket: Socket): Transport {
   const session = ownerOf<Http2Session>(native);
   const isServer = session.type === SERVER;
   if (isServer) adoptSession(instance, session);
   const transport = new Transport(instance, socket, isServer);
-  // The transport also gets what the socket had buffered.
+  // Disable `receive`, because the transport already delivers the data that the socket had buffered.
   native.receive = nothing;
 
   const boxes = new Set<Box>();
@@ -78,7 +78,7 @@ export function connectSession(instance: ProgramInstance, native: NativeSession,
     (settings: NativeSession["settings"]) => (callback) => settings.call(native, timed(callback)),
   );
   wrapMethod(native, "ping", (ping: NativeSession["ping"]) => (payload, callback) => {
-    // Node's default payload is the real time.
+    // Node's default ping payload is the real time, so use the simulated time instead.
     const time = Buffer.alloc(PING_BYTES);
     time.writeDoubleBE(nowMs());
     return ping.call(native, payload ?? time, timed(callback));
@@ -86,13 +86,13 @@ export function connectSession(instance: ProgramInstance, native: NativeSession,
 
   instance.atEnd(() => {
     for (const box of boxes) box.callback = null;
-    // It may be at work right now.
+    // Free the session later, because it may be running right now.
     setImmediateNow(() => release(session, native, transport));
   });
   return transport;
 }
 
-/** No listener of the program hears of this. */
+/** Destroys the native session and its streams without calling any of the program's listeners. */
 function release(session: Http2Session, native: NativeSession, transport: Transport): void {
   const { streams } = hiddenOf<{ readonly streams: Map<number, Http2Stream> }>(session, "state");
   for (const stream of streams.values()) {

@@ -1,4 +1,4 @@
-/** Gives an HTTP/2 stream the machine's clock and files. */
+/** Makes an HTTP/2 stream use the simulated clock and disk. */
 import type { Http2Stream, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { httpDateOf, namesDate } from "../http/date-header.ts";
 import { symbolOf } from "../internals.ts";
@@ -15,7 +15,7 @@ type Respond = (headers?: OutgoingHttpHeaders | string[], options?: { readonly s
 export function adoptStream(instance: ProgramInstance, stream: Http2Stream): Http2Stream {
   wrapMethod(stream, "setTimeout", withMachineTimer);
   wrapMethod(stream, "emit", guarded);
-  // Freeing the session of a dead program cancels its writes, which must not wake it.
+  // Freeing an ended program's session cancels its writes, and their callbacks must not run.
   for (const name of ["_write", "_writev"]) {
     wrapCallback(stream, name, (done) => guarded((error) => instance.isOver || done(error)));
   }
@@ -29,7 +29,7 @@ function adoptServerStream(instance: ProgramInstance, stream: ServerHttp2Stream)
     const needsDate = typeof headers === "object" && (options?.sendDate ?? true) && !namesDate(headers);
     respond.call(stream, needsDate ? withDate(headers, httpDateOf(instance)) : headers, options);
   });
-  // A write without `respond` sends the headers through this.
+  // Node calls this internal method to send the headers when a program writes without calling `respond`.
   wrapMethod(
     stream,
     symbolOf(Object.getPrototypeOf(stream) as object, "proceed"),
@@ -44,7 +44,7 @@ function adoptServerStream(instance: ProgramInstance, stream: ServerHttp2Stream)
 }
 
 function withDate(headers: OutgoingHttpHeaders | string[], date: string): OutgoingHttpHeaders | string[] {
-  // An array may have a symbol that lists its sensitive headers.
+  // `Object.assign` preserves the symbol property that lists an array's sensitive headers.
   return Array.isArray(headers) ? Object.assign([...headers, "date", date], headers) : { ...headers, date };
 }
 

@@ -20,7 +20,7 @@ export class Transport extends JSStream {
   private readonly instance: ProgramInstance;
   private readonly socket: Socket;
   private unread: Buffer = Buffer.alloc(0);
-  /** What the session has yet to read of the present frame. */
+  /** The number of bytes of the current frame that the session has not read yet. */
   private leftBytes: number;
   private isPaused = false;
   private isFeeding = false;
@@ -31,7 +31,7 @@ export class Transport extends JSStream {
     this.instance = instance;
     this.socket = socket;
     this.leftBytes = isServer ? PREFACE_BYTES : 0;
-    // Gets what arrives after the session has closed.
+    // Discard data that arrives after the session has closed.
     this.onread = () => {};
     socket.on("data", (bytes: Buffer) => {
       this.unread = this.unread.length === 0 ? bytes : Buffer.concat([this.unread, bytes]);
@@ -62,7 +62,7 @@ export class Transport extends JSStream {
     return 0;
   }
 
-  /** Node keeps an unfinished write, and all that it refers to, for ever. */
+  /** Fails all pending writes. Otherwise Node would keep them, and everything that they reference, in memory forever. */
   cancelWrites(): void {
     for (const request of this.writes) this.finish(request, statusOf("ECANCELED"));
   }

@@ -1,17 +1,17 @@
-/** The properties of the shared objects as no program has changed them. */
+/** Records the original properties of the built-in objects that all programs share, so that patches can be detected. */
 import { SHARED, type Shared } from "./shared-objects.ts";
 
-/** One property of one object. There is one slot for each, so slots can be kept in sets. */
+/** One property of one shared object. Each property has a single `Slot` object, so slots can be kept in sets. */
 export interface Slot {
   readonly owner: Shared;
   readonly key: PropertyKey;
-  /** Undefined where there is no such property. */
+  /** The unpatched descriptor, or undefined if the property did not exist. */
   original: PropertyDescriptor | undefined;
-  /** The number of the last comparison that had to leave it out. */
+  /** The sequence number of the last `changes()` call that skipped this property. */
   skippedIn: number;
 }
 
-// Programs may replace these too.
+// Save the original functions, because programs may patch these too.
 const { defineProperty, deleteProperty, getOwnPropertyDescriptor, ownKeys } = Reflect;
 const { is } = Object;
 
@@ -28,7 +28,7 @@ export function isOriginal({ original }: Slot, now: PropertyDescriptor | undefin
   return is(now.value, original.value) && now.get === original.get && now.set === original.set;
 }
 
-/** The simulator sets the class of dates on each turn, and Node keeps state of its own under symbols. */
+/** Whether the simulator or Node changes this property itself: `Date.prototype.constructor`, or Node's state under symbols. */
 const isOurs = ({ owner, key }: Slot): boolean =>
   typeof key === "symbol"
     ? owner === globalThis || key.description === "kCapture"
@@ -39,7 +39,7 @@ interface Snapshot {
   readonly keys: readonly PropertyKey[];
   /** The properties that an assignment can change. */
   readonly values: readonly Slot[];
-  /** Accessors and read-only properties. A program changes them only by `defineProperty`, which is seen when it happens. */
+  /** Accessors and read-only properties. Programs can change them only with `defineProperty`, which is intercepted. */
   readonly others: readonly Slot[];
 }
 
@@ -52,7 +52,7 @@ function hasSameProperties({ values, others }: Snapshot): boolean {
   try {
     return values.every(hasOriginalValue) && others.every((slot) => isOriginal(slot, readSlot(slot)));
   } catch {
-    // A value was replaced by a getter that throws.
+    // A program has replaced a value with a getter that throws, which counts as a change.
     return false;
   }
 }
@@ -69,7 +69,7 @@ export class Baseline {
     return slot;
   }
 
-  /** Takes all that is there now for the original. Comparing an object is cheaper than recording it, so only changed ones are recorded. */
+  /** Records the current properties as the originals. Skips unchanged objects, because comparing is cheaper than recording. */
   record(): void {
     for (const [owner, slots] of this.slots) {
       const keys = ownKeys(owner);
@@ -86,7 +86,7 @@ export class Baseline {
     }
   }
 
-  /** Looks at every property but those that are `known` to differ, which may be accessors of a program by now. */
+  /** Returns the properties that differ from the baseline. Skips the `known` ones, which may now be a program's getters. */
   changes(known: readonly Slot[]): Slot[] {
     const number = ++this.comparisonCount;
     for (const slot of known) slot.skippedIn = number;

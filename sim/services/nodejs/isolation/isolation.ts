@@ -1,10 +1,10 @@
 /**
- * Gives each program its own view of the shared objects: its patches are taken off when another program has its turn, and put on
- * again for its next one.
+ * Gives each program its own view of shared built-in objects. A program's patches are undone when another program runs, and
+ * reapplied when it runs again.
  *
- * Comparing all properties on every turn would cost more than the turn. So they are all compared only around turns that load a
- * module, where nearly all patching happens. On other turns only those are compared that the program has patched before, has
- * passed to `defineProperty`, or assigns by name somewhere in its code. A change that escapes all this is found later, and reported.
+ * Comparing every property on each switch would cost more than the program's own work. A full comparison is made only around
+ * module loading, where nearly all patching happens. Otherwise a property is compared only if the program has patched it before,
+ * passed it to `defineProperty`, or assigns it by name in its code. Any other change is found later, and causes a warning.
  */
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { ProgramInstance } from "../program-instance.ts";
@@ -20,7 +20,7 @@ interface View {
 
 const readSettings = (): unknown[] => SETTINGS.map((setting) => setting.get());
 
-/** That of the run in progress. */
+/** The `Isolation` of the run in progress, if any. */
 let active: Isolation | null = null;
 
 export const activeIsolation = (): Isolation | null => active;
@@ -28,21 +28,21 @@ export const activeIsolation = (): Isolation | null => active;
 export class Isolation {
   private readonly baseline = new Baseline();
   private readonly views = new WeakMap<ProgramInstance, View>();
-  /** Changes whose author is not known. They hold for all programs until the run ends. */
+  /** Patches that cannot be attributed to one program. They apply to all programs until the run ends. */
   private readonly strays: View = { watched: new Set(), patches: [], settings: [] };
   private defaults: readonly unknown[] = [];
   private current: View | null = null;
-  /** Whether the current program has loaded a module in this turn. */
+  /** Whether the current program has loaded a module since the last switch between programs. */
   private hasLoaded = false;
-  /** Whether another program has run since all properties were compared. */
+  /** Whether more than one program has run since the last full comparison. */
   private isMixed = false;
   /** Whether the baseline includes all changes that were made outside the run, for example by a script. */
   private isRecorded = false;
 
   /**
-   * A run begins, or goes on after a pause.
+   * Called when a run starts, or resumes after a pause.
    *
-   * @param isUnchanged whether the shared objects are as they were when it last began
+   * @param isUnchanged whether the shared objects are unchanged since the previous call
    */
   engage(isUnchanged: boolean): void {
     // oxlint-disable-next-line typescript/no-this-alias
@@ -79,7 +79,7 @@ export class Isolation {
     this.current = next;
   }
 
-  /** The current program is about to run a module. */
+  /** Called just before the current program evaluates a module. */
   loading(code: { readonly text: string }): void {
     if (this.isMixed) this.compareAll();
     this.hasLoaded = true;
@@ -91,7 +91,7 @@ export class Isolation {
     if (!this.strays.watched.has(slot)) this.current?.watched.add(slot);
   }
 
-  /** Deferred until the first patch can be made, because a script often has several turns in a row. */
+  /** Records the baseline. This waits until a program runs, because a script may pause and resume a run many times before that. */
   private record(): void {
     if (!this.isRecorded) this.baseline.record();
     this.isRecorded = true;
@@ -129,13 +129,13 @@ function takeOff(view: View): void {
     const now = readSlot(slot);
     if (!isOriginal(slot, now)) view.patches.push([slot, now]);
   }
-  // V8 keeps an object fast if its last property is the one deleted.
+  // Undo in reverse order, because V8 keeps an object in fast mode only if the deleted property is its last.
   for (const [slot] of view.patches.toReversed()) writeSlot(slot, slot.original);
 }
 
 const reported = new Set<string>();
 
-/** Once for the process, and outside the trace, which must not depend on earlier runs. */
+/** Prints each warning once per process. Warnings stay out of the trace, which must not depend on earlier runs. */
 function report(problem: string): void {
   if (!reported.has(problem)) process.stderr.write(`warning: ${problem}\n`);
   reported.add(problem);
@@ -145,7 +145,7 @@ const byName = new Map<string, Shared[]>();
 for (const [owner, name] of SHARED)
   if (owner !== globalThis) byName.set(name, [...(byName.get(name) ?? []), owner]);
 
-/** Only says where to look, so a match in a comment does no harm. */
+/** Matches assignments such as `Array.prototype.x = ...`. A false match is harmless, since it only adds a property to compare. */
 const ASSIGNMENT = /\b([A-Z]\w+(?:\.prototype)?)\.(\w+) ?(?:\?\?|\|\|)?=(?!=)/g;
 const assignments = new WeakMap<object, readonly (readonly [Shared, string])[]>();
 
@@ -157,7 +157,7 @@ function assignedIn(code: { readonly text: string }): readonly (readonly [Shared
   );
 }
 
-/** A property that a program defines is there for good by default, but it has to come off again. */
+/** Makes a program's descriptor configurable, which is not the default, so that the patch can be undone. */
 function removable(owner: Shared, key: PropertyKey, property: unknown): unknown {
   active?.watch(owner, key);
   const isFixed = Object.getOwnPropertyDescriptor(owner, key)?.configurable === false;

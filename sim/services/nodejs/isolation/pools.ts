@@ -1,4 +1,4 @@
-/** Node reuses HTTP parsers and the memory of small buffers. A run must not find what an earlier one has left in them. */
+/** Resets Node's pools of HTTP parsers and buffer memory, so that a run cannot see what an earlier run left in them. */
 import { createRequire } from "node:module";
 import { type Replacement, replaceMethod } from "../replacement.ts";
 
@@ -8,7 +8,7 @@ const { parsers } = createRequire(import.meta.url)("_http_common") as {
 
 export function emptyPools(): void {
   for (const parser of parsers.list.splice(0)) parser.close();
-  // The first piece that does not fit begins a new pool.
+  // Allocate until the current buffer pool is used up and Node starts a new one.
   const { buffer: old } = Buffer.allocUnsafe(1);
   let pool = old;
   while (pool === old) pool = Buffer.allocUnsafe(Buffer.poolSize >>> 3).buffer;

@@ -1,4 +1,4 @@
-/** What a process has once, and all simulated programs therefore share: Node's classes, those of the language, and defaults. */
+/** Lists the process-wide objects that all simulated programs share: Node's classes, JavaScript built-ins and default settings. */
 import assert from "node:assert";
 import asyncHooks from "node:async_hooks";
 import buffer from "node:buffer";
@@ -24,11 +24,10 @@ const GLOBALS =
   SharedArrayBuffer Int8Array Int16Array Int32Array Uint8ClampedArray Uint16Array Uint32Array Float32Array Float64Array BigInt64Array
   BigUint64Array TransformStream`.split(/\s+/);
 
-/** Without asking getters, which may load or warn. */
+/** Lists a module's classes without calling getters, which may load code or print warnings. */
 const classesIn = (module: object): [string, unknown][] =>
-  Object.entries(Object.getOwnPropertyDescriptors(module)).flatMap(
-    ([name, { value }]): [string, unknown][] =>
-      /^[A-Z]/.test(name) && typeof value === "function" ? [[name, value]] : [],
+  Object.entries(Object.getOwnPropertyDescriptors(module)).flatMap(([name, { value }]): [string, unknown][] =>
+    /^[A-Z]/.test(name) && typeof value === "function" ? [[name, value]] : [],
   );
 
 const roots: readonly (readonly [string, unknown])[] = [
@@ -51,7 +50,7 @@ const roots: readonly (readonly [string, unknown])[] = [
   }),
 ];
 
-/** With the names that code calls them by, such as `BigInt.prototype`. */
+/** Maps each shared object to the name that code uses for it, such as `BigInt.prototype`. */
 export const SHARED: ReadonlyMap<Shared, string> = new Map(
   roots.flatMap(([name, root]) => {
     const both = [
@@ -72,7 +71,7 @@ const property = (owner: object, name: string): Setting => ({
   set: (value) => void ((owner as Shared)[name] = value),
 });
 
-/** Defaults behind accessors and functions, which no property shows. */
+/** Process-wide defaults that are hidden behind accessors or functions, so comparing properties would miss changes to them. */
 export const SETTINGS: readonly Setting[] = [
   property(events, "defaultMaxListeners"),
   property(events, "captureRejections"),

@@ -1,14 +1,14 @@
-/** Keys and signatures on elliptic curves, from numbers that the plan decides. */
+/** Generates elliptic curve keys and signatures from the run's seeded randomness. */
 import crypto, { type KeyObject } from "node:crypto";
 
-/** @returns so many bytes that the plan decides */
+/** Returns `size` bytes of seeded randomness. */
 export type Draw = (size: number) => Buffer;
 
 interface Curve {
   readonly jwk: string;
   readonly openssl: string;
   readonly bytes: number;
-  /** How many points it has: a prime. */
+  /** The number of points on the curve, which is prime. */
   readonly order: bigint;
 }
 
@@ -50,9 +50,9 @@ export const numberOf = (bytes: Uint8Array): bigint => BigInt(`0x0${Buffer.from(
 export const bytesOf = (number: bigint, size: number): Buffer =>
   Buffer.from(number.toString(16).padStart(size * 2, "0"), "hex");
 
-/** A number from 1 on that is less than `order`. */
+/** Draws a random number from 1 to `order - 1`. */
 export function scalar(draw: Draw, { order, bytes }: Curve): Buffer {
-  // Longer than needed, so that small numbers are no likelier than others.
+  // Draw 8 extra bytes to make the modulo bias negligible.
   return bytesOf((numberOf(draw(bytes + 8)) % (order - 1n)) + 1n, bytes);
 }
 
@@ -72,7 +72,7 @@ export function createCurveKey(draw: Draw, curve: Curve): KeyObject {
   return crypto.createPrivateKey({ key: { kty: "EC", crv: curve.jwk, ...texts }, format: "jwk" });
 }
 
-/** ECDSA, of which each signature needs a number of its own. Null for a curve that is not known here. */
+/** Signs with ECDSA, using a seeded nonce. Returns null for an unsupported curve. */
 export function signOnCurve(
   draw: Draw,
   key: KeyObject,
@@ -92,19 +92,19 @@ export function signOnCurve(
   return encoding === "der" ? derOf(pair) : Buffer.concat(pair);
 }
 
-/** By Euclid's algorithm. */
+/** Computes the modular inverse with the extended Euclidean algorithm. */
 export function inverse(number: bigint, modulus: bigint): bigint {
   let [a, b, x, y] = [modulus, number % modulus, 0n, 1n];
   while (b > 0n) [a, b, x, y] = [b, a % b, y, x - (a / b) * y];
   return ((x % modulus) + modulus) % modulus;
 }
 
-/** A sequence of whole numbers in ASN.1. */
+/** Encodes the numbers as a DER sequence of integers. */
 function derOf(numbers: readonly Buffer[]): Buffer {
   const parts = numbers.map((number) => {
     const first = number.findIndex((byte) => byte !== 0);
     const short = number.subarray(first === -1 ? number.length - 1 : first);
-    // The highest bit would make it negative.
+    // Prepend a zero byte if the high bit is set, or DER would read the number as negative.
     const value = (short[0] as number) >= 0x80 ? Buffer.concat([Buffer.of(0), short]) : short;
     return Buffer.concat([Buffer.of(0x02, value.length), value]);
   });

@@ -1,10 +1,10 @@
-/** The halves of key exchanges that `node:crypto` makes, with secrets from the plan. */
+/** Diffie-Hellman and ECDH key exchanges for `node:crypto`, with private keys from the run's seeded randomness. */
 import crypto from "node:crypto";
 import { curveOf, type Draw, scalar } from "./curves.ts";
 
 type Make = (...args: never[]) => crypto.DiffieHellman;
 
-/** Long enough for any group that is safe. */
+/** The private key size, which is long enough for any secure group. */
 const SECRET_BYTES = 32;
 
 export function createExchanges(draw: Draw): Readonly<Record<string, unknown>> {
@@ -14,7 +14,7 @@ export function createExchanges(draw: Draw): Readonly<Record<string, unknown>> {
       const half = make(...args);
       const generate = half.generateKeys.bind(half) as (encoding?: unknown) => unknown;
       const generateKeys = (encoding?: unknown): unknown => {
-        // What is there is kept, and its public part computed.
+        // If a private key is already set, `generateKeys` keeps it and only computes the public key.
         half.setPrivateKey(draw(SECRET_BYTES));
         return generate(encoding);
       };
@@ -22,7 +22,7 @@ export function createExchanges(draw: Draw): Readonly<Record<string, unknown>> {
     };
 
   const create = withSecret(crypto.createDiffieHellman);
-  /** A half of a known group does not take a secret, one that is made of the same numbers does. */
+  /** Node's predefined groups have no `setPrivateKey`, so build an ordinary exchange with the same prime and generator. */
   const inGroup = (name: string): crypto.DiffieHellman => {
     const group = crypto.getDiffieHellman(name);
     return create(...([group.getPrime(), group.getGenerator()] as never[]));

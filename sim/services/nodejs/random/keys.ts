@@ -1,4 +1,4 @@
-/** Makes keys as `node:crypto` does, from numbers that the plan decides. */
+/** Implements key generation for `node:crypto` with the run's seeded randomness. */
 import crypto, { type KeyObject } from "node:crypto";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 import { remembered } from "../work/memo.ts";
@@ -18,7 +18,7 @@ interface PrimeOptions {
   readonly add?: unknown;
 }
 
-/** What stands before the secret of a key in PKCS #8, and how long that is. */
+/** For each key type, the PKCS #8 bytes that precede the private key, and the key's length. */
 const PLAIN: Readonly<Record<string, readonly [prefix: string, bytes: number]>> = {
   ed25519: ["302e020100300506032b657004220420", 32],
   x25519: ["302e020100300506032b656e04220420", 32],
@@ -32,7 +32,7 @@ export interface Keys {
   generatePrimeSync(bits: number, options?: PrimeOptions): bigint | ArrayBuffer;
 }
 
-/** Nearly all the work of a key. The candidates are drawn as before. */
+/** Primality tests are memoized because they dominate key generation. This does not change which candidates are drawn. */
 const isPrime = (candidate: bigint): boolean =>
   remembered(["isPrime", candidate], () => crypto.checkPrimeSync(candidate));
 
@@ -40,7 +40,7 @@ export function createKeys(draw: Draw): Keys {
   function prime(bits: number, isGood: (candidate: bigint) => boolean = () => true): bigint {
     const size = Math.ceil(bits / 8);
     for (;;) {
-      // Its two highest bits are set, so that a product of two is as long as both together, and the lowest.
+      // Set the lowest bit to make the number odd, and the top two so that a product of two primes has the full bit length.
       const candidate = BigInt.asUintN(bits, numberOf(draw(size))) | (3n << BigInt(bits - 2)) | 1n;
       if (SMALL.some((small) => candidate % small === 0n && candidate !== small)) continue;
       if (isGood(candidate) && isPrime(candidate)) return candidate;
@@ -80,7 +80,7 @@ export function createKeys(draw: Draw): Keys {
     const curve = type === "ec" ? curveOf(options.namedCurve ?? "") : undefined;
     if (curve !== undefined) return createCurveKey(draw, curve);
     if (type === "rsa" && Number(options.modulusLength) >= RSA_BITS_MIN) return rsa(options);
-    // Node says what is wrong with arguments, in its own words.
+    // Let Node throw its usual error if the arguments are invalid.
     crypto.generateKeyPairSync(type as "ec", options as { namedCurve: string });
     const what = `a key of the type ${type}${type === "ec" ? ` on the curve ${options.namedCurve}` : ""}`;
     throw new UnsimulatedError(what, "use rsa, ed25519 or the curve P-256, or read the key from a file");
@@ -97,7 +97,7 @@ export function createKeys(draw: Draw): Keys {
       };
     },
     generateKeySync(type, options) {
-      // Node says what is wrong with arguments, in its own words.
+      // Let Node validate the arguments and compute the key size.
       const { symmetricKeySize = 0 } = crypto.generateKeySync(type as "hmac", options);
       return crypto.createSecretKey(draw(symmetricKeySize));
     },

@@ -1,15 +1,15 @@
-/** RSA-PSS, whose signatures have a salt: the plan decides which (RFC 8017, 9.1). */
+/** RSA-PSS signatures whose salt comes from the run's seeded randomness (RFC 8017, section 9.1). */
 import crypto, { type KeyObject } from "node:crypto";
 import type { Draw } from "./curves.ts";
 
 const { RSA_PSS_SALTLEN_DIGEST, RSA_NO_PADDING } = crypto.constants;
 const LAST_BYTE = 0xbc;
-/** In DER. */
+/** DER's tag for an octet string, and its flag for a multi-byte length. */
 const [OCTETS, LONG_LENGTH] = [0x04, 0x80];
 
 /**
- * @param saltLength as `node:crypto` has it; as long as there is room for by default
- * @returns null for a length that cannot be, of which Node has something to say
+ * @param saltLength as in `node:crypto`; defaults to the largest length that fits
+ * @returns null for an invalid salt length, so that the caller can let Node throw its usual error
  */
 export function signWithSalt(
   draw: Draw,
@@ -22,7 +22,7 @@ export function signWithSalt(
     crypto.createHash(hash).update(Buffer.concat(parts)).digest();
   const digest = digestOf(data);
   const modulusBits = key.asymmetricKeyDetails?.modulusLength ?? 0;
-  // Its highest bit is 0, so that it is less than the modulus.
+  // The encoded message is one bit shorter than the modulus, so that its value is smaller.
   const size = Math.ceil((modulusBits - 1) / 8);
   const room = size - digest.length - 2;
   const isSaid = saltLength !== undefined && saltLength >= 0;
@@ -43,11 +43,11 @@ export function signWithSalt(
   return crypto.privateEncrypt({ key: plainKey(key), padding: RSA_NO_PADDING }, whole);
 }
 
-/** The same numbers, without the note that they are for RSA-PSS only. */
+/** Converts an RSA-PSS key into a plain RSA key with the same numbers. */
 function plainKey(key: KeyObject): KeyObject {
   if (key.asymmetricKeyType === "rsa") return key;
   const der = key.export({ format: "der", type: "pkcs8" });
-  // A sequence of a version, a sequence that names the algorithm, and the key.
+  // PKCS #8 is a sequence of a version, an algorithm and the key as an octet string. Skip to the key.
   let at = valueAt(der, 0);
   while (der[at] !== OCTETS) at = valueAt(der, at) + lengthAt(der, at);
   return crypto.createPrivateKey({ key: der.subarray(valueAt(der, at)), format: "der", type: "pkcs1" });

@@ -1,4 +1,4 @@
-/** Signing as `node:crypto` does it, with the random part of a signature from the plan. */
+/** Implements signing for `node:crypto`, with nonces and salts from the run's seeded randomness. */
 import crypto, { type KeyObject } from "node:crypto";
 import { type Draw, signOnCurve } from "./curves.ts";
 import { signWithSalt } from "./salted.ts";
@@ -23,7 +23,7 @@ export interface Signatures {
 }
 
 export function createSignatures(draw: Draw): Signatures {
-  /** Null if the signature is deterministic, or if only Node can draw its randomness. */
+  /** Signs with seeded randomness. Returns null if the algorithm is deterministic or unsupported here, so that Node signs instead. */
   function signByPlan(algorithm: string | null | undefined, data: Uint8Array, key: Key): Buffer | null {
     if (typeof algorithm !== "string") return null;
     const given = key.key instanceof crypto.KeyObject ? key.key : key;
@@ -59,7 +59,7 @@ export function createSignatures(draw: Draw): Signatures {
   };
 }
 
-/** Keys that say themselves how they are to be used are left to Node. */
+/** Whether to sign with our seeded RSA-PSS. Keys that specify their own hash algorithm are left to Node. */
 function isSalted({ asymmetricKeyType, asymmetricKeyDetails }: KeyObject, { padding }: KeyOptions): boolean {
   const isPadded = padding === crypto.constants.RSA_PKCS1_PSS_PADDING;
   if (asymmetricKeyType === "rsa") return isPadded;

@@ -1,4 +1,4 @@
-/** The parts of `crypto.subtle` that need randomness, which they take from the plan. */
+/** Implements the random operations of `crypto.subtle` with the run's seeded randomness. */
 import crypto, { type KeyObject, type webcrypto } from "node:crypto";
 import { curveOf, type Draw, signOnCurve } from "./curves.ts";
 import type { Keys } from "./keys.ts";
@@ -13,9 +13,9 @@ interface Algorithm {
   readonly saltLength?: number;
 }
 
-/** What only the public key of a pair is for. */
+/** The key usages that apply only to the public key of a pair. */
 const OPEN_USAGES: ReadonlySet<string> = new Set(["verify", "encrypt", "wrapKey"]);
-/** Bytes of a block, which is how long the key of an HMAC is if nobody says it. */
+/** The block size of each hash, which is the default length of an HMAC key. */
 const BLOCK_BYTES: Readonly<Record<string, number>> = {
   "SHA-1": 64,
   "SHA-256": 64,
@@ -47,7 +47,7 @@ export function createSubtleRandomness(draw: Draw, keys: Keys) {
     };
   }
 
-  /** Node gives them to nobody who has only the key. */
+  /** Maps each private `CryptoKey` to its key material, which Node does not expose for a non-extractable key. */
   const secrets = new WeakMap<object, KeyObject>();
 
   async function importPair(

@@ -1,4 +1,4 @@
-/** `node:sqlite` and better-sqlite3 for one instance. Both are the real ones; only SQLite's file system is replaced. */
+/** `node:sqlite` and better-sqlite3 for a simulated program. Both run their real code, and only SQLite's file system is replaced. */
 import { createRequire } from "node:module";
 import { copyExports } from "../addons/membrane.ts";
 import type { Native } from "../addons/native-call.ts";
@@ -44,10 +44,9 @@ const argumentsFor = (path: string) => [
 ];
 const FD_ARGUMENT = 8;
 
-/** @param addon what the addon exports */
 export function createBetterSqlite(instance: ProgramInstance, addon: BetterSqlite): unknown {
   const gate = createSqliteGate(instance, addon.Database, argumentsFor);
-  /** The addon has room for one `SqliteError`, and each instance has its own. */
+  /** Re-registers this program's `SqliteError` class before each call, because the addon stores only one for all programs. */
   let initialize: Native | undefined;
   return copyExports(addon, (name, call, args) => {
     if (name === "initialize" || name === "setErrorConstructor")

@@ -1,4 +1,4 @@
-/** Compiles `sqlite-vfs.c` on first use, and keeps the library on disk, by the hash of the source. */
+/** Compiles `sqlite-vfs.c` on first use, and keeps the library on disk, keyed by a hash of the source. */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -9,14 +9,14 @@ import { inTemporaryFolder, noteFullDisk, saysDiskIsFull } from "../../../engine
 import { packageFile } from "../../../engine/files/package-files.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 
-/** SQLite keeps pointers into the library after the thread that loaded it has ended. */
+/** `nodelete` keeps the library loaded, because SQLite holds pointers into it after the loading thread has ended. */
 const LINUX = {
   flags: ["-Wl,-z,nodelete", "-Wl,--no-as-needed", "-ldl"],
   install: "apt-get install gcc libc6-dev",
 };
 const MACOS = { flags: ["-undefined", "dynamic_lookup"], install: "xcode-select --install" };
 
-/** @returns the path of the library @throws UnsimulatedError */
+/** Returns the path of the compiled library, or throws `UnsimulatedError` if it cannot be built. */
 export function buildVfs(): string {
   if (process.platform === "win32")
     throw new UnsimulatedError("SQLite on Windows", "add --container to the command, or use WSL 2");

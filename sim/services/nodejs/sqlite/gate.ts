@@ -1,6 +1,6 @@
 /**
- * Every call of a SQLite binding passes through here. Connections open on the simulated file system, and are kept until their
- * program ends: if the garbage collector closed one, it would write files at a moment that no seed decides.
+ * Wraps every call into a SQLite binding. Connections open on the simulated file system, and stay referenced until their program
+ * ends. If the garbage collector closed one, it would write files at a nondeterministic time.
  */
 import { resolve } from "node:path/posix";
 import type { FileTree } from "../../../engine/world/disks/file-tree.ts";
@@ -15,9 +15,9 @@ import { pathOfUrl } from "../host/paths.ts";
 
 /** The databases that the programs of one machine have opened, for `effects/sqlite.ts`. */
 export interface OpenedDatabases {
-  /** By path: opens another connection, which ends with the given program. */
+  /** For each database path, a function that opens another connection, which closes when the given program ends. */
   readonly files: Map<string, (instance: ProgramInstance) => Connection>;
-  /** Gives the connection to the latest database without a file, or null once that is closed. */
+  /** Returns the connection to the most recent in-memory database, or null once it is closed. */
   inMemory: (() => Connection | null) | null;
   listener: ((path: string) => void) | null;
 }
@@ -31,7 +31,7 @@ export function sqliteOn(disk: FileTree): OpenedDatabases {
   return opened.get(disk) as OpenedDatabases;
 }
 
-/** @param name as a program has given it: a path, a URL, or a URI of SQLite */
+/** @param name the database name that the program passed: a path, a URL or a SQLite URI */
 function pathOf(name: unknown, folder: string): string {
   const text = name instanceof URL ? pathOfUrl(name) : String(name);
   const path = /^file:(?:\/\/)?([^?]*)/.exec(text)?.[1] ?? text;
@@ -40,10 +40,10 @@ function pathOf(name: unknown, folder: string): string {
     : resolve(folder, path);
 }
 
-/** `sqlite-vfs.c` */
+/** The functions that the `sqlite-vfs.c` addon exports. */
 interface Addon extends NativeCalls {
   setHandler(handler: (name: string, id: number, a: number, b: number, bytes: Buffer) => unknown): void;
-  /** The connections that `open` opens use the simulated file system. */
+  /** Calls `open`, and makes any connection that it opens use the simulated file system. */
   opening(open: () => unknown): unknown;
 }
 
@@ -51,14 +51,14 @@ interface Bridge {
   readonly file: string;
   readonly addon: Addon;
   readonly vfs: Vfs;
-  /** The bindings whose copy of SQLite has loaded the file. */
+  /** The `Database` classes whose copy of SQLite has loaded our extension. */
   readonly extended: WeakSet<object>;
-  /** Whose connections are being closed. */
+  /** The ended program whose connections are being closed, if any. */
   ending: ProgramInstance | null;
 }
 
 const OPENING: ReadonlySet<string> = new Set(["Database", "DatabaseSync", "open", "backup"]);
-/** These store callbacks that SQLite runs in the middle of a statement. */
+/** These methods register callbacks that SQLite runs in the middle of a statement. */
 const REGISTERING: ReadonlySet<string> = new Set(["function", "aggregate"]);
 
 let loaded: Bridge | undefined;
@@ -87,7 +87,7 @@ export const nativeCallsFor = (instance: ProgramInstance): NativeCalls =>
   (loaded ??= loadBridge(instance)).addon;
 
 /**
- * @param argumentsFor a connection that may load extensions, and waits for no lock
+ * @param argumentsFor returns constructor arguments for a connection that may load extensions and never waits for a lock
  * @param isOwn true for the simulator's own connections
  */
 export function createSqliteGate(
@@ -96,10 +96,10 @@ export function createSqliteGate(
   argumentsFor: (path: string) => readonly unknown[],
   isOwn = false,
 ): Gate {
-  /** In the order in which they must end. */
+  /** Open iterators are tracked because they must be closed before their connections. */
   const iterators = new Set<Iterator<unknown>>();
   const connections = new Set<Connection>();
-  /** What a callback threw. V8 forgets it if SQLite then rolls back, since that runs JavaScript. */
+  /** Saves the error that a callback threw. V8 would lose it when SQLite rolls back, because the rollback runs JavaScript. */
   const thrown: unknown[] = [];
   let depth = 0;
 
@@ -135,7 +135,7 @@ export function createSqliteGate(
   function closeAll(): void {
     if (loaded === undefined) return;
     loaded.vfs.release(instance);
-    // A program can end inside of a statement.
+    // If the program ended in the middle of a statement, close the connections only after that statement returns.
     if (depth > 0 || loaded.ending !== null) return;
     loaded.ending = instance;
     for (const iterator of iterators) unlessClosed(() => iterator.return?.());
@@ -170,7 +170,7 @@ export function createSqliteGate(
     depth++;
     try {
       const result = OPENING.has(name) ? open(() => call(...args)) : call(...args);
-      // SQLite ignores some failed syncs, such as that of a checkpoint.
+      // Check for a crash explicitly, because SQLite ignores some failed syncs, such as a checkpoint's.
       if (instance.isOver) throw new MachineStopped(`${instance.machine.id} is down`);
       if (thrown.length > 0) throw thrown[0];
       if (result instanceof Database) noteOpened(result, args[0]);

@@ -1,9 +1,9 @@
 /** Synchronous connections of the SQLite that is compiled into an addon, through its C interface: https://sqlite.org/c3ref/intro.html. */
 
-/** An integer, or a pointer. */
+/** An integer or pointer argument of a C function. */
 type Word = bigint | number | Buffer;
 
-/** `sqlite-vfs.c` */
+/** The helpers for calling C functions that `sqlite-vfs.c` exports. */
 export interface NativeCalls {
   /** @returns 0 if the loaded library does not export the function */
   find(file: Buffer, name: Buffer): bigint;
@@ -12,7 +12,7 @@ export interface NativeCalls {
   columnDouble(address: bigint, statement: bigint, index: number): number;
   /** @param length -1 for a C string */
   read(address: bigint, length: number): Buffer;
-  /** The address of one that does not wait. `wasBusy` says whether it has been called since. */
+  /** Returns the address of a busy handler that never waits. `wasBusy` reports whether it has been called since. */
   busyHandler(): bigint;
   wasBusy(): bigint;
 }
@@ -20,7 +20,7 @@ export interface NativeCalls {
 export interface Connection {
   loadExtension(file: string): void;
   exec(sql: string): void;
-  /** Only better-sqlite3's addon needs the further arguments. */
+  /** Only better-sqlite3 needs the arguments after `sql`. */
   prepare(sql: string, owner: object, isPragma: false, isExplained: false): { all(): object[] };
   close(): void;
 }
@@ -31,7 +31,7 @@ const TYPE = { integer: 1, float: 2, text: 3, blob: 4 };
 /** `SQLITE_TRANSIENT`: SQLite makes its own copy. */
 const COPY = -1;
 
-/** A number is a float, and a bigint an integer. */
+/** A SQLite value. A number is bound as a float, and a bigint as an integer. */
 export type Value = null | bigint | number | string | Buffer;
 export type Parameters = readonly (readonly [place: number | string, value: Value | undefined])[];
 
@@ -48,7 +48,7 @@ const cString = (text: string): Buffer => Buffer.from(`${text}\0`);
 export const exportsSqlite = (native: NativeCalls, file: string): boolean =>
   native.find(cString(file), cString("sqlite3_open_v2")) !== 0n;
 
-/** @param file of an addon that is loaded. The methods throw `SqliteFailure` */
+/** Creates a connection class for the loaded addon at `file`. Its methods throw `SqliteFailure`. */
 export function connectionClassOf(native: NativeCalls, file: string) {
   const addresses = new Map<string, bigint>();
   function addressOf(name: string): bigint {
@@ -76,7 +76,7 @@ export function connectionClassOf(native: NativeCalls, file: string) {
     if (typeof value === "bigint") return int("bind_int64", statement, at, value);
     if (typeof value === "number")
       return Number(native.bindDouble(addressOf("bind_double"), statement, at, value));
-    // An empty buffer has no address, which would bind null.
+    // Append a zero byte, because an empty buffer has a null address, which SQLite would bind as NULL.
     const bytes = typeof value === "string" ? cString(value) : Buffer.concat([value, Buffer.of(0)]);
     return int(
       typeof value === "string" ? "bind_text" : "bind_blob",
@@ -89,7 +89,7 @@ export function connectionClassOf(native: NativeCalls, file: string) {
   }
 
   return class SqliteConnection implements Connection {
-    /** 0 once it is closed. */
+    /** The `sqlite3*` pointer, or 0 once the connection is closed. */
     handle = 0n;
     readonly statements = new Set<bigint>();
 
@@ -108,7 +108,7 @@ export function connectionClassOf(native: NativeCalls, file: string) {
       throw new SqliteFailure(status, text("errmsg", this.handle));
     }
 
-    /** Calls a function whose first argument is the connection. */
+    /** Calls the C function `sqlite3_<name>` with this connection as its first argument. */
     call(name: string, ...args: Word[]): number {
       return int(name, this.opened(), ...args);
     }
@@ -118,7 +118,7 @@ export function connectionClassOf(native: NativeCalls, file: string) {
       return this.handle;
     }
 
-    /** @returns the first statement, 0 for a comment, and the text after it */
+    /** @returns the first statement (0 if the SQL is only a comment), and the remaining SQL */
     compile(sql: string): [statement: bigint, rest: string] {
       const [out, tail, bytes] = [Buffer.alloc(8), Buffer.alloc(8), cString(sql)];
       this.check(this.call("prepare_v2", bytes, bytes.length, out, tail));
@@ -159,7 +159,7 @@ export function connectionClassOf(native: NativeCalls, file: string) {
       return { lastID: Number(word("last_insert_rowid", this.opened())), changes: this.call("changes") };
     }
 
-    /** Runs the first statement. */
+    /** Runs the first statement in `sql`, and returns its rows and the remaining SQL. */
     runFirst(sql: string): { rows: object[]; rest: string } {
       const [statement, rest] = this.compile(sql);
       const rows: object[] = [];
@@ -189,7 +189,7 @@ export function connectionClassOf(native: NativeCalls, file: string) {
       if (status !== STATUS.ok) throw new SqliteFailure(status, message);
     }
 
-    /** Fails while it has statements. */
+    /** Closes the connection, or throws if it still has prepared statements. */
     closeIfUnused(): void {
       this.check(int("close", this.handle));
       this.handle = 0n;

@@ -1,19 +1,18 @@
-/** What the connections to one database file share: its locks, and the index of its write-ahead log. Neither outlives its holders. */
+/** Simulates what connections to one SQLite file share: its locks and its write-ahead log (WAL) index. Both exist only in memory. */
 
 /** The levels of SQLite's file lock. */
 const [NONE, SHARED, RESERVED, PENDING, EXCLUSIVE] = [0, 1, 2, 3, 4];
 
-/** What one connection holds. */
+/** The locks that one connection holds on a database file. */
 export class FileLocks {
   private level = NONE;
-  /** Bit masks of the index's lock slots. */
+  /** Bit masks of the WAL index locks that this connection holds. */
   private sharedSlots = 0;
   private exclusiveSlots = 0;
-  /** The index in regions, which SQLite reads and writes by their addresses. Null while it is not mapped. */
+  /** The memory regions of the WAL index, which SQLite accesses directly by address. Null while unmapped. */
   private index: Buffer[] | null = null;
   private readonly all: Set<FileLocks>;
 
-  /** @param all those of the same file */
   constructor(all: Set<FileLocks>) {
     this.all = all.add(this);
   }
@@ -22,17 +21,17 @@ export class FileLocks {
     return [...this.all].some(({ level }) => level >= RESERVED);
   }
 
-  /** It is in a transaction that may write. The first slot of the index is the lock for that. */
+  /** Whether the connection is in a write transaction. In WAL mode, bit 0 is the write lock. */
   get isWriter(): boolean {
     return this.index === null ? this.level >= RESERVED : (this.exclusiveSlots & 1) !== 0;
   }
 
-  /** @returns whether it got the lock */
+  /** @returns whether the lock was acquired */
   lock(level: number): boolean {
     if (level <= this.level) return true;
     const highest = Math.max(NONE, ...this.others().map((other) => other.level));
     if (highest >= (level === SHARED ? PENDING : RESERVED)) return false;
-    // A writer that waits for readers keeps new ones out.
+    // A writer that is waiting for readers holds PENDING, which blocks new readers.
     this.level = level === EXCLUSIVE && highest === SHARED ? PENDING : level;
     return this.level === level;
   }
@@ -41,7 +40,7 @@ export class FileLocks {
     this.level = Math.min(this.level, level);
   }
 
-  /** @param length of the region if it has to be created; 0 to create none */
+  /** @param length the size of the region to create if it is missing, or 0 to create nothing */
   mapIndex(region: number, length: number): Buffer | undefined {
     this.index ??= this.others().find(({ index }) => index !== null)?.index ?? [];
     return length === 0 ? this.index[region] : (this.index[region] ??= Buffer.alloc(length));
@@ -52,7 +51,7 @@ export class FileLocks {
     this.unlockIndex(~0);
   }
 
-  /** @returns whether it got all slots */
+  /** @returns whether all the locks in the `slots` bit mask were acquired */
   lockIndex(slots: number, isExclusive: boolean): boolean {
     const isTaken = (other: FileLocks): boolean =>
       (slots & (other.exclusiveSlots | (isExclusive ? other.sharedSlots : 0))) !== 0;

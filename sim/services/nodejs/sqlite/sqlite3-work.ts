@@ -1,6 +1,6 @@
 /**
- * What the package sqlite3 does on libuv's threads, for one connection. Each piece of work has a turn of its own, in order. One that
- * meets a lock waits in virtual time while the program goes on, and holds up only its own connection.
+ * Replaces the libuv thread work of the `sqlite3` package, for one connection. Jobs run in order, one per event loop turn. A job
+ * that hits a lock waits in virtual time, and blocks only its own connection.
  */
 import { AsyncResource } from "node:async_hooks";
 import type { Gate } from "../addons/membrane.ts";
@@ -11,13 +11,13 @@ import { type ConnectionClass, type NativeCalls, SqliteFailure, STATUS } from ".
 type Connection = InstanceType<ConnectionClass>;
 
 interface Job {
-  /** It is called again after a wait. */
+  /** Runs the job. It is called again after each wait for a lock. */
   readonly work: (isRetry: boolean) => void;
   readonly done: (failure: SqliteFailure | undefined) => void;
   readonly context: AsyncResource;
 }
 
-/** Those of `sqliteDefaultBusyCallback`. The last one repeats. */
+/** The retry delays of SQLite's `sqliteDefaultBusyCallback`. The last delay repeats. */
 const DELAYS_MS = [1, 2, 5, 10, 15, 20, 25, 25, 25, 50, 50, 100];
 const BUSY_TIMEOUT = /\bpragma\s+(?:\w+\.)?busy_timeout\b/i;
 
@@ -35,7 +35,6 @@ export class WorkQueue {
     this.#native = native;
   }
 
-  /** @param sql what it compiles or runs */
   add(work: Job["work"], done: Job["done"], sql = ""): void {
     const own: Job["work"] = BUSY_TIMEOUT.test(sql)
       ? (isRetry) => this.#withOwnTimeout(() => work(isRetry))
@@ -45,7 +44,7 @@ export class WorkQueue {
       this.#begin(0, 0, 0);
   }
 
-  /** The pragma reads and replaces SQLite's own handler, which would block the program. */
+  /** Runs a `busy_timeout` pragma and copies its value to `busyTimeoutMs`. SQLite's own busy handler would block the program. */
   #withOwnTimeout(work: () => void): void {
     const connection = this.connection as Connection;
     connection.call("busy_timeout", this.busyTimeoutMs);

@@ -1,6 +1,6 @@
 /**
- * The classes of the package sqlite3, over the SQLite in its own addon. The addon's classes work on other threads, which cannot use
- * the simulated disk. These follow their queues, locks and callbacks: see database.cc and statement.cc of version 5.1.
+ * Reimplements the classes of the `sqlite3` package on top of the SQLite in its addon. The originals use other threads, which
+ * cannot reach the simulated disk. Queues, locks and callbacks follow database.cc and statement.cc of version 5.1.
  */
 import type { EventEmitter } from "node:events";
 import { isDate, isRegExp } from "node:util/types";
@@ -22,7 +22,7 @@ import { WorkQueue } from "./sqlite3-work.ts";
 type Callback = ((...args: unknown[]) => unknown) | undefined;
 type Connection = InstanceType<ConnectionClass>;
 
-/** By their numbers. */
+/** The names of SQLite's result codes, indexed by number. */
 const CODES =
   `OK ERROR INTERNAL PERM ABORT BUSY LOCKED NOMEM READONLY INTERRUPT IOERR CORRUPT NOTFOUND FULL CANTOPEN PROTOCOL EMPTY
   SCHEMA TOOBIG CONSTRAINT MISMATCH MISUSE NOLFS AUTH FORMAT RANGE NOTADB`.split(/\s+/);
@@ -38,11 +38,11 @@ function errorOf({ status, message }: SqliteFailure): Error {
 }
 
 const misuse = (message: string): SqliteFailure => new SqliteFailure(STATUS.misuse, message);
-/** The package copies the methods of `EventEmitter` into the classes. */
+/** The cast is safe because the `sqlite3` package copies the methods of `EventEmitter` into these classes. */
 const emit = (owner: object, name: string, ...args: unknown[]): void =>
   void (owner as EventEmitter).emit(name, ...args);
 
-/** To each callback, or else as an event. */
+/** Passes the error to each callback, or emits an `error` event if there is none. */
 function fail(owner: object, failure: SqliteFailure, ...callbacks: Callback[]): void {
   const error = errorOf(failure);
   for (const callback of callbacks) callback?.call(owner, error);
@@ -95,7 +95,7 @@ function parametersOf(args: readonly unknown[]): [Parameters, Callback] {
   return [named, callback];
 }
 
-/** The order of the calls of one database. An exclusive one waits for all before it, and all after it wait for that. */
+/** Orders the calls on one database. An exclusive call waits for all earlier calls, and blocks all later ones. */
 class Schedule {
   isOpen = false;
   isLocked = false;
@@ -114,7 +114,7 @@ class Schedule {
     return this.work.connection as Connection;
   }
 
-  /** @param refuse is called in place of `begin` if the database is closed, and returns who is told */
+  /** @param refuse runs instead of `begin` if the database is closed, and returns the callback that gets the error */
   add(begin: () => void, isExclusive: boolean, refuse: () => Callback): void {
     if (!this.isOpen && this.isLocked) return fail(this.owner, misuse("Database is closed"), refuse());
     if (!this.isOpen || ((this.isLocked || isExclusive || this.isSerial) && this.pending > 0))
@@ -161,7 +161,7 @@ class Schedule {
 
 const schedules = new WeakMap<object, Schedule>();
 
-/** @param open opens a connection in a piece of work of its queue */
+/** @param open opens a connection; it is called from a job in the database's work queue */
 function databaseClass(
   instance: ProgramInstance,
   createQueue: () => WorkQueue,
@@ -210,7 +210,7 @@ function databaseClass(
     exec(...args: unknown[]): this {
       const [own, sql, callback] = [this.#own, textAt(args, 0), callbackAt(args, 1)];
       let rest = sql;
-      // After a wait it goes on with the statement that has met the lock.
+      // After waiting for a lock, resume at the statement that was blocked.
       const work = (): void => {
         while (rest !== "") ({ rest } = own.connection.runFirst(rest));
       };
@@ -275,7 +275,7 @@ function databaseClass(
       return this;
     }
 
-    /** A statement takes no time, so none is running now. */
+    /** There is nothing to interrupt, because statements take no virtual time. */
     interrupt(): this {
       if (!this.open) throw new Error("Database is not open");
       return this;
@@ -292,7 +292,7 @@ function statementClass() {
     #isPrepared = false;
     #isLocked = true;
     #isFinalized = false;
-    /** Whether `get` has passed the last row. */
+    /** Whether `get` has already read past the last row. */
     #isDone = false;
 
     constructor(database: unknown, sql: unknown, callback?: unknown) {
@@ -339,7 +339,7 @@ function statementClass() {
     }
 
     #goOn(): void {
-      // If it could not be prepared, that has been reported.
+      // If preparing the statement failed, that error was already reported, so drop the waiting calls silently.
       const dropped = this.#isFinalized ? this.#waiting.splice(0) : [];
       if (this.#isPrepared && dropped.length > 0)
         fail(this, misuse("Statement is already finalized"), ...dropped.map(({ callback }) => callback));
@@ -352,7 +352,7 @@ function statementClass() {
       this.#database.work.connection?.finalize(this.#handle);
     }
 
-    /** Binds the parameters, and does the work. `done` gets its result, unless it has failed. */
+    /** Queues a job that binds the parameters and runs `work`. `done` receives the result on success. */
     #call<T>(
       args: readonly unknown[],
       work: (hasParameters: boolean) => T,
@@ -420,7 +420,7 @@ function statementClass() {
       return this.#call(args, work, (change, callback) => callback?.call(Object.assign(this, change), null));
     }
 
-    /** @param rows keeps those that came before an error */
+    /** @param rows filled in place, so that the caller keeps the rows that were read before an error */
     #readInto(rows: object[]): object[] {
       this.#reset();
       rows.length = 0;
@@ -465,7 +465,7 @@ function statementClass() {
   };
 }
 
-/** @param file of the addon, which is loaded @param exports its own, of which the constants stay */
+/** Replaces the classes in `exports`, the exports of the loaded addon at `file`, and keeps its constants. */
 export function createSqlite3(instance: ProgramInstance, file: string, exports: object): object {
   const native = nativeCallsFor(instance);
   if (!exportsSqlite(native, file))

@@ -14,7 +14,7 @@ import { fsConstants } from "../host/constants.ts";
 const [BUSY, IOERR, FULL, CANTOPEN, SHORT_READ] = [-5, -10, -13, -14, -522];
 const OPEN = { readWrite: 0x2, create: 0x4, deleteOnClose: 0x8, exclusive: 0x10, journals: 0x8_4800 };
 const INDEX_EXCLUSIVE = 8;
-/** SQLite counts from the first Julian day. */
+/** The Unix epoch in Julian day milliseconds, which is SQLite's time format. */
 const UNIX_EPOCH_MS = 210_866_760_000_000;
 
 type Result = number | Buffer | void;
@@ -27,7 +27,7 @@ interface OpenFile {
   readonly path: string;
   readonly fd: number;
   readonly locks: FileLocks;
-  /** The folder of a new journal, which is synced with its first sync. */
+  /** The folder of a newly created journal file. It is synced together with the file's first sync. */
   unsyncedFolder: string | null;
 }
 
@@ -87,7 +87,7 @@ const ON_MACHINE: Operations<ProgramInstance> = {
 };
 
 export interface Vfs {
-  /** @param id of an open file; 0 for an operation on the machine of `caller` */
+  /** @param id the id of an open file, or 0 for an operation that needs no open file and runs on the machine of `caller` */
   perform(
     caller: ProgramInstance | null,
     name: string,
@@ -102,7 +102,7 @@ export interface Vfs {
 
 export function createVfs(): Vfs {
   const files = new Map<number, OpenFile>();
-  /** By the first process of a machine, and by inode. */
+  /** The locks on each file, keyed by the machine's top-level program and then by inode. */
   const holders = new WeakMap<ProgramInstance, Record<number, Set<FileLocks>>>();
   let count = 0;
 
@@ -124,10 +124,10 @@ export function createVfs(): Vfs {
     return count;
   }
 
-  /** The databases whose open transaction has written, to them or to their journals. */
+  /** The databases whose open transaction has already written to the database file or its journal. */
   const written = new WeakSet<OpenFile>();
 
-  /** A trial can put a fault at the first write of a transaction. @returns whether that fails */
+  /** Lets the fault search inject a failure at a transaction's first write. Returns true if the write must fail. */
   function failsInTrial(file: OpenFile, name: string): boolean {
     if (!file.locks.isWriter) written.delete(file);
     const writes = activeWiretap()?.writes;

@@ -2,13 +2,12 @@ import type { Replacement } from "../replacement.ts";
 import { parseLocal } from "./local-time.ts";
 import { momentOf, zoneOf } from "./zone.ts";
 
-/** What dates depend on in an instance. */
 interface Present {
   readonly watch: { look(): { readonly wallMs: number } };
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-/** The class `Date` of one instance: its present is the machine's, and its local time that of the program's environment. */
+/** Creates a program's `Date` class, which reads the simulated clock and uses the program's `TZ` variable. */
 export function createDate(instance: Present): DateConstructor {
   const nowMs = (): number => Math.floor(instance.watch.look().wallMs);
   const zone = (): string => zoneOf(instance.env["TZ"]);
@@ -26,16 +25,16 @@ export function createDate(instance: Present): DateConstructor {
     const target = new.target === MachineDate ? Date : new.target;
     return Reflect.construct(Date, [timeOf(args)], target) as Date;
   }
-  // So that dates which Node's own code has made are dates here too.
+  // Share the prototype, so that dates created by Node's own code pass `instanceof Date`.
   MachineDate.prototype = Date.prototype as unknown;
   return Object.assign(MachineDate, { now: nowMs, parse, UTC: Date.UTC }) as unknown as DateConstructor;
 }
 
-/** All instances share the prototype of dates. Packages that copy or compare values ask whether `value.constructor === Date`. */
+/** Points the shared `Date.prototype.constructor` at this program's class, because packages test `value.constructor === Date`. */
 export function useDateClass(own: unknown): void {
   // oxlint-disable-next-line no-extend-native -- it is put back after the run
   Date.prototype.constructor = own as DateConstructor;
 }
 
-/** Each instance puts its own class there when it has its turn. */
+/** Restores `Date.prototype.constructor` after a run. Each program sets it to its own class whenever it runs. */
 export const dateClassReplacement: Replacement = { install() {}, remove: () => useDateClass(Date) };

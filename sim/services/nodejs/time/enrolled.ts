@@ -1,4 +1,7 @@
-/** Functions of `node:timers` from before there were objects for timers, besides `enroll`, which begins none. Some versions of Node still have them. */
+/**
+ * Simulates the legacy `unenroll` and `active` functions of `node:timers`, which some Node versions still have. `enroll` starts
+ * no timer, so it needs no replacement.
+ */
 import { Timeout } from "../../../engine/nodejs/timeout.ts";
 
 interface Item {
@@ -6,7 +9,7 @@ interface Item {
   _onTimeout?: () => void;
 }
 
-/** @param begin as `setTimeout` */
+/** @param begin the simulated `setTimeout` */
 export function createEnrolled(begin: (work: () => void, delayMs: number) => Timeout) {
   const waiting = new WeakMap<Item, Timeout>();
 

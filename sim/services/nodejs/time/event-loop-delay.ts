@@ -3,7 +3,7 @@ import { createHistogram, type IntervalHistogram } from "node:perf_hooks";
 const NS_PER_MS = 1_000_000;
 const RESOLUTION_MS = 10;
 
-/** As in `node:perf_hooks`, but each turn of a simulated event loop comes when it is due. */
+/** Simulates `perf_hooks.monitorEventLoopDelay`. It reports no lag, because a simulated event loop is always on time. */
 export function monitorEventLoopDelay({ resolution = RESOLUTION_MS } = {}): IntervalHistogram {
   const histogram = createHistogram();
   const clear = histogram.reset.bind(histogram);

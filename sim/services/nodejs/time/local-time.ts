@@ -1,6 +1,6 @@
 /**
- * Local time of simulated programs: the zone that `TZ` names in their environment, UTC by default, whatever the zone of this computer is. All
- * instances share the methods of `Date`, so these ask whose work is being done.
+ * Makes local time follow each program's `TZ` variable (UTC by default) instead of the host's zone. All programs share
+ * `Date.prototype`, so the replaced methods look up the running program.
  */
 import { runningInstance } from "../program-instance.ts";
 import type { Replacement } from "../replacement.ts";
@@ -10,13 +10,13 @@ import { withLocale } from "../host/locale.ts";
 
 type Method = (this: Date, ...args: never[]) => unknown;
 
-/** Null where this computer's own zone counts. */
+/** Returns the running program's time zone, or null outside simulated programs. */
 function ownZone(): string | null {
   const instance = runningInstance();
   return instance === null ? null : zoneOf(instance.env["TZ"]);
 }
 
-/** @param make is given the date, and the time that clocks show there, as if it were UTC */
+/** @param make implements the method; `shown` is a date whose UTC fields hold the local time */
 function replaceLocal(
   name: string,
   make: (shown: Date, zone: string, date: Date, args: never[]) => unknown,
@@ -41,7 +41,7 @@ const getters = PARTS.map((part) =>
 
 const setters = PARTS.filter((part) => part !== "Day").map((part) =>
   replaceLocal(`set${part}`, (shown, zone, date, args) => {
-    // The year of a date that is none can be set, which makes it one.
+    // Setting the year of an invalid date makes it valid, as the specification requires.
     if (part === "FullYear" && Number.isNaN(shown.getTime())) shown.setTime(0);
     (shown as unknown as Utc)[`setUTC${part}`]?.apply(shown, args);
     return date.setTime(momentOf(zone, shown.getTime()));
@@ -49,7 +49,7 @@ const setters = PARTS.filter((part) => part !== "Day").map((part) =>
 );
 
 const isNone = (date: Date): boolean => Number.isNaN(date.getTime());
-/** `Thu, 01 Jan 1970 00:00:00 GMT` in the order of `toString`. */
+/** Formats the day as `toString` does, such as `Thu Jan 01 1970`. */
 function dayOf(shown: Date): string {
   const [, weekday, day, month, year] = /^(\w+), (\d+) (\w+) (\S+)/.exec(shown.toUTCString()) ?? [];
   return `${weekday} ${month} ${day} ${year}`;
@@ -57,7 +57,7 @@ function dayOf(shown: Date): string {
 const timeOf = (shown: Date, zone: string, date: Date): string =>
   `${shown.toISOString().slice(-13, -5)} ${describeZone(zone, date.getTime())}`;
 
-/** Whoever names no zone, or `undefined`, means that of the program. */
+/** Adds the program's time zone to `Intl` arguments that do not specify one. */
 function withZone(args: readonly unknown[]): unknown[] {
   const [locales, given] = withLocale(args);
   const zone = ownZone();
@@ -99,7 +99,7 @@ const texts = [
 
 type Format = (date?: Date | number) => unknown;
 
-/** Whoever gives no date means the present. */
+/** Defaults a missing date to the current simulated time. */
 const dateOf = (date?: Date | number): Date | number | undefined =>
   date === undefined ? runningInstance()?.watch.look().wallMs : date;
 
@@ -127,13 +127,13 @@ export const localTimeReplacements: readonly Replacement[] = [...getters, ...set
 
 const ISO_WITHOUT_ZONE = /^[+-]?\d{4,6}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d+)?)?$/;
 const ISO_DAY = /^[+-]?\d{4,6}(?:-\d\d){0,2}$/;
-/** By its name, or as so many hours after a time: in `12-31-2024` the last number is a year. */
+/** Matches a zone name, or a UTC offset after a time. The time is required so that `-2024` in `12-31-2024` is not an offset. */
 const WITH_ZONE =
   /\b(?:Z|UTC?|GMT|[ECMP][SD]T)\b|\dZ\b|(?::\d\d(?:\.\d+)?(?:\s*[ap]m)?|GMT|UTC?)\s*[+-]\d\d:?\d\d\b/i;
-/** What stands in parentheses counts for nothing. */
+/** Matches parenthesized text, which `Date.parse` ignores. */
 const REMARK = /\([^)]*\)/g;
 
-/** A text without a zone is in local time, unless it is a day as ISO 8601 has it. */
+/** Like `Date.parse`, but reads text without a zone as local time in `zone`. A date-only ISO 8601 string stays UTC. */
 export function parseLocal(text: string, zone: string): number {
   if (ISO_WITHOUT_ZONE.test(text)) return momentOf(zone, Date.parse(`${text}Z`));
   if (ISO_DAY.test(text) || WITH_ZONE.test(text.replace(REMARK, ""))) return Date.parse(text);

@@ -1,14 +1,14 @@
-/** The class `PerformanceObserver` of one instance: it hears of what the program marks itself, and of nothing in the simulator's own process. */
+/** `PerformanceObserver` for a simulated program. It sees only that program's own marks and measures. */
 import perfHooks, { type PerformanceEntry } from "node:perf_hooks";
 import { type ProgramInstance, nextTurn } from "../program-instance.ts";
 
-/** Kinds of entries that a program makes itself. */
+/** The entry types that a program creates itself. */
 const OWN_TYPES: ReadonlySet<string> = new Set(["mark", "measure"]);
 
 type Listener = ConstructorParameters<typeof perfHooks.PerformanceObserver>[0];
 type Observed = Parameters<perfHooks.PerformanceObserver["observe"]>[0];
 
-/** @param performance notes from now on who has marked what */
+/** @param performance the program's `performance` object, which is patched to track the entries that it creates */
 export function createPerformanceObserver(
   instance: ProgramInstance,
   performance: typeof perfHooks.performance,
@@ -24,14 +24,14 @@ export function createPerformanceObserver(
     Object.defineProperty(performance, name, { value, writable: true, configurable: true });
   }
 
-  /** Node has one list of observers for all instances, and each of them hears everything. */
+  /** Node notifies every observer in the process of every entry, so this class filters out those of other programs. */
   return class PerformanceObserver extends perfHooks.PerformanceObserver {
-    /** The entries from before it began to observe, until they are delivered. */
+    /** Buffered entries from before `observe` was called, which have not been delivered yet. */
     private earlier: readonly PerformanceEntry[] = [];
     private readonly deliver: (entries: readonly PerformanceEntry[]) => void;
 
     constructor(listener: Listener) {
-      // Node says what is wrong with anything else.
+      // Pass an invalid listener to Node, so that it throws its usual error.
       if (typeof listener !== "function") super(listener);
       else
         super((list) =>

@@ -1,20 +1,20 @@
-/** Lets the built-in checks and trials see the timers of programs. */
+/** A hook through which the built-in checks and the fault search observe programs' timers. */
 import type { ProgramInstance } from "../program-instance.ts";
 
 export interface TappedTimer {
-  /** True once it has fired or was cleared. */
+  /** True once the timer has fired or been cleared. */
   readonly _destroyed: boolean;
   readonly _idleTimeout: number;
   readonly _repeat: number | null;
-  /** Null once it was cleared. */
+  /** Null once the timer has been cleared. */
   readonly _onTimeout: object | null;
   hasRef(): boolean;
 }
 
 /**
- * Called whenever a timer starts, or starts again.
+ * Called whenever a timer starts or restarts.
  *
- * @param isInternal true for one of Node's own, such as the idle timeout of a socket
+ * @param isInternal true for Node's internal timers, such as a socket's idle timeout
  */
 export type TimerTap = (instance: ProgramInstance, timer: TappedTimer, isInternal: boolean) => void;
 

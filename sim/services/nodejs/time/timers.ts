@@ -6,8 +6,8 @@ import { type ProgramInstance, nextTurn, runningInstance } from "../program-inst
 import { timerTap } from "./timer-tap.ts";
 
 /**
- * Timers belong to the instance that calls, though the function may be another's: what one program adds to a class of the language, as
- * some do with `Promise.delay`, all find there.
+ * Lets a timer belong to the calling program, even if it uses another program's `setTimeout`. That happens when a program adds a
+ * helper such as `Promise.delay` to a shared built-in class.
  */
 const hosts = new WeakMap<ProgramInstance, TimerHost>();
 

@@ -1,6 +1,6 @@
 /**
- * The clock of a machine, as its program sees it. Work takes no time, but a program may look at the clock again and again until some time has
- * passed. Then time goes on for it, and its machine does nothing else meanwhile.
+ * The clock that a program sees. Computation normally takes no virtual time, but a program may busy-wait by polling the clock. In
+ * that case time advances for the program, and its machine stays busy meanwhile.
  */
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
 
@@ -8,18 +8,18 @@ type Instant = ReturnType<MachineEnv["timers"]["now"]>;
 
 export interface Watch {
   now(): Instant;
-  /** For the program itself. */
+  /** Reads the clock on behalf of the program. Unlike `now`, this counts toward busy-wait detection. */
   look(): Instant;
-  /** When the next turn of the event loop begins: at once, unless the program does nothing but turn, until something has happened. */
+  /** Returns when the next event loop turn starts: now, or slightly later if the program is busy-waiting. */
   turnMs(): number;
-  /** The program blocks until this time. */
+  /** Blocks the program until the given time. */
   skipTo(monoMs: number): void;
 }
 
-/** So often no program looks at one moment, unless it waits. */
+/** A program that reads the clock more often than this at one instant is assumed to be busy-waiting. */
 const LOOKS_MAX = 100_000;
 const STEP_US = 100;
-/** So many turns no program takes at one moment, unless it waits. */
+/** A program that runs more event loop turns than this at one instant is assumed to be busy-waiting. */
 const TURNS_MAX = 10_000;
 const TURN_US = 10;
 

@@ -1,13 +1,13 @@
-/** Time zones, apart from the one of this computer. */
+/** Time zone calculations that do not depend on the host's zone. */
 const formats = new Map<string, Intl.DateTimeFormat>();
 const MS_PER_MINUTE = 60_000;
 
-/** Taken before anybody replaces it. */
+/** The real class, saved before the simulator replaces it. */
 const { DateTimeFormat } = Intl;
 
 export const UTC = "UTC";
 
-/** @param name as in `TZ` @returns the name of a zone that there is */
+/** Converts a value of `TZ` into a valid zone name, or UTC if it is unknown. */
 export function zoneOf(name: string | undefined): string {
   if (name === undefined || name === "" || name === UTC) return UTC;
   const zone = name.replace(/^:/, "");
@@ -36,7 +36,7 @@ function formatOf(timeZone: string): Intl.DateTimeFormat | null {
   return format;
 }
 
-/** How far the clocks of a zone are ahead of UTC at a moment. */
+/** Returns the zone's offset from UTC at the given time. Positive means ahead of UTC. */
 export function offsetMs(zone: string, atMs: number): number {
   const format = zone === UTC ? null : formatOf(zone);
   if (format === null || Number.isNaN(atMs)) return 0;
@@ -52,21 +52,21 @@ export function offsetMs(zone: string, atMs: number): number {
   return shown.getTime() - Math.floor(atMs / 1000) * 1000;
 }
 
-/** The moment at which the clocks of a zone show a time, which is given as if it were UTC. */
+/** Converts a local time in `zone`, encoded as if it were UTC, into a real timestamp. */
 export function momentOf(zone: string, shownMs: number): number {
   if (zone === UTC) return shownMs;
   const before = offsetMs(zone, shownMs - DAY_MS);
   const guess = shownMs - before;
   const offset = offsetMs(zone, guess);
   if (offset === before) return guess;
-  // Clocks are put forward or back that day. What they show twice is the first, and what they skip is counted on.
+  // The offset changes near this time. A repeated local time maps to its first occurrence, and a skipped one moves forward.
   const other = shownMs - offset;
   return offsetMs(zone, other) === offset ? other : guess;
 }
 
 const DAY_MS = 24 * 60 * MS_PER_MINUTE;
 
-/** As `Date` names it, such as `GMT+0900 (Japan Standard Time)`. */
+/** Formats a zone as `Date.toString` does, such as `GMT+0900 (Japan Standard Time)`. */
 export function describeZone(zone: string, atMs: number): string {
   const minutes = Math.round(offsetMs(zone, atMs) / MS_PER_MINUTE);
   const ahead = Math.abs(minutes);

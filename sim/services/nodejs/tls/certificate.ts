@@ -1,27 +1,26 @@
-/** Writes certificates (RFC 5280), which Node can only read. */
+/** Creates X.509 certificates (RFC 5280), which Node can only parse. */
 import { createHash, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { type Draw, signOnCurve } from "../random/curves.ts";
 
 export interface Signer {
-  /** What it is called in the certificates that it signs. */
+  /** The common name (CN) that appears in certificates. */
   readonly name: string;
-  /** On the curve P-256. */
+  /** A private key on the P-256 curve. */
   readonly key: KeyObject;
 }
 
 export interface CertificateOptions {
   readonly subject: Signer;
   readonly issuer: Signer;
-  /** Host names and IP addresses that it is good for. Without any, it is that of an authority. */
+  /** The host names and IP addresses that the certificate covers. Omit this for a certificate authority. */
   readonly hosts?: readonly string[];
   readonly validFrom: Date;
   readonly validTo: Date;
-  /** Where the random part of its signature comes from. */
+  /** The source of randomness for the signature. */
   readonly draw: Draw;
 }
 
-/** Tags of ASN.1. */
 const TAG = {
   boolean: 0x01,
   integer: 0x02,
@@ -40,7 +39,7 @@ const TAG = {
   extensions: 0xa3,
 } as const;
 
-/** Object identifiers, as they are encoded. */
+/** DER-encoded object identifiers, in hex. */
 const OID = {
   commonName: "550403",
   ecdsaWithSha256: "2a8648ce3d040302",
@@ -53,7 +52,7 @@ const OID = {
 
 const VERSION_3 = 2;
 const TRUE = value("boolean", Buffer.of(0xff));
-/** The number of bits that are not used, and then the bits. */
+/** Key usage bit strings. The first byte is the number of unused bits. */
 const MAY_SIGN_DATA = Buffer.of(7, 0x80);
 const MAY_SIGN_CERTIFICATES = Buffer.of(2, 0x04);
 
@@ -70,7 +69,7 @@ const oid = (name: keyof typeof OID): Buffer => value("oid", Buffer.from(OID[nam
 const nameOf = ({ name }: Signer): Buffer =>
   value("sequence", value("set", value("sequence", oid("commonName"), value("text", Buffer.from(name)))));
 
-/** As `260101000000Z`, and from 2050 on with the century. */
+/** Encodes a time like `260101000000Z`, with a four-digit year from 2050 on. */
 function timeOf(date: Date): Buffer {
   const text = Buffer.from(date.toISOString().replaceAll(/[-:T]|\.\d+/g, ""));
   return date.getUTCFullYear() < 2050 ? value("time", text.subarray(2)) : value("generalizedTime", text);
@@ -79,7 +78,7 @@ function timeOf(date: Date): Buffer {
 const extension = (name: keyof typeof OID, content: Buffer): Buffer =>
   value("sequence", oid(name), value("bytes", content));
 
-/** One that nobody may pass over who does not know it. */
+/** Encodes a critical extension, which a verifier must understand or else reject the certificate. */
 const critical = (name: keyof typeof OID, content: Buffer): Buffer =>
   value("sequence", oid(name), TRUE, value("bytes", content));
 
@@ -90,7 +89,7 @@ const identifierOf = (signer: Signer): Buffer =>
 
 function bytesOf(address: string): Buffer {
   if (isIP(address) === 4) return Buffer.from(address.split(".").map(Number));
-  // A URL writes all groups in hex.
+  // `URL` normalizes an IPv6 address so that every group is in hex.
   const [before = "", after = ""] = new URL(`http://[${address}]`).hostname
     .slice(1, -1)
     .split("::")
@@ -103,7 +102,7 @@ function bytesOf(address: string): Buffer {
   return Buffer.from(before + after.padStart(32 - before.length, "0"), "hex");
 }
 
-/** What it may be used for. */
+/** Returns the extensions that mark a certificate as a CA's or as a server's. */
 function purposeOf(hosts: readonly string[] | undefined): readonly Buffer[] {
   if (hosts === undefined) {
     return [
@@ -123,7 +122,7 @@ function purposeOf(hosts: readonly string[] | undefined): readonly Buffer[] {
 export function createCertificate(options: CertificateOptions): X509Certificate {
   const { subject, issuer, hosts, validFrom, validTo, draw } = options;
   const algorithm = value("sequence", oid("ecdsaWithSha256"));
-  // Its highest bits make it a positive number without leading zeros.
+  // Fix the top two bits of the serial number, so that it is positive and has no leading zero byte.
   const serial = Buffer.from(identifierOf(subject));
   serial[0] = ((serial[0] as number) & 0x3f) | 0x40;
   const extensions = [

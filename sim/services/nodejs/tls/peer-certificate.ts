@@ -1,6 +1,6 @@
 /**
- * Whether the certificates of a peer are good at the machine's own time. OpenSSL goes by the real clock, and once it finds one that has
- * expired it does not tell what else is wrong.
+ * Verifies a peer's certificates at the simulated time. OpenSSL uses the real clock, and once it finds an expired certificate it
+ * reports no other errors.
  */
 import { X509Certificate } from "node:crypto";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
@@ -11,7 +11,7 @@ export interface VerifyError extends Error {
   readonly code: string;
 }
 
-/** As OpenSSL says it. */
+/** OpenSSL's message for each error code. */
 const MESSAGES = {
   CERT_HAS_EXPIRED: "certificate has expired",
   CERT_NOT_YET_VALID: "certificate is not yet valid",
@@ -26,13 +26,13 @@ type Code = keyof typeof MESSAGES;
 const TIME_CODES: readonly string[] = ["CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID"] satisfies Code[];
 
 interface Chain {
-  /** From the peer's own certificate upwards. */
+  /** The peer's certificate first, followed by its issuers. */
   readonly certificates: readonly X509Certificate[];
-  /** Why nobody vouches for it. */
+  /** Why the chain is untrusted, or null if it is trusted. */
   readonly code: Code | null;
 }
 
-/** The peer's own certificate, and those above it. Asking for them as objects of this class makes Node forget some. */
+/** Returns the peer's certificate and its issuers. Avoids `getPeerX509Certificate`, which makes Node drop part of the chain. */
 export function certificatesOf(socket: TLSSocket): readonly X509Certificate[] {
   const seen = new Set<DetailedPeerCertificate>();
   let next: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
@@ -41,8 +41,8 @@ export function certificatesOf(socket: TLSSocket): readonly X509Certificate[] {
 }
 
 /**
- * @param sent the peer's own certificate, and those that may stand above it
- * @param found what OpenSSL says
+ * @param sent the peer's certificate, followed by its possible issuers
+ * @param found the result of OpenSSL's own verification
  */
 export function verifyAt(
   nowMs: number,
@@ -93,7 +93,7 @@ function errorOf(code: Code): VerifyError {
   return Object.assign(new Error(MESSAGES[code]), { code });
 }
 
-/** Most programs trust one authority, or all that Node knows. */
+/** Parsed certificates are memoized, because most programs trust the same ones: a single CA, or Node's bundled roots. */
 const parsed = new Map<string, X509Certificate>();
 
 function parse(pem: string): X509Certificate {

@@ -1,22 +1,23 @@
 /**
- * An authority that all simulated programs trust, as real ones trust those that Node brings. It vouches for services of others, which are
- * reached by `https:` like everybody's.
+ * A certificate authority (CA) that all simulated programs trust, like Node's bundled roots. It signs the certificates of
+ * simulated third-party HTTPS services.
  *
- * Its keys follow from their names, so that certificates are the same in each run. Nobody else trusts it, so they need to be no secret.
+ * Its keys are derived from names, so certificates are the same in every run. Nothing outside the simulator trusts it, so the
+ * keys need not be secret.
  */
 import { createHash, type X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
 import { createCurveKey, curveOf, type Draw } from "../random/curves.ts";
 import { createCertificate, type Signer } from "./certificate.ts";
 
-/** What a server shows, in PEM. */
+/** A TLS server's private key and certificate chain, in PEM format. */
 export interface ServerIdentity {
   readonly key: string;
-  /** Its own certificate, and that of who signed it. */
+  /** The server's certificate, followed by its issuer's. */
   readonly cert: string;
 }
 
-/** Around any time at which a run may begin. */
+/** A validity period that covers every allowed start time of a run. */
 const VALID = { validFrom: new Date("1999-01-01T00:00:00Z"), validTo: new Date("2101-01-01T00:00:00Z") };
 
 const drawFrom =
@@ -37,7 +38,7 @@ function issue(subject: Signer, issuer: Signer, hosts?: readonly string[]): X509
 
 interface Authority {
   readonly certificate: X509Certificate;
-  /** Roots sign nothing but the certificates of those who do the work. */
+  /** Signs the server certificates. As with real CAs, the root signs only this intermediate. */
   readonly intermediate: Signer;
   readonly intermediateCertificate: X509Certificate;
 }
@@ -57,14 +58,14 @@ function authorityOf(): Authority {
   return authority;
 }
 
-/** Its certificate, in PEM. */
+/** Returns the simulated root CA's certificate, in PEM format. */
 export function publicAuthority(): string {
   return authorityOf().certificate.toString();
 }
 
 let usual: readonly string[] | undefined;
 
-/** Whom programs trust that don't say it themselves: those that Node brings, and this one. In PEM. */
+/** Returns the CAs that programs trust by default, in PEM format: the simulated root and Node's bundled roots. */
 export function usualAuthorities(): readonly string[] {
   return (usual ??= Object.freeze([publicAuthority(), ...rootCertificates]));
 }

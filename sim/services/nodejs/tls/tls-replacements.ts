@@ -1,4 +1,4 @@
-/** Gives TLS connections of simulated programs simulated connections below them, and the machine's own time. The rest is Node's own TLS. */
+/** Runs Node's real TLS over simulated connections, and checks certificates against the simulated clock. */
 import tls, { type TLSSocket } from "node:tls";
 import { normalizeArguments, setOwner, type StreamHandle } from "../internals.ts";
 import { TcpHandle } from "../net/tcp-handle.ts";
@@ -8,10 +8,9 @@ import { certificatesOf, type VerifyError, verifyAt } from "./peer-certificate.t
 import { withDefaults } from "./tls.ts";
 import { type SecureContext, type Trust, trustOf } from "./trust.ts";
 
-/** About what a message of the handshake has, with its certificates. */
+/** The approximate size of a handshake message, including its certificates. */
 const HANDSHAKE_BYTES = 1000;
 
-/** What a TLS connection writes through. */
 interface Written {
   readonly bytesWritten: number;
 }
@@ -32,7 +31,7 @@ type WrapHandle = (
 type CreateContext = (options?: tls.SecureContextOptions | null) => SecureContext;
 type Connect = (...args: unknown[]) => tls.TLSSocket;
 
-/** Whom each context trusts: OpenSSL does not tell. */
+/** The trusted CAs of each secure context, tracked here because OpenSSL does not expose them. */
 const trusts = new WeakMap<object, Trust>();
 
 /** Instances that have been warned that their connections are not verified. */
@@ -85,7 +84,7 @@ export const tlsReplacements: readonly Replacement[] = [
     };
   }),
 
-  // Node looks into its own environment for what is the default.
+  // Node would read `NODE_TLS_REJECT_UNAUTHORIZED` from the real environment, so apply the program's value.
   replaceMethod(tls, "connect", (original: Connect): Connect => {
     return (...args) => {
       const instance = runningInstance();
@@ -100,8 +99,8 @@ export const tlsReplacements: readonly Replacement[] = [
 ];
 
 /**
- * Signatures and tickets are longer at one time than at another. They are in all that is written until the handshake is over, and in what comes
- * next.
+ * Returns a function that gives a reproducible size for each write during and just after the handshake, and null later. The real
+ * sizes vary between runs, because signatures and session tickets vary in length.
  */
 function createMeter(socket: TLSSocket, handle: Written): () => number | null {
   let isOver = false;

@@ -1,10 +1,10 @@
-/** `node:tls` of one instance: Node's own, with defaults that no other machine shares. */
+/** `node:tls` for a simulated program. It is Node's real module, with separate defaults for each program. */
 import tls from "node:tls";
 import { changedModule } from "../changed-module.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { usualAuthorities } from "./public-authority.ts";
 
-/** A program may put others in their place, and Node looks for them in its own module each time. */
+/** The exports of `node:tls` that a program may overwrite, and that Node reads from the real module on each use. */
 const DEFAULTS = [
   "checkServerIdentity",
   "createSecureContext",
@@ -18,13 +18,13 @@ const modules = new WeakMap<ProgramInstance, typeof tls>();
 
 export function createTls(instance: ProgramInstance): typeof tls {
   const module = changedModule(tls, {});
-  // Making them takes some milliseconds, and few programs look.
+  // Use a getter, because creating the certificates takes milliseconds and few programs read them.
   Object.defineProperty(module, "rootCertificates", { get: usualAuthorities, enumerable: true });
   modules.set(instance, module);
   return module;
 }
 
-/** Does a piece of work of Node's own with the defaults of an instance. */
+/** Runs `work` with the program's TLS defaults temporarily copied into the real `node:tls`. */
 export function withDefaults<T>(instance: ProgramInstance, work: () => T): T {
   const own = modules.get(instance);
   if (own === undefined) return work();

@@ -4,11 +4,11 @@ import type { ProgramInstance } from "../program-instance.ts";
 import { publicAuthority, usualAuthorities } from "./public-authority.ts";
 import { readInputText } from "../files/inputs.ts";
 
-/** Whom a program trusts. */
+/** The certificate authorities (CAs) that a program trusts. */
 export interface Trust {
-  /** In PEM. */
+  /** CA certificates, in PEM format. */
   readonly authorities: readonly string[];
-  /** Whether one that somebody else vouches for is enough. */
+  /** Whether a chain may end at a trusted intermediate certificate instead of a root. */
   readonly isPartial: boolean;
 }
 
@@ -16,7 +16,7 @@ export interface SecureContext {
   readonly context: { addCACert(pem: string): void };
 }
 
-/** Also gives the context the authorities that only simulated programs know, and what their environment adds. */
+/** Returns the CAs that a context trusts. Without a `ca` option, also adds the simulated root and `NODE_EXTRA_CA_CERTS` to it. */
 export function trustOf(
   instance: ProgramInstance,
   { ca, ...options }: SecureContextOptions,
@@ -25,12 +25,12 @@ export function trustOf(
   const isPartial = (options as { allowPartialTrustChain?: boolean }).allowPartialTrustChain === true;
   if (ca) return { authorities: [ca].flat().flatMap((each) => certificatesIn(each.toString())), isPartial };
   const extra = extraAuthorities(instance);
-  // OpenSSL has those that Node brings.
+  // OpenSSL already has Node's bundled roots, so add only the others.
   for (const each of [publicAuthority(), ...extra]) context.addCACert(each);
   return { authorities: [...usualAuthorities(), ...extra], isPartial };
 }
 
-/** Instances that have been warned that their file cannot be read. */
+/** Programs that have already been warned that their `NODE_EXTRA_CA_CERTS` file is unreadable. */
 const warned = new WeakSet<ProgramInstance>();
 
 function extraAuthorities(instance: ProgramInstance): readonly string[] {

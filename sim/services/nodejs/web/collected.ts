@@ -1,4 +1,4 @@
-/** What the garbage collector does when it likes never happens in a simulation: it would be at another time in each run. */
+/** `WeakRef` and `FinalizationRegistry` that never collect anything, because garbage collection is nondeterministic. */
 
 export class SimulatedWeakRef<T extends object> {
   private readonly target: T;

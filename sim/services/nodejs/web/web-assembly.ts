@@ -10,7 +10,7 @@ interface RealWebAssembly {
 
 const real = (globalThis as unknown as { readonly WebAssembly: RealWebAssembly }).WebAssembly;
 
-/** Compiled once a thread: the bytes decide what a module is. */
+/** Compiled modules, memoized for this thread by a hash of their bytes. */
 const compiled = new Map<string, object>();
 
 function compileNow(source: Uint8Array | ArrayBuffer): object {
@@ -30,7 +30,7 @@ async function compileResponse(source: Response | Promise<Response>): Promise<ob
   return compileNow(await response.arrayBuffer());
 }
 
-/** The real one compiles in other threads, and is done when it is done. This one is done at once. */
+/** These versions compile synchronously, because the real ones use other threads and finish at unpredictable times. */
 const parts = {
   compile: async (source: Uint8Array | ArrayBuffer) => compileNow(source),
   async instantiate(source: object, imports?: object) {
@@ -38,7 +38,7 @@ const parts = {
     const module = compileNow(source as Uint8Array);
     return { module, instance: new real.Instance(module, imports) };
   },
-  // The real ones do not know the class `Response` of an instance.
+  // The real streaming functions would reject a simulated program's own `Response` class.
   compileStreaming: compileResponse,
   async instantiateStreaming(source: Response | Promise<Response>, imports?: object) {
     const module = await compileResponse(source);

@@ -1,6 +1,6 @@
 /**
- * `fetch` and its classes. Node's own are made of undici, which keeps its connections and timers for the whole process, so each instance
- * runs Node's text of it anew, when it first uses one of them.
+ * `fetch` and its related classes. Node implements them with undici, whose connections and timers are process-wide, so each
+ * program evaluates its own copy of undici on first use.
  */
 import { compileFunction } from "node:vm";
 import { nodeSources } from "../internals.ts";
@@ -20,7 +20,7 @@ export type WebClass = (typeof WEB_CLASSES)[number];
 
 export type Web = Readonly<Record<WebClass | "fetch", unknown>>;
 
-/** What the text finds without importing anything; all else is the same for everybody. */
+/** The globals that undici gets from the simulated program. All others are shared. */
 const NAMES = [
   "process",
   "globalThis",

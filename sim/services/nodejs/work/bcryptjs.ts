@@ -1,16 +1,16 @@
 /**
- * Remembers the rounds of bcryptjs 2 and 3. Its loop still counts them, reads the clock and yields as before. Only their work, on
- * arrays that nothing else can see, is put off until the last round, and then taken from the memo if it is there.
+ * Memoizes the key expansion rounds of bcryptjs 2 and 3. Its loop still counts, reads the clock and yields as usual. The work on
+ * its private arrays is deferred to the last round, where a memoized result can replace it.
  */
 import { IMPORT } from "../program/transform/script.ts";
 import { areHashesWatched, noteHash } from "./hash-watch.ts";
 import { remembered } from "./memo.ts";
 
-/** Any other text is left alone. */
+/** Matches the body of bcryptjs's round loop. Source code that does not match is left unchanged. */
 const LOOP =
   /(?<=for \(; i < rounds; ?\) \{\s+i = i \+ 1;\s+)_key\(b, P, S\);(\s+)_key\(salt, P, S\);(?=\s+if \(Date\.now\(\) - start >)/;
 
-/** No line moves. */
+/** Patches bcryptjs's source code without changing its line numbers. */
 export function withRememberedRounds(file: string, text: string): string {
   if (!/\/node_modules\/.*bcrypt/.test(file)) return text;
   const call = `${IMPORT}.bcryptRound({ expand: _key, password: b, salt, P, S, round: i, rounds });`;
@@ -21,15 +21,15 @@ interface Round {
   readonly expand: (key: readonly number[], P: Int32Array, S: Int32Array) => void;
   readonly password: readonly number[];
   readonly salt: readonly number[];
-  /** The state of Blowfish. */
+  /** `P` and `S` are the Blowfish cipher state. */
   readonly P: Int32Array;
   readonly S: Int32Array;
-  /** From 1. */
+  /** The current round, counting from 1. */
   readonly round: number;
   readonly rounds: number;
 }
 
-/** As bcryptjs has it. */
+/** Runs one round exactly as bcryptjs does. */
 export function plainRound({ expand, password, salt, P, S }: Round): void {
   expand(password, P, S);
   expand(salt, P, S);
@@ -45,14 +45,14 @@ export function rememberedRound(given: Round): void {
   const state = new Int32Array(bytes.buffer);
   P.set(state.subarray(0, P.length));
   S.set(state.subarray(P.length));
-  // The password ends with a zero byte.
+  // Drop the zero byte that bcrypt appends to the password.
   if (areHashesWatched()) noteHash([Uint8Array.from(password.slice(0, -1))], checksumOf(given));
 }
 
 const BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 const BCRYPT_BASE64 = `./${BASE64.slice(0, -2)}`;
 
-/** The end of the hash that bcryptjs is about to make: a fixed text, encrypted 64 times with Blowfish (Provos and Mazières, 1999). */
+/** Computes the checksum part of the bcrypt hash: a fixed text, encrypted 64 times with Blowfish (Provos and Mazières, 1999). */
 function checksumOf({ P, S }: Round): string {
   const box = (at: number, byte: number): number => S[256 * at + (byte & 255)] as number;
   const mixed = (x: number): number => ((box(0, x >>> 24) + box(1, x >>> 16)) ^ box(2, x >>> 8)) + box(3, x);

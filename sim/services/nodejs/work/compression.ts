@@ -1,6 +1,6 @@
 /**
- * Compression, which Node does in other threads, so that it is done when it is done. For a simulated program it is done at once, and the
- * program learns of it in the next turn.
+ * Makes zlib deterministic. Node compresses on other threads, which finish at unpredictable times. Here the work runs
+ * synchronously, and the callback runs in the next event loop turn.
  */
 import { compressionHandles } from "../internals.ts";
 import { nextTurn, runningInstance } from "../program-instance.ts";
@@ -12,7 +12,7 @@ interface Handle {
 
 type Callback = (this: Handle) => void;
 
-/** The callback of each handle, for a chunk that is done. */
+/** The callback that each handle calls after processing a chunk. */
 const callbacks = new WeakMap<Handle, Callback>();
 
 export const compressionReplacements: readonly Replacement[] = compressionHandles().flatMap((prototype) => [

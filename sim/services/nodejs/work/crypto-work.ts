@@ -1,4 +1,4 @@
-/** The parts of `node:crypto` that Node leaves to other threads. */
+/** Deterministic versions of the `node:crypto` functions that Node runs on other threads. */
 import crypto from "node:crypto";
 import { promisify } from "node:util";
 import { likeOriginal } from "../like-original.ts";
@@ -19,13 +19,13 @@ const WITH_SYNC = [
   "checkPrime",
   ...("argon2" in crypto ? ["argon2"] : []),
 ];
-/** These work in another thread only when they are given a callback. */
+/** These functions use another thread only when they are given a callback. */
 const WITH_CALLBACK = ["sign", "verify"] as const;
 
 /**
- * Done at once, and the callback runs in the next turn.
+ * Creates async crypto functions that compute synchronously and call back in the next event loop turn.
  *
- * @param own functions that take the place of Node's
+ * @param own synchronous implementations to use instead of Node's
  */
 export function inTurns(
   later: (work: () => void) => void,
@@ -46,7 +46,7 @@ export function inTurns(
         };
         finish = isPair ? () => callback(null, publicKey, privateKey) : () => callback(null, result);
       } catch (error) {
-        // What is wrong with the arguments is thrown in either case.
+        // Node throws argument errors synchronously, even from the callback form.
         if (error instanceof TypeError || error instanceof RangeError) throw error;
         finish = () => callback(error);
       }
@@ -55,7 +55,7 @@ export function inTurns(
     };
   }
 
-  /** It has two results, so a promise of it has a form of its own. */
+  /** Adds a custom `promisify` form, because `generateKeyPair` passes two results to its callback. */
   function withPairs(generate: Work): Work {
     const value = (...args: readonly unknown[]): Promise<unknown> =>
       new Promise((resolve, reject) => {
@@ -77,9 +77,9 @@ export function inTurns(
 }
 
 /**
- * Node has no other way to do these than in other threads.
+ * Wraps `crypto.subtle`, which has no synchronous form, so that the simulation waits for its threads.
  *
- * @param own take the place of Node's, unless they return null
+ * @param own methods to use instead of Node's; returning null falls back to Node's
  */
 export function createSubtle(
   own: Readonly<Record<string, (...args: never[]) => Promise<unknown> | null>>,

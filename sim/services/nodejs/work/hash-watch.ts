@@ -1,21 +1,21 @@
-/** Notes which short texts programs hash, and how each hash would look in a store. So `init` learns the passwords of a seed. */
+/** Records the short strings that programs hash, and the results, so that `init` can learn the passwords in a database's seed data. */
 import { isUtf8 } from "node:buffer";
 import crypto from "node:crypto";
 import { runningInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";
 
 export interface Hashed {
-  /** A digest may get a salt and a password one after the other. */
+  /** The hash's inputs. There may be several, such as a salt followed by a password. */
   readonly texts: readonly string[];
-  /** Parts of the hash in the usual encodings, of `MARK_LENGTH` characters. */
+  /** Fragments of the hash in common encodings, each `MARK_LENGTH` characters long, to search for in stored data. */
   readonly marks: readonly string[];
-  /** Whether the function is made for passwords. */
+  /** Whether the hash function is a deliberately slow one for passwords. */
   readonly isSlow: boolean;
 }
 
 export const MARK_LENGTH = 16;
 const TEXT_LENGTH_MAX = 256;
-/** Of each speed, so that checksums do not crowd out passwords. */
+/** The limit applies to slow and fast hashes separately, so that checksums do not crowd out passwords. */
 const COUNT_MAX = 5000;
 
 type Listener = (hashed: Hashed) => void;
@@ -37,7 +37,7 @@ function textsOf(value: unknown): string[] {
   return typeof given === "string" || isUtf8(given) ? [given.toString()] : [];
 }
 
-/** @param result bytes, or a text that ends with the hash, as those of bcrypt and Argon2 do */
+/** @param result the hash as bytes, or a string that ends with it, as bcrypt and Argon2 return */
 export function noteHash(inputs: readonly unknown[], result: unknown, isSlow = true): void {
   if (!areHashesWatched()) return;
   const [texts, bytes] = [inputs.flatMap(textsOf), bytesOf(result)];
@@ -85,7 +85,7 @@ function watchDigests(): Replacement[] {
   ];
 }
 
-/** @param work gets a list that grows while it runs */
+/** @param work receives the list of recorded hashes, which grows while it runs */
 export async function withHashes<T>(work: (hashed: readonly Hashed[]) => Promise<T>): Promise<T> {
   const all: Hashed[] = [];
   const counts = { slow: 0, fast: 0 };

@@ -1,4 +1,4 @@
-/** Work on the thread pool takes no virtual time, unless a trial holds it so that another request comes in meanwhile. */
+/** Returns the virtual delay of thread pool work. It is 0 unless the race search delays the work to let another request in. */
 import { AsyncResource } from "node:async_hooks";
 import { activeWiretap, type WaitKind } from "../net/wiretap.ts";
 import type { ProgramInstance } from "../program-instance.ts";
@@ -6,7 +6,7 @@ import type { ProgramInstance } from "../program-instance.ts";
 export const holdMsOf = (instance: ProgramInstance, kind: WaitKind): number =>
   activeWiretap()?.waits(instance, kind) ?? 0;
 
-/** Goes on at once, or after the hold. */
+/** Calls `goOn` immediately, or after the delay that the race search has injected. */
 export const afterHold = (instance: ProgramInstance, kind: WaitKind, goOn: () => void): void =>
   after(instance, holdMsOf(instance, kind), goOn);
 

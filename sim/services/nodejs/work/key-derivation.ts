@@ -1,4 +1,4 @@
-/** The functions of `node:crypto` that are slow on purpose, with their results remembered. */
+/** Memoizes the deliberately slow key derivation functions of `node:crypto`. */
 import crypto, { type webcrypto } from "node:crypto";
 import { isCryptoKey } from "node:util/types";
 import { noteHash } from "./hash-watch.ts";
@@ -7,7 +7,7 @@ import { memo, memoKey, type MemoValue, remembered } from "./memo.ts";
 type Pure = (...args: readonly unknown[]) => MemoValue;
 
 const real = crypto as unknown as Readonly<Record<string, Pure>>;
-/** Node 24.7 has added Argon2. */
+/** Argon2 exists only in Node 24.7 and later. */
 const NAMES = ["pbkdf2Sync", "scryptSync", "argon2Sync"].filter((name) => name in crypto);
 
 export function createDerivations(): Readonly<Record<string, Pure>> {
@@ -27,7 +27,7 @@ export function createDerivations(): Readonly<Record<string, Pure>> {
   return { ...Object.fromEntries(NAMES.map((name) => [name, remembering(name)])), hash };
 }
 
-/** PBKDF2 of `crypto.subtle`, with which `pg` logs in. Null for other algorithms. */
+/** Memoized PBKDF2 for `crypto.subtle`, which `pg` uses to log in. Returns null for other algorithms. */
 export function deriveBits(
   algorithm: webcrypto.Pbkdf2Params | undefined,
   password: webcrypto.CryptoKey | undefined,
@@ -39,7 +39,7 @@ export function deriveBits(
   const key = memoKey(["deriveBits", algorithm, secret, length]);
   if (key === null) return null;
   const known = memo.get(key) as Buffer | undefined;
-  // One iteration still checks the arguments, and answers from another thread as the whole work would.
+  // On a memo hit, still run one iteration, so that arguments are validated and the result arrives in the same way.
   const asked = known === undefined ? algorithm : { ...algorithm, iterations: 1 };
   return crypto.subtle.deriveBits(asked, password, length).then((bits) => {
     if (known === undefined) memo.set(key, new Uint8Array(bits));

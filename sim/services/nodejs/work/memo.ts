@@ -1,6 +1,6 @@
 /**
- * Results of costly pure functions, such as the hash of a password, for all runs of this thread. A program must not be able to tell
- * whether a result was remembered. Inputs are kept only as a digest, and nothing is written to disk: that digest is quick to crack.
+ * Memoizes expensive pure functions, such as password hashes, across all runs on this thread. Programs must not be able to detect
+ * a hit. Inputs are kept only as a digest, and never on disk, because that digest is easy to crack.
  */
 import { createHash } from "node:crypto";
 import { isAnyArrayBuffer } from "node:util/types";
@@ -8,16 +8,16 @@ import { isAnyArrayBuffer } from "node:util/types";
 export type MemoValue = Uint8Array | string | boolean;
 
 const BYTES_MAX = 16 * 1024 * 1024;
-/** Roughly, for its key and its place in the map. */
+/** The approximate overhead of one entry, for its key and its slot in the map. */
 const ENTRY_BYTES = 200;
 
 const sizeOf = (value: MemoValue): number => ENTRY_BYTES + (typeof value === "boolean" ? 0 : value.length);
 
-/** Programs change buffers, and can see whether one is part of Node's pool. */
+/** Copies a buffer into its own memory, because programs can mutate it and can see whether it comes from Node's pool. */
 const copyOf = <T extends MemoValue>(value: T): T =>
   value instanceof Uint8Array ? (Buffer.from(new Uint8Array(value).buffer) as Uint8Array as T) : value;
 
-/** Drops what has been unused for longest. */
+/** A size-limited map that evicts the least recently used entry. */
 export class Memo {
   private readonly values = new Map<string, MemoValue>();
   private readonly bytesMax: number;
@@ -27,7 +27,7 @@ export class Memo {
     this.bytesMax = bytesMax;
   }
 
-  /** Bytes come as a new `Buffer`. */
+  /** Returns byte values as a fresh `Buffer` copy. */
   get(key: string): MemoValue | undefined {
     const value = this.values.get(key);
     if (value === undefined) return undefined;
@@ -50,7 +50,7 @@ export class Memo {
 
 export const memo = new Memo(BYTES_MAX);
 
-/** @param inputs the name of the function and all that its result depends on. @returns null unless they are plain data */
+/** Hashes a function's name and arguments into a key. Returns null unless they are all plain data. */
 export function memoKey(inputs: readonly unknown[]): string | null {
   const hash = createHash("sha256");
   function add(value: unknown, depth: number): boolean {
@@ -73,7 +73,7 @@ export function memoKey(inputs: readonly unknown[]): string | null {
       a < b ? -1 : 1,
     );
     hash.update(JSON.stringify(fields.map(([name]) => name)));
-    // A getter would notice.
+    // Reject getters, because calling one would be visible to the program.
     return fields.every(([, field]) => "value" in field && add(field.value, depth + 1));
   }
   return add(inputs, 0) ? hash.digest("base64") : null;
@@ -81,7 +81,7 @@ export function memoKey(inputs: readonly unknown[]): string | null {
 
 const DEPTH_MAX = 4;
 
-/** Errors are not remembered. @param inputs as for {@link memoKey} */
+/** Memoizes `compute` under {@link memoKey} of `inputs`. Errors are not memoized. */
 export function remembered<T extends MemoValue>(inputs: readonly unknown[], compute: () => T): T {
   const key = memoKey(inputs);
   if (key === null) return compute();

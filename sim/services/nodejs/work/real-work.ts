@@ -1,6 +1,6 @@
 /**
- * Work that only Node's other threads can do. Virtual time stands still until its result is there, and results come in the order in which
- * they were asked for.
+ * Tracks work that must run on Node's real threads. Virtual time stops until the work is done, and results are delivered in the
+ * order in which the work was started.
  */
 let pending = 0;
 let last: Promise<unknown> = Promise.resolve();
@@ -9,7 +9,7 @@ export function isWorkPending(): boolean {
   return pending > 0;
 }
 
-/** Calls back when all that is pending is done. */
+/** Calls back once all pending work is done. */
 export function afterWork(callback: () => void): void {
   void last.then(callback);
 }

@@ -1,8 +1,8 @@
 /**
  * `Atomics.wait`, `waitAsync` and `notify` in virtual time.
  *
- * All threads share one stack, so a blocked thread cannot be suspended. It runs the turns of the process's worker threads itself,
- * until one of them wakes it. Their promise jobs and the network have to wait until then.
+ * All simulated threads share one real stack, so a blocked thread cannot be suspended. Instead it runs the other worker threads'
+ * events itself, until one of them wakes it. Promise jobs and network events are delayed until then.
  */
 import { promiseHooks } from "node:v8";
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
@@ -19,12 +19,12 @@ type Result = "ok" | "timed-out";
 
 interface Waiter {
   readonly instance: ProgramInstance;
-  /** The first byte of what it waits on. */
+  /** A view of the first byte of the memory location that is being waited on. */
   readonly cell: Uint8Array;
   wake(): void;
 }
 
-/** A thread that has blocked so often without returning to its event loop polls for something that cannot come. */
+/** A thread that blocks this often without returning to its event loop is assumed to be stuck forever. */
 const STEPS_MAX = 100_000;
 
 const STARVED =
@@ -42,14 +42,14 @@ function waitingIn({ mainThread }: ProgramInstance): Waiting {
   return memoized(processes, mainThread, () => ({ waiters: new Set(), blocked: new Set(), steps: 0 }));
 }
 
-/** Whether a thread of its process is blocked, so that no event of the kernel can come. */
+/** Whether any thread of the process is blocked in `Atomics.wait`, during which no simulator events are delivered. */
 export const isProcessBlocked = ({ mainThread }: ProgramInstance): boolean =>
   (processes.get(mainThread)?.blocked.size ?? 0) > 0;
 
 const cellOf = (array: Int32Array, index = 0): Uint8Array =>
   new Uint8Array(array.buffer, array.byteOffset + index * array.BYTES_PER_ELEMENT, 1);
 
-/** Each thread has its own object for a shared buffer, so only a write shows whether two are the same memory. */
+/** Tests whether two views share memory by flipping a bit, because each thread has its own object for a shared buffer. */
 function isSameCell(one: Uint8Array, other: Uint8Array): boolean {
   const before = other[0];
   Atomics.xor(one, 0, 1);
@@ -84,7 +84,7 @@ function block(instance: ProgramInstance, cell: Uint8Array, timeoutMs: number): 
   }
   stopLooking();
   blocked.delete(machine);
-  // From here on, Node works for this thread again.
+  // Make this thread the running instance again.
   instance.enter(() => {});
   if (!waiters.delete(waiter)) return "ok";
   if (untilMs === Infinity || waiting.steps > STEPS_MAX) {
@@ -93,7 +93,7 @@ function block(instance: ProgramInstance, cell: Uint8Array, timeoutMs: number): 
   }
   const process = instance.builtIn("process") as ProgramProcess;
   if (hasPromiseJobs) process.stderr.write(STARVED);
-  // A last flush that only the simulation holds up must not stall the other processes of the machine.
+  // Skip the delay during exit. A final flush that times out only in simulation must not stall the machine's other processes.
   if (!process._exiting) watch.skipTo(untilMs);
   return "timed-out";
 }
@@ -118,8 +118,8 @@ function waitLater(instance: ProgramInstance, cell: Uint8Array, timeoutMs: numbe
 }
 
 /**
- * A promise whose `then` callbacks need no promise job, so that they also run while another thread is blocked. It is resolved
- * in a turn of its own, where they would come first anyway.
+ * Creates a promise whose `then` callbacks run synchronously on resolution, so that they work while another thread is blocked.
+ * The order is unchanged, because it is resolved in its own event loop turn, where they would run first anyway.
  */
 function promptPromise(): { readonly promise: Promise<Result>; readonly resolve: (result: Result) => void } {
   const reactions: ((result: Result) => void)[] = [];

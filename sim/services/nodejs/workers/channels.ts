@@ -1,10 +1,10 @@
-/** `MessageChannel` and `BroadcastChannel` of one instance. A broadcast reaches the threads of its own process. */
+/** `MessageChannel` and `BroadcastChannel` for a simulated program. A broadcast reaches only threads of the same process. */
 import { codedError } from "../coded-error.ts";
 import { Hold } from "../../../engine/nodejs/hold.ts";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
 import { createChannel } from "./ports.ts";
 
-/** By the main thread. */
+/** The open broadcast channels of each process, keyed by its main thread. */
 const broadcasts = new WeakMap<ProgramInstance, Set<BroadcastChannel>>();
 
 class BroadcastChannel extends EventTarget {

@@ -1,4 +1,4 @@
-/** A worker thread or a worker of a cluster: another instance on the same machine, which ends with its parent at the latest. */
+/** Starts a worker thread or cluster worker as another program instance on the same machine. It never outlives its parent. */
 import { Readable } from "node:stream";
 import type { Ending } from "../process/ending.ts";
 import { type ChildOptions, nextTurn, type ProgramInstance, rootOf } from "../program-instance.ts";
@@ -8,14 +8,14 @@ export interface Child {
   readonly instance: ProgramInstance;
   readonly process: NodeJS.Process;
   signal(signal: NodeJS.Signals): void;
-  /** Ends it at once, without calling its listeners. */
+  /** Ends the child immediately. */
   exit(code: number): void;
 }
 
 type Started = ReturnType<ProgramInstance["startChild"]>;
 
 function release(child: Started): void {
-  // When the whole program ends, the machine decides what becomes of its connections.
+  // Close the child's connections, unless the whole program has ended, in which case the machine handles them.
   if (!rootOf(child).isOver) for (const connection of child.connections) connection.letGo();
   child.release();
 }
@@ -35,10 +35,10 @@ function childrenOf(parent: ProgramInstance): Set<Started> {
 
 const crashCounts = new WeakMap<ProgramInstance, number>();
 
-/** How many of its workers have ended with an error. */
+/** Returns how many of the parent's workers have exited with a non-zero code. */
 export const crashedWorkersOf = (parent: ProgramInstance): number => crashCounts.get(parent) ?? 0;
 
-/** Its code begins to run in the next turn. `options.ended` is called in a turn of the parent. */
+/** Starts a child, which begins running in the next event loop turn. `options.ended` runs in the parent's context. */
 export function startChild(parent: ProgramInstance, options: ChildOptions): Child {
   function ended(ending: Ending): void {
     release(instance);
@@ -61,7 +61,7 @@ export function startChild(parent: ProgramInstance, options: ChildOptions): Chil
   };
 }
 
-/** @param wanted the streams that the parent reads itself. The others go where its own output goes. */
+/** @param wanted the streams to pipe to the parent. The others are printed with the parent's own output. */
 export function createOutputPipes(
   parent: ProgramInstance,
   wanted: Partial<Record<"stdout" | "stderr", boolean | undefined>>,

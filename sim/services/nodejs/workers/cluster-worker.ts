@@ -1,4 +1,4 @@
-/** A worker of a cluster: the object that stands for it in both processes, and what it does in its own. */
+/** The `cluster.Worker` object, which represents a worker in both the primary and the worker process. */
 import { EventEmitter } from "node:events";
 import type { Server } from "node:net";
 import type { Child } from "./child.ts";
@@ -53,10 +53,10 @@ export class ClusterWorker extends EventEmitter {
 }
 
 /**
- * `cluster.worker` of a worker.
+ * Creates `cluster.worker` inside a worker process.
  *
- * @param outside the same worker, as the primary sees it
- * @param servers those that it has started
+ * @param outside the primary's object for the same worker
+ * @param servers the servers that the worker has started
  */
 export function createInsideWorker(
   { process }: Child,

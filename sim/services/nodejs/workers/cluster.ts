@@ -1,4 +1,4 @@
-/** `node:cluster` of one instance. Workers are further instances on the same machine, which has one core, so most programs fork one. */
+/** Simulates `node:cluster`. Workers run on the same machine, which reports one core, so most programs fork a single worker. */
 import type { ClusterSettings } from "node:cluster";
 import { EventEmitter } from "node:events";
 import type { Server } from "node:net";
@@ -173,7 +173,7 @@ function spawn(
   return { child, handle };
 }
 
-/** As the event `listening` has it. */
+/** Returns the server's address in the format of the cluster's `listening` event. */
 function addressOf(server: Server): object {
   const at = server.address();
   if (at === null || typeof at === "string") return { addressType: -1, address: at, port: -1 };

@@ -14,7 +14,7 @@ export interface IpcProcess extends EventEmitter {
 
 type Side = readonly [instance: ProgramInstance, process: EventEmitter];
 
-/** @param isAdvanced messages are cloned, and not sent as JSON */
+/** @param isAdvanced whether messages use structured cloning instead of JSON */
 export function connectProcesses(primary: Side, worker: Side, isAdvanced: boolean): void {
   const hold = new Hold(worker[0], "PipeWrap");
   hold.begin();

@@ -1,15 +1,15 @@
 /**
- * Message ports whose messages are events of the kernel.
+ * Message ports that deliver messages as simulator events.
  *
- * A program holds real `MessagePort` objects, so that Node itself clones messages, finds the ports in them and checks transfer
- * lists. No message goes through them: their methods are replaced, and work on the `Endpoint` behind each.
+ * Programs hold real `MessagePort` objects, so that Node itself clones messages, finds the ports in them and checks transfer
+ * lists. But no message passes through the real ports: their methods are replaced with ones that use an `Endpoint`.
  */
 import { MessageChannel, MessagePort, type Transferable } from "node:worker_threads";
 import { Hold } from "../../../engine/nodejs/hold.ts";
 import { symbolOf } from "../internals.ts";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
 
-/** A value on its way to another thread. */
+/** A cloned message in transit to another thread, with any ports that it transfers. */
 export interface Parcel {
   readonly value: unknown;
   readonly endpoints: readonly Endpoint[];
@@ -17,7 +17,7 @@ export interface Parcel {
 
 export type Transfers = Iterable<Transferable> | { readonly transfer?: Iterable<Transferable> } | null;
 
-/** Where Node looks for `ports` when it makes a `MessageEvent`. */
+/** The property from which Node reads `ports` when it creates a `MessageEvent`. */
 const RECEIVED_PORTS = Symbol.for("nodejs.internal.kCurrentlyReceivingPorts");
 
 const endpoints = new WeakMap<object, Endpoint>();
@@ -34,11 +34,11 @@ function ownedBy(instance: ProgramInstance): Set<Endpoint> {
   return all;
 }
 
-/** One side of a channel. It stays the same when its port is transferred. */
+/** One end of a message channel. It keeps its identity when its port is transferred to another thread. */
 class Endpoint {
   port: MessagePort;
   peer: Endpoint = this;
-  /** Null while it is being transferred, and once it is closed. */
+  /** The thread that holds the port. Null during a transfer and after closing. */
   owner: { readonly instance: ProgramInstance; readonly hold: Hold } | null = null;
   private readonly inbox: Parcel[] = [];
   private state: "open" | "closing" | "closed" = "open";
@@ -81,7 +81,7 @@ class Endpoint {
     return parcel;
   }
 
-  /** Node calls `ref` for the first listener and `unref` after the last. */
+  /** Sets whether the port keeps its thread alive. Node calls `ref` on adding the first listener, and `unref` on removing the last. */
   setRef(hasRef: boolean): void {
     if (this.owner === null) return;
     this.owner.hold.hasRef = hasRef;
@@ -93,7 +93,7 @@ class Endpoint {
     this.wakeForAll();
   }
 
-  /** The peer still gets what was sent before. */
+  /** Closes both ends. The peer still receives messages that were already sent. */
   close(): void {
     for (const parcel of this.inbox.splice(0)) for (const each of parcel.endpoints) each.discard();
     for (const side of [this, this.peer]) {
@@ -103,12 +103,13 @@ class Endpoint {
     }
   }
 
-  /** Closes it without an event. */
+  /** Closes this end without emitting a `close` event on it. */
   discard(): void {
     this.state = "closed";
     this.disown();
     this.close();
-    // Closing a real port closes its peer, which could then not be transferred.
+    // Close the real port only once both ends are closed, because that also closes the real peer, which could then not be
+    // transferred.
     if (this.peer.state === "closed") MessagePort.prototype.close.call(this.port);
   }
 
@@ -168,7 +169,7 @@ const PORT: object = {
   hasRef(this: MessagePort): boolean {
     return endpoints.get(this)?.owner?.hold.hasRef ?? false;
   },
-  // The real port closes at a time that no plan decides.
+  // Ignore the real port's close notification, whose timing is nondeterministic.
   [symbolOf(MessagePort.prototype, "handle_onclose")]() {},
 };
 

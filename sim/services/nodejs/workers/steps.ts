@@ -1,4 +1,4 @@
-/** `migrate && start`: programs that run on a machine, one after the other, before its own program starts. */
+/** Runs preparatory programs in sequence before a machine's main program, like `migrate && start` in a shell. */
 import { basename, dirname } from "node:path/posix";
 import { Readable } from "node:stream";
 import { createEnvironment } from "../process/environment.ts";
@@ -7,22 +7,22 @@ import { fsOf, type ProgramInstance, runningInstance } from "../program-instance
 import { startChild } from "./child.ts";
 
 export interface StartupStep {
-  /** Those of `setup` come first, and run once for each disk. */
+  /** `setup` steps run first, and only once per disk. `before` steps run at every start. */
   readonly option: "setup" | "before";
   readonly program: Program;
   readonly args: readonly string[];
-  /** Besides the variables of the machine. */
+  /** Environment variables to add to those of the machine. */
   readonly env: Readonly<Record<string, string>>;
-  /** Null for the folder in which the machine's program starts. */
+  /** The step's working folder, or null to use that of the main program. */
   readonly folder: string | null;
 }
 
-/** It is on the disk, so that a machine which has lost that is set up again. */
+/** Marks setup as done. It is a file, so that a machine that loses its disk runs setup again. */
 const SETUP_MARK = "/var/lib/setup-done";
 
 export const inputText = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join("");
 
-/** As after `echo LINE |`. */
+/** Feeds the lines to the program's stdin, like `echo LINE | program`. */
 export function withInput(program: Program, lines: readonly string[] | undefined): Program {
   if (lines === undefined) return program;
   const start: Program["start"] = (modules) => {
@@ -33,14 +33,14 @@ export function withInput(program: Program, lines: readonly string[] | undefined
   return { ...program, start };
 }
 
-/** An installation lies long before any crash, so all that it has written is safe. */
+/** Marks setup as done and syncs the disk, because a real installation would have finished long before any crash. */
 function finishSetup(instance: ProgramInstance): void {
   fsOf(instance).mkdirSync(dirname(SETUP_MARK), { recursive: true });
   fsOf(instance).writeFileSync(SETUP_MARK, "");
   instance.machine.disk.files.syncAll();
 }
 
-/** If a step fails, the program ends with its code and does not start, as in a shell. */
+/** Runs the steps before the program. If a step fails, the process exits with that step's code, as in a shell. */
 export function withSteps(program: Program, steps: readonly StartupStep[]): Program {
   if (steps.length === 0) return program;
   const start: Program["start"] = (modules) =>

@@ -1,16 +1,16 @@
-/** The timers and turns of worker threads. They are the machine's, but a thread that blocks can run them ahead of the kernel. */
+/** Tracks the timers of worker threads, so that a thread blocked in `Atomics.wait` can run them itself, ahead of the simulator. */
 import type { MachineTimers } from "../../../engine/world/clocks/machine-clock.ts";
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 
 export interface ThreadTimer {
-  /** The view of the machine that its thread has. */
+  /** The owning thread's view of the machine, which also identifies the thread. */
   readonly machine: MachineEnv;
   readonly dueMs: number;
   run(): void;
 }
 
-/** By the main thread, in the order in which they were set. */
+/** The pending thread timers of each process, keyed by its main thread, in the order in which they were set. */
 const pending = new WeakMap<ProgramInstance, Map<object, ThreadTimer>>();
 
 export function createThreadMachine(mainThread: ProgramInstance): MachineEnv {
@@ -40,7 +40,7 @@ export function createThreadMachine(mainThread: ProgramInstance): MachineEnv {
   return machine;
 }
 
-/** The earliest timer of a thread that is not blocked. */
+/** Returns the earliest timer among the threads that are not blocked. */
 export function nextThreadTimer(
   mainThread: ProgramInstance,
   blocked: ReadonlySet<MachineEnv>,

@@ -1,4 +1,4 @@
-/** The class `Worker` of `node:worker_threads`. A thread is an instance of its own, whose turns the kernel schedules like any other. */
+/** Simulates the `Worker` class of `node:worker_threads`. Each thread is a separate program instance, scheduled like any other. */
 import { EventEmitter } from "node:events";
 import { isAbsolute, resolve } from "node:path/posix";
 import { Readable, Writable } from "node:stream";
@@ -14,7 +14,7 @@ import { createChannel, pack, receiveMessageOnPort, unpack } from "./ports.ts";
 import { createThreadMachine } from "./thread-timers.ts";
 import { pathOfUrl } from "../host/paths.ts";
 
-/** What a thread knows of itself. */
+/** The per-thread values that `node:worker_threads` exposes. */
 interface Thread {
   readonly threadId: number;
   readonly parentPort: MessagePort | null;
@@ -127,7 +127,7 @@ export class Worker extends EventEmitter {
       this.emit("message", last.message);
     this.stdout.push(null);
     this.stderr.push(null);
-    // Whoever awaits the error can still listen for the exit.
+    // Emit `exit` one turn after `error`, so that code that awaits the error can still add an `exit` listener.
     nextTurn(parent, () => {
       this.#hold.end();
       this.threadId = -1;
@@ -156,7 +156,7 @@ function codeOf(
 
 function environmentOf(parent: ProgramInstance, { env }: WorkerOptions): Environment {
   const own = env === SHARE_ENV ? parent.env : Object.assign(createEnvironment({}), env ?? parent.env);
-  // The idle workers of piscina and tinypool would block until the main thread wakes them. With this they wait for messages.
+  // Make idle piscina and tinypool workers wait for messages. Otherwise they would block in `Atomics.wait`.
   own["PISCINA_DISABLE_ATOMICS"] = "1";
   return own;
 }

@@ -1,4 +1,4 @@
-/** A finding or a warning on the page of a campaign: one line, which opens to its story and its code. */
+/** Renders a finding or warning in the HTML report as one line that expands to show its steps and source code. */
 import { type Diagnosis, type FindingStory, ownStoryOf } from "../../../campaign/search/diagnosis.ts";
 import type { CampaignDocument, ListedWarning } from "../../../campaign/search/document/document.ts";
 import type { FindingGroup } from "../../../campaign/search/finding-groups.ts";
@@ -23,13 +23,13 @@ interface Entry {
   /** The severity, or `warning`. */
   readonly level: string;
   readonly summary: string;
-  /** Shown under the summary. */
+  /** Short labels that appear under the summary. */
   readonly tags: readonly string[];
   readonly story: FindingStory | null;
   readonly seen: string;
   readonly link: string | null;
   readonly command: string;
-  /** Checks a repair. */
+  /** The command that checks whether a fix works. */
   readonly verify: string | null;
 }
 
@@ -131,7 +131,7 @@ function storyHtml(story: FindingStory): string {
   return `${cause}<div class="panes">${happened}${codeHtml(story)}</div>${remarks}`;
 }
 
-/** In a terminal, a long answer has a line of its own. */
+/** Rejoins each response with its request. The terminal format puts a long response on a separate line. */
 const withAnswersJoined = (steps: readonly string[]): string[] =>
   steps.flatMap((step, at) => {
     const next = steps[at + 1]?.trimStart() ?? "";
@@ -139,7 +139,7 @@ const withAnswersJoined = (steps: readonly string[]): string[] =>
     return next.startsWith("→ ") ? `${step} ${next}` : step;
   });
 
-/** A step is a line of the terminal. Its first columns stay aligned, and the rest wraps beside them. */
+/** Converts one line of terminal output to HTML. Its leading columns stay aligned, and the remaining text wraps beside them. */
 function stepHtml(step: string): string {
   const [, columns = "", text = step] = /^(.{0,50} {2})(\S.*)$/.exec(step) ?? [];
   const [asked = "", ...answer] = text.split(" → ");

@@ -1,4 +1,4 @@
-/** The page of a campaign of services: what is wrong, the worst first, and then what was and was not tested. */
+/** The HTML report of a service campaign: findings, most severe first, and then what was and was not tested. */
 import { packageVersion } from "../../../engine/files/package-files.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
@@ -27,7 +27,7 @@ import { findingHtml, warningHtml } from "./findings.ts";
 import { servicesStyle } from "./style.ts";
 import { catchBlocks, propertiesTable, routesTable, severityTable } from "./tables.ts";
 
-/** A part of the page, and its figure on top. */
+/** A section of the report, with the headline number for its summary tile. */
 interface Part {
   readonly id: string;
   readonly title: string;
@@ -111,7 +111,7 @@ function findingsPart(document: CampaignDocument, comparison: BaselineComparison
         ? list(news, true)
         : `<p>Nothing ${known.length > 0 ? "new " : ""}was found. <a href="#properties">Properties</a> and <a href="#routes">routes</a> say what was tested.</p>`,
       titled("Known from the baseline", known),
-      // The page of their seed would show the run of today.
+      // Omit the links, because the page for the same seed would show the current run, where the finding is gone.
       titled("Gone since the baseline", vanished, { linkOf: () => null }),
       titled("Expected: the variant does not guarantee this", expected),
       withoutPages(findings, links),
@@ -139,7 +139,7 @@ function warningsPart(document: CampaignDocument): Part {
   };
 }
 
-/** Something of each variant, under its name if there are several. */
+/** Renders one block of HTML for each variant of the system, with a heading if there are several. */
 function byVariant<T>(
   { rows }: CampaignDocument,
   dataOf: (own: CampaignDocument["rows"]) => T,
@@ -184,7 +184,7 @@ function routesPart(document: CampaignDocument): Part {
       ? "<p>This report does not list them.</p>"
       : routesTable(table, `Routes of ${name}`),
   );
-  // Starts and jobs have rows too, with their names in parentheses.
+  // Skip the rows for startups and background jobs, whose names are in parentheses.
   const routes = all.flatMap(({ rows }) => rows).filter(({ request }) => !request.startsWith("("));
   const workedCount = routes.filter(({ problem }) => problem === null).length;
   const writes = searchedWritesOf(document.rows);

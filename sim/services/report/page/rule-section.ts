@@ -4,7 +4,7 @@ import { escapeHtml } from "../../../campaign/report/html/document.ts";
 import { packageFile } from "../../../engine/files/package-files.ts";
 import { linkedRule } from "../../trials/rule-reference.ts";
 
-/** Null if the note links to no rule, or if the installed manual lacks that rule. */
+/** Returns the manual's section for the rule that the note links to, or null if there is no such link or section. */
 export function ruleSectionHtml(note: string): string | null {
   const link = linkedRule(note);
   if (link === null || !existsSync(packageFile(link.page))) return null;

@@ -1,4 +1,4 @@
-/** What a campaign of services has tested, as tables. */
+/** HTML tables that show what a service campaign tested. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { FaultCount, RaceCount, TrialFault } from "../../../campaign/trials/trials.ts";
 import { type HtmlCell, htmlTable, textHtml } from "../../../campaign/report/html/table.ts";
