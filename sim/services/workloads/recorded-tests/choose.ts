@@ -1,31 +1,31 @@
-/** Chooses which requests of a suite are replayed, and which of those are searched. */
+/** Chooses which requests of a test suite to replay, and which of the replayed requests to search for bugs. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { LOAD_STATE, type Repeat, type RequestSource, type TrialRequest } from "../request-source.ts";
 import type { TestRequest } from "./suite.ts";
 import { inputWithField, requestIdIn } from "./varied-request.ts";
 
-/** How a request has fared in its own state. */
+/** The result of replaying a request against the stored state that it was recorded in. */
 export type Replayed =
   /** `kind` is equal for requests with the same route and status that make the same calls from the same lines. */
   | { readonly kind: string; readonly hasEffects: boolean }
-  /** Why it is left out. */
+  /** Why the request is left out of the search. */
   | { readonly cause: string; readonly detail: string };
 
-/** By the id of the request. */
+/** Replay results by request id. */
 export type Replays = ReadonlyMap<string, Replayed>;
 
-/** Of one route with one status. */
+/** The most requests to replay for each combination of route and status. */
 export const REPLAYS_MAX = { write: 40, read: 3 };
-/** The later writes of its test that a write is paired with, and the reads that follow its trials. */
+/** A write is paired with at most 4 later writes from its test, and followed by at most 2 of that test's reads. */
 const [PARTNERS_MAX, READS_MAX] = [4, 2];
-/** The tests from which two kinds of request are tried, until both are accepted in one state. */
+/** The most sample pairs to try for two request kinds, looking for a state that accepts both requests. */
 const SAMPLES_MAX = 3;
 
 const testsOf = (requests: readonly TestRequest[]): TestRequest[][] => [
   ...groupBy(requests, ({ test }) => test).values(),
 ];
 
-/** A test's first requests mostly prepare it, as in many other tests, so its last ones are preferred. */
+/** Prefers each test's last requests, because its first ones are usually setup that many other tests share. */
 export function chooseReplays(requests: readonly TestRequest[]): TestRequest[] {
   const ranks = new Map(
     testsOf(requests).flatMap((own) => own.map((each, at) => [each, own.length - at] as const)),
@@ -41,11 +41,11 @@ export function chooseReplays(requests: readonly TestRequest[]): TestRequest[] {
   return requests.filter((each) => chosen.has(each));
 }
 
-/** Plans name a request, and hold nothing of it. @param f the operation that stands for its kind */
+/** Refers to a request by id, so that plans contain none of its data. `f` is the operation name for its kind. */
 export const trialRequestOf = (f: string, id = f): TrialRequest => ({ f, key: "k1", input: id });
 export const stateBefore = (id: string): TrialRequest => trialRequestOf(LOAD_STATE, id);
 
-/** One request of each kind, reads first. A refusal counts if it stores something, as a wrong password may. */
+/** Picks one request of each kind, reads first. A rejected request counts if it stores something, as a failed login may. */
 export function distinctOf(requests: readonly TestRequest[], replays: Replays): Map<string, TestRequest> {
   const distinct = new Map<string, TestRequest>();
   for (const request of requests.toSorted((a, b) => Number(b.isRead) - Number(a.isRead))) {
@@ -57,7 +57,7 @@ export function distinctOf(requests: readonly TestRequest[], replays: Replays): 
   return distinct;
 }
 
-/** The other accepted writes of each kind. Many tests begin with the same request in the same state, which counts once. */
+/** Finds the accepted writes after the first of each kind. Identical requests in the same state count only once. */
 function repeatsAmong(requests: readonly TestRequest[], replays: Replays): Map<string, Repeat> {
   const byKind = groupBy(requests, ({ id, isRead, isAccepted }) => {
     const replayed = replays.get(id);
@@ -85,7 +85,7 @@ export function createSource(requests: readonly TestRequest[], replays: Replays)
   );
   const kindOf = ({ id, label, status }: TestRequest): string =>
     (replays.get(id) as { readonly kind: string } | undefined)?.kind ?? `${label} ${status}`;
-  /** What was refused after another request may be accepted before it, as the second order of the last seat. */
+  /** A rejected request maps to an accepted one on its route, since it may succeed if sent first (two orders for the last seat). */
   const operationOf = (request: TestRequest): string | undefined =>
     ((request.isAccepted ? distinct.get(kindOf(request)) : undefined) ?? accepted.get(request.label)?.[0])
       ?.id;
@@ -133,5 +133,5 @@ export function createSource(requests: readonly TestRequest[], replays: Replays)
   };
 }
 
-/** supertest opens another port for each request. */
+/** Omits `Host`, because supertest opens a new port for each request. */
 const sentHeaders = ({ headers }: TestRequest): string => headers.filter(([name]) => name !== "host").join();

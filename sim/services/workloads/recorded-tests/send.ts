@@ -7,7 +7,7 @@ import { Body } from "../../wire/http-body.ts";
 import { decoded } from "../recorded/script/decode-request.ts";
 import type { TestRequest } from "./suite.ts";
 
-/** They are about the test's connection. */
+/** Headers that describe the test's original connection, and so are not replayed. */
 const OF_CONNECTION = new Set(["connection", "keep-alive", "transfer-encoding", "content-length", "expect"]);
 const ANSWER_BYTES_MAX = 2_000_000;
 
@@ -42,7 +42,7 @@ function sendOnce(clients: StartedInstance, request: TestRequest, target: Target
   });
 }
 
-/** After a 429, the clients take another address. @throws if its result is unknown */
+/** Retries once from a new client address after a 429. @throws if the outcome is unknown (5xx or network error) */
 export async function send(clients: StartedInstance, request: TestRequest, target: Target): Promise<Output> {
   let output = await sendOnce(clients, request, target);
   if (output.status === 429) {
@@ -54,7 +54,7 @@ export async function send(clients: StartedInstance, request: TestRequest, targe
   throw new Error(`HTTP ${output.status} ${text.replaceAll(/<head\b.*?<\/head>|<[^<>]*>/gs, " ")}`);
 }
 
-/** The values that it sends, by which the judges tell a client's data from generated data. */
+/** Returns the values that the request sends, so that the checks can distinguish client data from server-generated data. */
 export function valuesOf({ method, path, headers, body: base64 }: TestRequest): Data {
   const url = new URL(`http://service/${path.slice(1)}`);
   const text = Buffer.from(base64, "base64").toString() || undefined;

@@ -1,8 +1,8 @@
-/** Keeps the stored states of a test suite as differences: each row once, and each version of a table as the changes to an earlier one. */
+/** Stores a test suite's database states as diffs: each row once, and each table version as changes to an earlier version. */
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { type StateKind, surplus, type Tables } from "../../effects/stored-state.ts";
 
-/** Numbers are indexes: of the earlier version, which is null for an empty table, and of rows. */
+/** `earlier` is an index into `versions` (null for an empty table). `added` and `removed` are indexes into `rows`. */
 type Version = readonly [
   kind: StateKind,
   table: string,
@@ -16,14 +16,14 @@ export interface States {
   readonly versions: Version[];
 }
 
-/** Null for a table that is as the same reader has last seen it. */
+/** Rows by table name, or null if the table is unchanged since the same reader last saw it. */
 export type ChangedTables = ReadonlyMap<string, readonly string[] | null>;
 
 const INDEX_BYTES = 8;
 
 export class StateWriter {
   readonly states: States = { rows: [], versions: [] };
-  /** About as much as the file will have. */
+  /** The approximate size of the output file. */
   bytes = 0;
   private readonly indexes = new Map<string, number>();
   private readonly latest = new Map<string, { readonly version: number; readonly rows: readonly number[] }>();
@@ -57,7 +57,7 @@ export class StateWriter {
   }
 }
 
-/** @param state see `StateWriter.add` */
+/** Rebuilds the tables from the version indexes that `StateWriter.add` returned. */
 export function storesOf({ rows, versions }: States, state: readonly number[]): Map<StateKind, Tables> {
   const stores = new Map<StateKind, Map<string, string[]>>();
   for (const last of state) {

@@ -1,4 +1,4 @@
-/** What `record` keeps of a test suite: each request as it was sent, with the stored state and the time before it. It has secrets. */
+/** The file that `record` writes for a test suite: each request, with the stored state and time before it. Contains secrets. */
 import { createHash } from "node:crypto";
 import { readInput } from "../../nodejs/files/inputs.ts";
 import { WorkloadError } from "../generated-workload.ts";
@@ -7,37 +7,36 @@ import type { States } from "./states.ts";
 export const SUITE_VERSION = 1;
 
 export interface TestRequest {
-  /** The name of its operation. It follows from its test, so saved plans also fit later recordings. */
+  /** Also the operation name. The id is derived from the test, so saved plans still match later recordings. */
   readonly id: string;
-  /** The file and the title. Empty if the runner is not known. */
+  /** The test's file and title. Empty if the test runner is not recognized. */
   readonly test: string;
-  /** Such as `PUT /notes/{id}`. */
+  /** The method and route, such as `PUT /notes/{id}`. */
   readonly label: string;
   readonly isRead: boolean;
   readonly method: string;
-  /** With the query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly headers: readonly (readonly [string, string])[];
-  /** In base64. */
+  /** Base64-encoded. */
   readonly body: string;
-  /** Of the answer that the test has got. */
+  /** The response status that the test received. */
   readonly status: number;
   readonly isAccepted: boolean;
   readonly atMs: number;
-  /** What `Date.now()` gave the service. */
+  /** The value of `Date.now()` in the service when the request arrived. */
   readonly clockMs: number;
-  /** The version of each table, or why the state is not known. */
+  /** The version index of each table, or a message that explains why the state is unknown. */
   readonly state: readonly number[] | string;
 }
 
 export interface Suite extends States {
   readonly version: typeof SUITE_VERSION;
-  /** See `StoredState`. */
   readonly database: string;
   readonly requests: readonly TestRequest[];
 }
 
-/** @param nth among the requests of its test with this label */
+/** @param nth the request's position among the requests with this label in its test */
 export function requestId(test: string, label: string, nth: number): string {
   const hash = createHash("sha256")
     .update(JSON.stringify([test, label, nth]))
@@ -49,7 +48,7 @@ export function requestId(test: string, label: string, nth: number): string {
     .replace(/-$/, "")}-${hash.slice(0, 10)}`;
 }
 
-/** @param name as the machine file has it @throws WorkloadError */
+/** @param name the file name as written in the machine file @throws WorkloadError */
 export function readSuite(path: string, name: string): Suite {
   try {
     const suite = JSON.parse(readInput(path).toString()) as Suite;

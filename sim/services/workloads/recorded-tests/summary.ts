@@ -1,4 +1,4 @@
-/** Says how much of a suite is searched, and why the rest is not. */
+/** Summarizes how much of a test suite is searched for bugs, and why the rest is not. */
 import { counted } from "../../../engine/check/wording.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
@@ -7,7 +7,7 @@ import { distinctOf, type Replays, REPLAYS_MAX } from "./choose.ts";
 import type { TestRequest } from "./suite.ts";
 
 export interface ReplaySummary {
-  /** The writing routes that have accepted a request of a test, and those of them that do so in a replay too. */
+  /** The number of write routes that accepted a request in the tests. `workedCount` counts those that also did in a replay. */
   readonly writeCount: number;
   readonly workedCount: number;
   readonly notes: readonly string[];

@@ -1,10 +1,10 @@
-/** The values that a response has inside of other texts: in scripts, attributes, JSON in strings, addresses and cookies. */
+/** Extracts values that are embedded in a response's strings: scripts, attributes, nested JSON, URLs and cookies. */
 import { type Fields, leavesOf } from "../openapi/json.ts";
 import { isGenerated } from "./http-request.ts";
 
 /**
- * A quoted text with the name before it, or a numeric id. It is no parser, since the text may be JavaScript, JSON in a string of
- * JavaScript, or the stream format of a framework.
+ * Matches a quoted string with the name before it, or a numeric id. A parser would not do, because the text may be JavaScript,
+ * JSON inside a JavaScript string, or a framework's streaming format.
  */
 const LITERAL =
   /(?:(?<![\w$-])([\w$-]{1,60})\\*["']?\]?\s{0,9}[:=]\s{0,9})?\\*["'`]([\w+/=.:|~%-]{6,2000})(?=\\*["'`])|\b(\w{0,40}(?:id|Id))\\*"?: ?(\d{1,20})\b/g;
@@ -12,14 +12,14 @@ const ADDRESS = /^(?:https?:\/)?\/\S+$/;
 const VALUES_MAX = 100;
 
 export interface Texts {
-  /** Scripts, or a body that is neither JSON nor a page. */
+  /** Script contents, or a body that is neither JSON nor HTML. */
   readonly code: readonly string[];
-  /** Attributes, headers and the strings of JSON, with their names. */
+  /** Name-value pairs from attributes, headers and JSON strings. */
   readonly fields: readonly (readonly [name: string, value: unknown])[];
   readonly cookies: Fields;
 }
 
-/** By their names, in the order in which they occur. One without a name is a `value`. */
+/** Groups the embedded values by name, in order of appearance. Unnamed values are listed under `value`. */
 export function embeddedValues({ code, fields, cookies }: Texts): Record<string, string[]> {
   const found = new Map<string, Set<string>>();
   function add(name: string, value: string): void {
@@ -29,7 +29,7 @@ export function embeddedValues({ code, fields, cookies }: Texts): Record<string,
   function addAddress(address: string): void {
     const words = address.replace(/^https?:\/\/[^/]*/, "").split(/[/?&=#]/);
     for (const [at, word] of words.entries()) {
-      // The second id of `/reply/NOTE/COMMENT` is `reply-2`.
+      // Name each id after the word before it. In `/reply/NOTE/COMMENT`, the second id is named `reply-2`.
       const named = words.slice(0, at).findLastIndex((each) => !isGenerated(each));
       if (isGenerated(word)) add(`${words[named] || "value"}${at - named > 1 ? `-${at - named}` : ""}`, word);
     }
@@ -47,7 +47,7 @@ export function embeddedValues({ code, fields, cookies }: Texts): Record<string,
     else if (ADDRESS.test(value)) addAddress(value);
     else if (name.startsWith("data-") && /^\S+$/.test(value)) add(name, value);
   }
-  // A token may be signed, or be wrapped in JSON or base64.
+  // A token in a cookie may be signed, or wrapped in JSON or base64, so look inside it too.
   for (const [name, value] of leavesOf(cookies)) {
     const text = String(value);
     const decoded = Buffer.from(text.replace(/^base64-|\..*/g, ""), "base64").toString();

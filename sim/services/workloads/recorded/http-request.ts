@@ -8,17 +8,17 @@ export const ENCODINGS = ["json", "form", "multipart", "text"] as const;
 
 export interface HttpRequest {
   readonly method: string;
-  /** Percent-encoded, and without the query. */
+  /** The percent-encoded path, without the query string. */
   readonly path: string;
-  /** An array stands for a repeated name, and an object for its JSON. The same holds for forms. */
+  /** An array is sent as a repeated parameter, and an object as JSON. Form bodies work the same way. */
   readonly query: Fields;
   readonly headers: Fields;
   readonly encoding?: (typeof ENCODINGS)[number] | undefined;
-  /** In `multipart`, a file is `{ $file: "file.png" }`. */
+  /** In a `multipart` body, a file is written as `{ $file: "file.png" }`. */
   readonly body?: unknown;
 }
 
-/** By the names of the pairs of a form or a query. A value that is a JSON object or list is parsed. */
+/** Groups form or query values by name. Values that are JSON objects or arrays are parsed. */
 export function valuesByName(pairs: Iterable<readonly [string, unknown]>): Record<string, unknown[]> {
   const lists = new Map<string, unknown[]>();
   for (const [name, value] of pairs)
@@ -32,20 +32,20 @@ export function valuesByName(pairs: Iterable<readonly [string, unknown]>): Recor
 
 export interface Place {
   readonly part: "path" | "query" | "headers" | "body";
-  /** The names and indexes that lead to the value. */
+  /** The field names and array indexes that lead to the value. */
   readonly path: readonly string[];
-  /** Of the field. For a segment of the path, the last word before it. */
+  /** The field name, or for a path segment, the last fixed word before it. */
   readonly name: string;
-  /** It is the name of a field, and not its value. */
+  /** True if this refers to a field's name rather than its value. */
   readonly isKey?: boolean;
 }
 
-/** On a socket, a namespace or an event follows `#`. */
+/** Matches a path segment. `#` is also a separator, because socket paths have a namespace or event after it. */
 const SEGMENT = /(?:\{\{[^{}/]*\}\}|[^/#])+/g;
 
 export type Change = (value: Id, place: Place) => unknown;
 
-/** Calls `change` for each text, number and field name, always in the same order. */
+/** Calls `change` for each string, number and field name, always in the same order. */
 export function mapValues(request: HttpRequest, change: Change): HttpRequest {
   let word = "";
   const path = request.path.replaceAll(SEGMENT, (segment) => {
@@ -66,7 +66,7 @@ export function mapData(data: unknown, place: Place, change: Change): unknown {
   if (!isObject(data)) return data;
   return Object.fromEntries(
     Object.entries(data).map(([key, value]) => {
-      // Forms write `note[title]` and `tags[]`.
+      // Form keys look like `note[title]` or `tags[]`, so use the last name in the key.
       const name = /([^[\]]+)(?:\]?\[\d*\]|\])*$/.exec(key)?.[1] ?? key;
       return [
         String(change(key, { ...place, isKey: true })),
@@ -76,12 +76,12 @@ export function mapData(data: unknown, place: Place, change: Change): unknown {
   );
 }
 
-/** A number, a UUID, or another text that a program has made up. */
+/** Whether the text looks machine-generated, such as a number, a UUID or a random token. */
 export const isGenerated = (text: string): boolean =>
   /^\d+$|\d{4}|^[\da-f]{8}-[\da-f]{4}-|(?:\d[A-Za-z]+){2}\d|(?:[a-z]{1,2}[A-Z]{1,3}){4}/.test(text) ||
   /(?=[a-z]*\d[a-z\d]*[a-z])[a-z\d]{12}/i.test(text);
 
-/** Undefined for another request. One that is sent by its hash has only a name. */
+/** Describes a GraphQL request, or returns undefined for other requests. For a persisted query, only the name is known. */
 export function graphqlOf({ query, body }: HttpRequest): { name: string; isRead: boolean } | undefined {
   const { query: document, operationName, extensions } = isObject(body) ? body : query;
   const access = graphqlAccess(JSON.stringify({ query: document, operationName }));
@@ -99,17 +99,17 @@ export const isRead = (request: HttpRequest): boolean =>
   isListener(request.method) ||
   graphqlOf(request)?.isRead === true;
 
-/** A `POST` that stores nothing, such as `/teams/check-slug`. */
+/** Whether the request is a `POST` that stores nothing, such as `/teams/check-slug`. */
 export const onlyAsks = ({ method, path, body }: HttpRequest): boolean =>
   isPostedRead(`${method} ${path}`, body === undefined ? "" : JSON.stringify(body));
 
-/** How SvelteKit and Next.js tell the actions of one page apart. */
+/** Returns the name of a SvelteKit or Next.js server action, which distinguishes the actions of one page. */
 function actionOf({ query, headers }: HttpRequest): string | undefined {
   const named = Object.keys(query).find((key) => /^\/\w+$/.test(key));
   return named?.slice(1) ?? /^[\da-f]{8}/.exec(textOf(headers["next-action"]))?.[0].replace(/^/, "action-");
 }
 
-/** Such as `PUT /notes/{id}`, or `POST /graphql createNote`. */
+/** Returns a label such as `PUT /notes/{id}` or `POST /graphql createNote`. */
 export function labelOf(request: HttpRequest): string {
   const path = request.path.replaceAll(SEGMENT, (segment) =>
     segment.includes("{{") || isGenerated(segment) ? "{id}" : segment,

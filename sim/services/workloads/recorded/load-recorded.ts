@@ -1,4 +1,4 @@
-/** Makes the workload and the invariants of `recorded()`. Only systems that use it load this module. */
+/** Builds the workload and invariants for `recorded()`. This module is loaded only when a system uses `recorded()`. */
 import { z } from "zod";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -76,7 +76,7 @@ const settingsSchema = z.strictObject({
 
 const CREATION_WEIGHT = 4;
 
-/** Reads its file ahead, since the clock depends on that. @returns undefined if that fails: `loadRecorded` says why */
+/** Reads the recording early, since the simulated start time depends on it. On failure, `loadRecorded` reports the error later. */
 export async function openRecorded(given: unknown, machineFile: string): Promise<Source | undefined> {
   const { source } = fieldsOf(given);
   if (typeof source !== "string") return undefined;
@@ -84,7 +84,8 @@ export async function openRecorded(given: unknown, machineFile: string): Promise
 }
 
 /**
- * @param read what `openRecorded` has returned. Or the script, for a caller inside of a run, where virtual time would not wait for a file
+ * @param read the result of `openRecorded`. A caller inside a run passes the script, since virtual time does not wait for file
+ * I/O
  * @throws WorkloadError or ProgramError
  */
 export async function loadRecorded(
@@ -166,7 +167,7 @@ export async function loadRecorded(
     const { templates, ...rest } = found;
     return { ...rest, service: { ...service, templates } };
   }
-  /** All that a baseline has learned rests on its links, so it is measured again if one was wrong. */
+  /** Checks the uncertain links (request values taken from earlier responses), and measures the baseline again if any was wrong. */
   async function withConfirmedLinks(
     baseline: Baseline,
     steps: readonly RecordedStep[],
@@ -193,7 +194,7 @@ export async function loadRecorded(
     ? subscriptionsIn(await replay(onOpenConnections(chosen), variants[0]))
     : [];
   const subscribed = withSubscriptions(chosen, subscriptions);
-  // A caller inside of a run cannot start the system anew.
+  // Skip this replay when called inside a run, where the system cannot be restarted.
   const faithful: Behaviours = read === script ? new Map() : await observeFaithfully(subscribed, observe);
   const idle = idleRejections(subscribed, faithful);
   const simplified = subscribed.filter((step) => !idle.includes(step));
@@ -211,7 +212,7 @@ export async function loadRecorded(
   }
 
   const first = baselines.get(variants[0]) as Baseline;
-  // Nobody has recorded a second sign-up, and a first administrator has none.
+  // Drop rejected signed-out operations. A repeated sign-up was never recorded, and creating the first admin works only once.
   for (const [f, same] of operations)
     if (same[0].account === VISITOR && refusalOf(same, first) && operations.size > 1) operations.delete(f);
   const sentOnce = new Map(
@@ -333,7 +334,7 @@ export async function loadRecorded(
   };
 }
 
-/** The steps that a pattern of `exclude` selects. @throws WorkloadError if there are none */
+/** Returns the steps that match an `exclude` pattern. @throws WorkloadError if there are none */
 export function matching(steps: readonly RecordedStep[], pattern: string): RecordedStep[] {
   const namesOf = (step: RecordedStep): string[] => [labelOf(step), step.name];
   const test = wildcardOf(pattern.replaceAll(/\/:\w+|\/\{\w+\}/g, "/{id}"));
@@ -345,7 +346,7 @@ export function matching(steps: readonly RecordedStep[], pattern: string): Recor
 }
 
 function operationsOf(steps: readonly RecordedStep[]): Map<string, [RecordedStep, ...RecordedStep[]]> {
-  // These are there for a cookie or a token.
+  // These steps only obtain a cookie or token, so they are not operations.
   const isForSession = (step: RecordedStep): boolean =>
     step.isSignIn || (step.account === VISITOR && isRead(step));
   const byForm = groupBy(steps, (step) =>
@@ -354,14 +355,14 @@ function operationsOf(steps: readonly RecordedStep[]): Map<string, [RecordedStep
   return new Map([...byForm.values()].map((same) => [same[0].name, same]));
 }
 
-/** Of each operation, the first step that works. */
+/** Picks the first working step of each operation as its template. */
 function templatesOf(operations: Operations, { service, refused }: Baseline): Map<string, Template> {
   const best = (same: readonly [RecordedStep, ...RecordedStep[]]): RecordedStep =>
     same.find((step) => !refused.has(step)) ?? same[0];
   return new Map([...operations].map(([f, same]) => [f, service.templates.get(best(same).name) as Template]));
 }
 
-/** Adds the ordinary writes of the sign-in that can be repeated, so that runs with random faults test them too. */
+/** Adds the repeatable writes from the sign-in sequence, so that runs with random faults test them too. */
 function withRepeatableSetup(
   chosen: ReadonlyMap<string, Template>,
   { service }: Baseline,
@@ -382,7 +383,7 @@ export function originsOf(env: Readonly<Record<string, string>>, machine: string
   const originsIn = (urls: readonly string[]): string[] => [
     ...new Set(urls.flatMap((url) => (/^https?:/.test(url) && URL.canParse(url) ? new URL(url).origin : []))),
   ];
-  // A variable such as `BILLING_BASE_URL` names another service.
+  // Prefer the service's own URLs, because a variable such as `BILLING_BASE_URL` may point to another service.
   const isOwn = (url: string): boolean =>
     originsIn([url]).some((each) => each.endsWith(`:${port}`) || each.includes("//localhost"));
   const configured = originsIn([...named.filter(isOwn), `http://localhost:${port}`]);

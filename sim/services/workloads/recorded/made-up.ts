@@ -1,4 +1,4 @@
-/** The values of placeholders such as `{{text.20}}`. */
+/** Generates values for placeholders such as `{{text.20}}`. */
 import { createDraw } from "../../../engine/kernel/draw.ts";
 
 const [LETTERS, DIGITS] = ["bcdfghjklmnprstvz", "123456789"];
@@ -10,7 +10,7 @@ const ALPHABETS: Readonly<Record<string, string>> = {
   e: "aeiou",
 };
 const WORD = "aeaeaeaea";
-/** Each letter is drawn from its alphabet, and the rest stays. */
+/** Each pattern character that is a key of `ALPHABETS` is replaced by a random one from that alphabet. Others are kept. */
 const FORMS: Readonly<Record<string, readonly [before: string, pattern: string, after?: string]>> = {
   word: ["", WORD],
   text: ["", `Aeae ${WORD}`],
@@ -22,10 +22,10 @@ const FORMS: Readonly<Record<string, readonly [before: string, pattern: string, 
   token: ["", "x".repeat(32)],
 };
 
-/** A longer text repeats itself, since each letter costs a draw. */
+/** Text beyond this length repeats itself, because each character costs one random draw. */
 const DRAWN_MAX = 10_000;
 
-/** Equal seeds give equal values. */
+/** Generates a value of the given form. The same seed always gives the same value. */
 export function madeUp(form: string, seed: string): string {
   const [, name = "", rest = ""] = /^(\w+)\.?(.*)$/.exec(form) ?? [];
   const [before, usual, after = ""] = FORMS[name] ?? ["", rest];

@@ -1,14 +1,14 @@
-/** What a mail offers to later requests, as in `{{forgot.mail.token}}`. */
+/** Extracts the values in an email that later requests can use, as in `{{forgot.mail.token}}`. */
 import { Parser } from "htmlparser2";
 import type { Mail } from "../../backends/store-access.ts";
 import { namedSegments } from "./response-parts.ts";
 
-/** Without the punctuation of its sentence. */
+/** Matches a URL, excluding trailing sentence punctuation. */
 const ADDRESS = /\b[a-z][a-z\d+.-]*:\/\/[^\s<>"]*[^\s<>".,;:!?)\]]/gi;
 
 /**
- * The parameters of its links, and their segments by the words before them. Where these have no such name, `code` is the first number
- * or word in capitals with a digit in its text, and `token` is its longest word of 16 characters or more.
+ * Returns the query parameters of the email's URLs, and their path segments, each named after the preceding word. By default,
+ * `code` is the first number or upper-case word with a digit, and `token` is the longest word of 16 or more characters.
  */
 export function valuesInMail({
   subject,
@@ -34,7 +34,7 @@ export function valuesInMail({
     .filter((address) => URL.canParse(address))
     .flatMap((address) => {
       const { pathname, searchParams, hash } = new URL(address);
-      // The route of a single-page application follows the `#`.
+      // A single-page application has its route after the `#`, so parse that too.
       const [route = "", query = route] = hash.slice(1).split("?");
       return [
         ...searchParams,
@@ -46,7 +46,7 @@ export function valuesInMail({
     .filter(([, value]) => value !== "");
   const prose = `${shown.replaceAll(ADDRESS, " ").replaceAll(/\S+@\S+/g, " ")} ${subject}`;
   const codes: readonly string[] = prose.match(/(?<![\w-])(?=[A-Z]*\d)[A-Z\d]{4,10}(?![\w-])/g) ?? [];
-  // A year has four digits too.
+  // Prefer longer codes, since a four-digit number may be a year.
   const code = codes.find(({ length }) => length > 4) ?? codes[0];
   const words = [...named.map(([, value]) => value), ...(prose.match(/[\w-][\w.-]*[\w-]/g) ?? [])];
   const [token] = words.filter((word) => /^[\w.-]{16,}$/.test(word)).sort((a, b) => b.length - a.length);

@@ -1,4 +1,4 @@
-/** Says how the operations of a script have fared in its replay without faults. */
+/** Reports how each operation of a script did in the fault-free replay. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { finalCheckNote, listed, noteOf, type Outcome } from "../generated-workload.ts";
@@ -12,25 +12,25 @@ import { PASSWORD } from "./script/stand-ins.ts";
 
 const ANSWER_LENGTH_MAX = 100;
 
-/** Without an effect, a request with such a word in its name is a read. */
+/** A POST with one of these words in its label counts as a read, unless it was seen to have an effect. */
 const ASKS = /[/ ._-](?:get|list|fetch|load|find|search|query|count|check|verify|validate)/i;
 
-/** Steps that differ only in their values are one operation, under the name of the first. */
+/** Steps that differ only in their values form one operation, keyed by the first step's name. */
 export type Operations = ReadonlyMap<string, readonly [RecordedStep, ...RecordedStep[]]>;
 
-/** Undefined if one of them works. */
+/** Returns the first step's rejection if all steps were rejected, or undefined if any step works. */
 export const refusalOf = (
   same: readonly [RecordedStep, ...RecordedStep[]],
   { refused }: Baseline,
 ): Sent | undefined => (same.every((step) => refused.has(step)) ? refused.get(same[0]) : undefined);
 
-/** As `refusalOf`, but a step also fails if it works only while the ids of different tables are equal. */
+/** Like `refusalOf`, but a step also fails if it works only because ids in different tables happen to be equal. */
 function failureOf(same: readonly RecordedStep[], { refused, unconfirmed }: Baseline): Sent | undefined {
   const failures = same.map((step) => refused.get(step) ?? unconfirmed?.get(step.name));
   return failures.includes(undefined) ? undefined : failures[0];
 }
 
-/** The refused steps of the sign-in. None if it works without them, as when the seed data has done the setup. */
+/** Returns the rejected sign-in steps, or none if signing in works without them (as when seed data has done the setup). */
 export function failedSignIn(operations: Operations, baseline: Baseline): [RecordedStep, Sent][] {
   const refused = [...baseline.refused].filter(([step]) => step.isSignIn);
   const hasLogin = [...baseline.service.templates.values()].some(
@@ -56,7 +56,7 @@ export function outcomeOf(step: RecordedStep, sent: Sent | undefined, hasEffect 
   };
 }
 
-/** One for each route, which works if one of its steps does. */
+/** Returns one outcome per route. A route works if any of its steps does. */
 export function routeOutcomes(operations: Operations, baseline: Baseline): Outcome[] {
   const routes = groupBy(
     [...operations.values()].flat(),

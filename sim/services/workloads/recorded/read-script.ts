@@ -1,4 +1,4 @@
-/** From a file to a script, and to the text that `init --from` writes for the repository. Nothing is sent anywhere. */
+/** Converts a recording to a script, and to the request file that `init --from` writes. No requests are sent. */
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import { WorkloadError } from "../generated-workload.ts";
 import type { Route } from "../openapi/routes.ts";
@@ -12,31 +12,31 @@ import { type Script, toScript } from "./script/to-script.ts";
 import { readValues, valuesText } from "./script/values-file.ts";
 
 export interface ScriptOptions {
-  /** Stands for the recording in messages. */
+  /** The recording's name in error messages. */
   readonly name: string;
-  /** The variables of the service. A password or key that one of them has is named after it. */
+  /** The service's environment variables. A recorded password or key that equals one of them is replaced by the variable's name. */
   readonly env?: Readonly<Record<string, string>>;
-  /** The recorded host of the service. Default: the one with the most kinds of writes. */
+  /** The service's host in the recording. Defaults to the host with the most kinds of write requests. */
   readonly host?: string | undefined;
-  /** Decides which values stay. It is not called for a file of requests. Default: none. */
+  /** Loads the project's source text, which decides which recorded values are safe to keep. Not called for a request file. */
   readonly sources?: () => Sources;
-  /** The wall time at the start of a run. Default: that of the recording. */
+  /** The wall-clock time at the start of a run. Defaults to the time of the recording. */
   readonly startMs?: number | undefined;
 }
 
-/** A recording or a file of requests that has been read. */
+/** A loaded recording or request file. */
 export interface Source {
   readonly selector: Selector;
-  /** Of a file of requests. */
+  /** Set only for a request file. */
   readonly file: { readonly path: string; readonly text: string } | undefined;
   readonly leftOut: readonly string[];
-  /** When the recording ended, if it says so. */
+  /** When the recording ended, if known. */
   readonly recordedMs: number | undefined;
 }
 
 /**
- * @param source the path of a recording or of a file that `init` has written, or requests such as `parseCurl` returns
- * @throws WorkloadError, which shows nothing of the content
+ * @param source the path of a recording or of a request file written by `init`, or parsed requests such as `parseCurl` returns
+ * @throws WorkloadError, whose message never quotes the content
  */
 export async function readSource(source: string | readonly RecordedRequest[], name: string): Promise<Source> {
   const selector = new Selector();
@@ -51,7 +51,7 @@ export async function readSource(source: string | readonly RecordedRequest[], na
   return { selector, file: { path: source as string, text }, leftOut, recordedMs: recordedAtIn(text) };
 }
 
-/** @throws WorkloadError, which shows nothing of the content */
+/** @throws WorkloadError, whose message never quotes the content */
 export async function readScript(
   source: string | readonly RecordedRequest[] | Source,
   { name, env = {}, host, sources = () => NO_SOURCES, startMs = WALL_START_MS }: ScriptOptions,
@@ -87,25 +87,25 @@ export interface RequestsFile {
   /** YAML for `recorded("./requests.yaml")`, without the passwords, tokens and personal data of the recording. */
   readonly text: string;
   /**
-   * The variables that the text names and the service lacks, such as `CACHE_SIM_USER` and `CACHE_SIM_PASSWORD` for an account
-   * that existed before, with their recorded values. `recorded()` reads them from `process.env`. Never write or print the values.
+   * The recorded values of variables that `text` uses but the service does not set, such as `CACHE_SIM_USER` and
+   * `CACHE_SIM_PASSWORD` for an existing account. `recorded()` reads them from `process.env`. Never write or print the values.
    */
   readonly variables: Readonly<Record<string, string>>;
-  /** JSON with the recorded values of the placeholders, for where the service refuses made-up ones. Keep it out of git. */
+  /** JSON with the placeholders' recorded values, used when the service rejects generated ones. Keep it out of git. */
   readonly values: string;
-  /** What was left out, and why. */
+  /** Messages that say which requests were left out, and why. */
   readonly notes: readonly string[];
 }
 
-/** What else is known of the service. A recording adds to that, and removes nothing. */
+/** Routes of the service that are known from outside the recording. A recording only adds to them. */
 export interface Known {
-  /** Those with a body, or that need none. */
+  /** The routes that can be called, because they have a known body or need none. */
   readonly callable?: readonly Route[];
-  /** All that write, such as `PUT /notes/:id`. */
+  /** All write routes, such as `PUT /notes/:id`. */
   readonly writing?: readonly string[];
 }
 
-/** @throws WorkloadError, which shows nothing of the content */
+/** @throws WorkloadError, whose message never quotes the content */
 export async function requestsFileOf(
   source: string | readonly RecordedRequest[],
   options: ScriptOptions,

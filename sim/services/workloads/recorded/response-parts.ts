@@ -1,4 +1,4 @@
-/** What a response offers to later requests, and whether the service has accepted the request. */
+/** Extracts the values in a response that later requests can use, and decides whether the service accepted the request. */
 import { unescape } from "node:querystring";
 import { Parser } from "htmlparser2";
 import { isErrorBody } from "../../calls/error-body.ts";
@@ -12,43 +12,43 @@ import { graphqlOf, type HttpRequest, isGenerated, isRead } from "./http-request
 
 export interface RawResponse {
   readonly status: number;
-  /** With names in lower case. */
+  /** Header names are lower-case. */
   readonly headers: readonly (readonly [name: string, value: string])[];
-  /** Left out if it was not recorded. */
+  /** The body, if it was recorded. */
   readonly text?: string | undefined;
 }
 
-/** The beginnings of links, as in `{{post-notes.body.id}}`. */
+/** The parts of a response that a placeholder can refer to, such as `body` in `{{post-notes.body.id}}`. */
 export interface Parts {
-  /** JSON, or else the text that a reader sees. */
+  /** The parsed JSON, or else the visible text. */
   readonly body?: unknown;
   readonly header?: Fields;
   readonly cookie?: Fields;
-  /** Of a redirect to `/notes/7?tab=2`: `{ notes: "7", tab: "2" }`. */
+  /** The values in a redirect target. `/notes/7?tab=2` gives `{ notes: "7", tab: "2" }`. */
   readonly location?: Fields;
-  /** The `input` and `meta` elements of a page, by their names. */
+  /** The values of a page's `input` and `meta` elements, by name. */
   readonly html?: Fields;
-  /** The ids in the links and forms of a page, by the word before them. */
+  /** The ids in a page's link and form URLs, keyed by the preceding word in the URL. */
   readonly href?: Fields;
-  /** The values of each `select`, by its name. */
+  /** The option values of each `select` element, by name. */
   readonly option?: Fields;
-  /** The body of the request, or else its query. */
+  /** The request's body, or else its query. */
   readonly sent?: unknown;
-  /** The headers of a write, and the segments of its path by the words before them. */
+  /** A write request's id headers, and its path segments keyed by the preceding word. */
   readonly request?: Fields;
-  /** See `valuesInMail`. Only if a link needs it. */
+  /** The values from an email (see `valuesInMail`). Set only if a later request needs them. */
   readonly mail?: Fields;
-  /** See `embeddedValues`. */
+  /** Values found inside strings and scripts (see `embeddedValues`). */
   readonly embedded?: Fields;
 }
 
 export interface Reply {
-  /** For GraphQL, what a plain request would have got. 0 is no answer. */
+  /** The HTTP status, or 0 if there was no response. GraphQL errors are mapped to an equivalent status. */
   readonly status: number;
   readonly parts: Parts;
-  /** The path that it redirects to. */
+  /** The path of the redirect target. */
   readonly redirect?: string | undefined;
-  /** What a page that answers a form shows as an error. Many have the status 200. */
+  /** The error message on the page returned for a form submission. Many such pages have status 200. */
   readonly error?: string | undefined;
 }
 
@@ -59,7 +59,7 @@ const USUAL_HEADER =
 const ERROR =
   /(?:^| )(?:(?:(?:form|field)-)?errors?(?:-?(?:message|list))?|alert-(?:danger|error)|invalid-feedback)(?: |$)/;
 const HIDDEN = /(?:^| )(?:hidden|d-none)(?: |$)|display: *none/;
-/** A UUID or an ObjectId, or a number in `hx-vals`. */
+/** Matches a UUID, an ObjectId, or a numeric id in an `hx-vals` attribute. */
 const ID_IN_ATTRIBUTE = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\b[\da-f]{24}\b|(?<="id": ?"?)\d+/;
 const OPTIONS_MAX = 300;
 const BASE = "http://service";
@@ -85,7 +85,7 @@ export function replyOf(request: HttpRequest, { status, headers, text }: RawResp
     location: location && Object.fromEntries([...location.searchParams, ...namedSegments(location.pathname)]),
     sent: request.body ?? request.query,
     request: isRead(request) ? undefined : requestPart(request),
-    // Few links need it.
+    // Computed lazily, since few requests need embedded values.
     get embedded() {
       return (embedded ??= embeddedValues({
         code: texts?.code ?? (typeof parts.body === "string" ? [text ?? ""] : []),
@@ -94,7 +94,7 @@ export function replyOf(request: HttpRequest, { status, headers, text }: RawResp
       }));
     },
   } as Parts;
-  // A form action of SvelteKit has its status in the body.
+  // A SvelteKit form action reports its status in the body.
   const { type, status: inner } = fieldsOf(parts.body);
   const own = status === 200 && type === "failure" && typeof inner === "number" ? inner : status;
   return {
@@ -117,7 +117,7 @@ export const requestPart = ({ path, headers }: HttpRequest): Fields =>
 export const isRefusal = ({ status, parts, error }: Reply): boolean =>
   status >= 400 || error !== undefined || isErrorBody(parts.body);
 
-/** A form that is refused often leads back to its page, or to an address with the error. */
+/** Detects a rejected form by its redirect: back to the same sign-up page, or to a URL with an `error` parameter. */
 function errorOfRedirect({ path }: HttpRequest, location: URL | undefined): string | undefined {
   if (location === undefined) return undefined;
   const isBack = location.pathname === path && SIGN_UP_PAGE.test(path);
@@ -126,7 +126,7 @@ function errorOfRedirect({ path }: HttpRequest, location: URL | undefined): stri
     : undefined;
 }
 
-/** The tokens in a refusal by which a login goes on. */
+/** Returns the tokens in a 4xx response that let a multi-step login continue. */
 export const pendingTokensOf = ({ status, parts }: Reply): string[] =>
   leavesOf(status >= 400 && status < 500 ? parts.body : undefined).flatMap(([name, value]) =>
     /token|ticket|challenge/i.test(name) && !CSRF.test(name) && /^\S{16,}$/.test(String(value))
@@ -142,14 +142,14 @@ export function namedSegments(path: string): [word: string, segment: string][] {
   });
 }
 
-/** Each with the word before it in an address, or else with `id`. */
+/** Returns the ids in an attribute, each named after the preceding word in its URL, or else `id`. */
 function idsIn([attribute, value]: [string, string]): [word: string, id: string][] {
   if (!ADDRESS_ATTRIBUTE.test(attribute) || !URL.canParse(value, BASE)) {
     const [id] = (/^data-(?:\w+-)?id$/.test(attribute) ? /^[\w-]+$/ : ID_IN_ATTRIBUTE).exec(value) ?? [];
     return id === undefined ? [] : [["id", id]];
   }
   const { pathname, searchParams } = new URL(value, BASE);
-  // A slug has several words, and follows the name of its kind.
+  // Keep values with a digit, and slugs: several hyphenated words that follow a collection name.
   return [...namedSegments(pathname), ...searchParams].filter(
     ([word, id]) => /\d/.test(id) || (word !== "path" && /-.+-/.test(id)),
   );
@@ -162,7 +162,7 @@ function partsOfPage(page: string): Page {
   const html = new Map<string, string>();
   const ids = new Map<string, Set<string>>();
   const options = new Map<string, string[]>();
-  /** Of the open elements, what each is. */
+  /** The role of each open element, innermost last. */
   const open: ("script" | "style" | "hidden" | "error" | undefined)[] = [];
   let [text, error, select] = ["", "", ""];
   new Parser({

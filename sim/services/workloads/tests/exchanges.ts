@@ -1,4 +1,4 @@
-/** Writes down a request of a test, with its response, for `recorded(tests(...))`. */
+/** Records a test's request and its response, for `recorded(tests(...))`. */
 import { fieldsOf, listOf, textOf } from "../openapi/json.ts";
 import type { RecordedRequest } from "../recorded/formats/recorded-request.ts";
 
@@ -9,7 +9,7 @@ export async function fetchExchange(
 ): Promise<Response> {
   const body = (await request.clone().text()) || undefined;
   const response = await send(request);
-  // A stream of events never ends.
+  // Do not read the body of an event stream, which never ends.
   const isStream = response.headers.get("content-type")?.startsWith("text/event-stream") === true;
   onExchange({
     method: request.method,
@@ -25,10 +25,10 @@ export async function fetchExchange(
   return response;
 }
 
-/** supertest has no public way to read a request, so this uses the fields of superagent. */
+/** supertest has no public API for reading a request, so this uses superagent's private fields. */
 export function supertestExchange(test: object, service: URL): (response: object) => RecordedRequest {
   const { method, _data: data, _formData: form } = fieldsOf(test);
-  // form-data empties its list while it sends. A function in it stands for the end of a part.
+  // Copy the parts now, since form-data empties its list while sending. A function in the list marks the end of a part.
   const parts = listOf(fieldsOf(form)["_streams"]).map((part) =>
     typeof part === "function" ? "\r\n" : textOf(part),
   );

@@ -1,4 +1,4 @@
-/** Finds the tests that can decide a run, and runs them after its faults. */
+/** Finds the tests that are reliable enough to judge a run, and runs them after the run's faults have ended. */
 import { type Client, listed, noteOf, WorkloadError } from "../generated-workload.ts";
 import {
   configured,
@@ -15,7 +15,7 @@ export interface Target extends Pick<FileOptions, "service" | "env" | "signal"> 
 }
 
 export interface Baseline {
-  /** By their positions in the file, since a name may contain random data. */
+  /** The tests that must pass after faults, by index in their file, since a test name may contain random data. */
   readonly judges: ReadonlyMap<TestFile, ReadonlySet<number>>;
   readonly notes: readonly string[];
 }
@@ -24,13 +24,12 @@ export interface Failure extends TestResult {
   readonly file: string;
 }
 
-/** Before each attempt. The first may meet broken connections, or clean up for the next. */
+/** The pause before each attempt. The first attempt may hit broken connections, or clean up data for the next. */
 const PAUSES_MS = [0, 2000, 8000];
-/** The networks of scenarios are slower than the loopback for which tests are written. */
+/** The minimum test timeout. Simulated networks are slower than the loopback interface that tests are written for. */
 export const TIMEOUT_MS = 15_000;
 const INTERRUPTIONS_MAX = 6;
 
-/** @throws WorkloadError */
 export async function measureBaseline(
   client: Client,
   files: readonly TestFile[],
@@ -81,7 +80,8 @@ export async function measureBaseline(
 }
 
 /**
- * Returns the file as it will be run. The notes say how it runs otherwise than with its runner, or than the service.
+ * Runs a test file once without faults, and returns it with the configuration that works. The notes list how this differs from
+ * the real test runner, or from the service's settings.
  *
  * @throws WorkloadError
  */
@@ -97,7 +97,7 @@ export async function firstRun(client: Client, given: TestFile, options: Target 
     ...noteOf(`not applied from ${name}`, file.config.unapplied),
   ];
   let run = await attempt(file);
-  // They may start containers, or mock modules.
+  // Retry without the setup files, which may start containers or mock modules.
   if (run.problem !== undefined && file.setup === undefined && file.config.setup.length > 0) {
     const plain = await attempt({ ...file, setup: [] });
     if (plain.problem === undefined) {
@@ -107,7 +107,7 @@ export async function firstRun(client: Client, given: TestFile, options: Target 
       run = plain;
     }
   }
-  // What the service lacks may come from a file that both read, unless it is plainly for tests.
+  // Ignore a variable that the service lacks, since both may read it from the same file, unless its value mentions "test".
   const { serviceEnv } = options;
   const differing = Object.entries(run.env)
     .filter(([variable, value]) => STORAGE_VARIABLE.test(variable) && value !== serviceEnv[variable])
@@ -139,7 +139,7 @@ function problemOf(tests: readonly TestResult[], { service }: Target): string | 
   return `its tests send nothing to the service: use supertest, or fetch from process.env.SERVICE_URL (${service.origin})`;
 }
 
-/** The tests that pass in no attempt, with their last result if each attempt has reached them. */
+/** Retries the `wanted` tests. Returns those that never passed, with their last result if every attempt reached them. */
 async function retryFile(
   client: Client,
   file: TestFile,
@@ -163,7 +163,7 @@ async function retryFile(
   );
 }
 
-/** Stops at the first file that fails. */
+/** Runs the tests after the faults have ended. Stops at the first file that fails. */
 export async function finalTests(
   client: Client,
   { judges }: Baseline,
@@ -179,7 +179,7 @@ export async function finalTests(
     const failures = [...open.values()].flatMap((result) =>
       result === undefined ? [] : { ...result, file: file.name },
     );
-    // Repeating the tests may have used up a rate limit.
+    // Do not report failures after a 429, since repeating the tests may have exhausted a rate limit.
     if (!failures.some(({ answers }) => answers.some((answer) => answer.endsWith(": 429"))))
       total.failures = failures;
     total.passed += own.size - open.size;

@@ -1,4 +1,4 @@
-/** Makes the workload and the invariant of `tests()`. Only systems that use it load this module. */
+/** Builds the workload and invariant for `tests()`. This module is loaded only when a system uses `tests()`. */
 import { z } from "zod";
 import type { Invariant } from "../../../engine/contract/invariant.ts";
 import type { Plan } from "../../../engine/contract/plan.ts";
@@ -34,7 +34,7 @@ const RUN_TESTS = "run-tests";
 const FINAL_TESTS = "final-tests";
 const FINAL_DEADLINE_MS = 3_600_000;
 
-/** @param given the settings of `tests()` @throws WorkloadError or ProgramError */
+/** @param given the options passed to `tests()` @throws WorkloadError or ProgramError */
 export function testFilesOf(given: unknown, context: WorkloadContext) {
   const settings = settingsOf(settingsSchema, given);
   const { port, loading } = context;
@@ -60,14 +60,13 @@ export function testFilesOf(given: unknown, context: WorkloadContext) {
   function targetOf(variant: string, machine: string): Target {
     const service = new URL(`http://${machine}:${port}`);
     const serviceEnv = context.envOf(variant);
-    // `NODE_ENV` is the service's too, since apps choose their database by it.
+    // Tests also inherit the service's `NODE_ENV`, since apps use it to choose their database.
     const env = { SERVICE_URL: service.origin, ...serviceEnv, BASE_URL: service.origin, ...settings.env };
     return { service, serviceEnv, env };
   }
   return { files, targetOf };
 }
 
-/** @throws WorkloadError or ProgramError */
 export async function loadTests(given: unknown, context: WorkloadContext): Promise<GeneratedWorkload> {
   const { machines, variants } = context;
   const { files, targetOf } = testFilesOf(given, context);
@@ -118,7 +117,7 @@ export async function loadTests(given: unknown, context: WorkloadContext): Promi
   };
 }
 
-/** A guess, which the option `runner` overrides. */
+/** Guesses the file's test runner. The `runner` option overrides this. */
 function runnerOf(path: string): Runner {
   const names = (module: string): boolean =>
     ['"', "'"].some((quote) => projectFiles.read(path).includes(quote + module + quote));
@@ -129,7 +128,7 @@ function runnerOf(path: string): Runner {
     : "jest";
 }
 
-/** Tests assume that nobody else changes their data, so one client runs them. A file may take until the system has settled. */
+/** Runs all tests on one client, since they assume that nobody else changes their data. A file may run until the end of the run. */
 function withOneTester(plan: Plan): Plan {
   const { healMs, endMs } = plan.phases;
   const operations = plan.operations.flatMap((each) => {

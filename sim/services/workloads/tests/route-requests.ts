@@ -1,4 +1,4 @@
-/** Sends what tests request with `fetch` and supertest to the simulated service, and watches it. */
+/** Redirects the tests' `fetch` and supertest requests to the simulated service, and observes them. */
 import type { Modules } from "../../nodejs/program/module-access.ts";
 import { resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
 import type { RecordedRequest } from "../recorded/formats/recorded-request.ts";
@@ -6,10 +6,10 @@ import { fetchExchange, supertestExchange } from "./exchanges.ts";
 import { requireFrom } from "./runner-modules.ts";
 
 export interface RequestWatch {
-  /** The run without faults imitates interruptions: `drop` does not send the request, and `lose` withholds its response. */
+  /** Imitates interruptions in the fault-free run: `drop` never sends the request, and `lose` withholds its response. */
   sending(method: string): "send" | "drop" | "lose";
   answered(request: string, status: number | undefined): void;
-  /** Gets each request to the service that was answered, with its response. */
+  /** Called with each request to the service that got a response. */
   readonly onExchange?: ((exchange: RecordedRequest) => void) | undefined;
 }
 
@@ -29,7 +29,7 @@ const interruption = (): Error => new TypeError("the request was interrupted");
 export function routeRequests(modules: Modules, file: string, service: URL, watch: RequestWatch): void {
   const own = modules.global as unknown as typeof globalThis;
   const isLocal = (url: URL): boolean => LOOPBACK.test(url.hostname);
-  /** A server that the tests have started themselves. */
+  /** Whether the URL points to a server that the tests started themselves. */
   const isOfTests = (url: URL): boolean => isLocal(url) && url.port !== service.port;
   const { fetch } = own;
   own.fetch = async (input, init) => {

@@ -1,4 +1,4 @@
-/** Runs a test file once, in a new thread on the machine of the clients. So its modules and connections are new each time. */
+/** Runs a test file once, in a new thread on the client machine, so that each run gets fresh modules and connections. */
 import { stripVTControlCharacters } from "node:util";
 import { createEnvironment, type Environment } from "../../nodejs/process/environment.ts";
 import type { LoadSettings, Modules } from "../../nodejs/program/module-access.ts";
@@ -15,11 +15,11 @@ import { createCollector, type Runner } from "./suite.ts";
 import { fromHere, portablePath } from "../../nodejs/host/paths.ts";
 
 export interface TestFile {
-  /** As the user has written it. */
+  /** The file name as the user wrote it. */
   readonly name: string;
   readonly path: string;
   readonly runner: Runner;
-  /** Those of the option `setup`, which replace those of the configuration. */
+  /** The files from the `setup` option, which replace the setup files in the runner's configuration. */
   readonly setup: readonly string[] | undefined;
   readonly configPath: string | undefined;
   readonly config: RunnerConfig;
@@ -30,13 +30,13 @@ export interface FileOptions {
   readonly service: URL;
   readonly env: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
-  /** What is not simulated ends only the file, and not the run. */
+  /** If true, using an API that is not simulated fails only this file, not the whole run. */
   readonly failsAlone?: boolean;
-  /** The least time that a test or a hook gets. */
+  /** The minimum timeout for a test or a hook. */
   readonly timeoutMs: number;
-  /** Ends the file at this result. */
+  /** Return true to stop running the file after this result. */
   readonly stopsAt?: (result: TestResult, index: number) => boolean;
-  /** Leaves data behind, as faults do: each test is cut off after so many writes, and nothing is deleted or cleaned up. */
+  /** Interrupts each test after this many writes and skips all cleanup, to leave data behind as faults do. */
   readonly interruptsAfter?: number;
   readonly onExchange?: RequestWatch["onExchange"];
 }
@@ -46,19 +46,19 @@ export interface TestResult {
   readonly error: string | undefined;
   readonly isTimeout: boolean;
   readonly writes: number;
-  /** Such as `POST /notes: 500`. */
+  /** Each request with its status, such as `POST /notes: 500`. */
   readonly answers: readonly string[];
 }
 
 export interface FileResult {
   readonly tests: readonly TestResult[];
-  /** Why the file has not run to its end. */
+  /** The error that stopped the file early, if any. */
   readonly error: string | undefined;
   /** `process.env` after the first test. */
   readonly env: Environment;
 }
 
-/** Variables that may choose a database. */
+/** Matches environment variables that may select a database. */
 export const STORAGE_VARIABLE =
   /^(?:NODE|APP)_ENV$|^PG[A-Z]+$|(?:^|_)(?:DB\w*|DATABASE|POSTGRES\w*|\w*SQL\w*|MARIADB|MONGO\w*|REDIS|VALKEY)(?:_|$)/;
 
@@ -74,7 +74,7 @@ interface Thread {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Resolves with the error that has ended the thread, if there is one. */
+/** Runs `work` in a new simulated thread. Resolves with the error that ended the thread, if any. */
 function inThread(
   { instance }: Client,
   { file, env, folder, failsAlone, signal }: Thread,
@@ -110,7 +110,7 @@ function inThread(
   });
 }
 
-/** The file with its configuration, or else as it is, with the error. */
+/** Loads the runner configuration for a test file. On failure, returns the file unchanged along with the error. */
 export async function configured(
   client: Client,
   file: TestFile,
@@ -134,7 +134,7 @@ export async function configured(
 
 export async function runFile(client: Client, file: TestFile, options: FileOptions): Promise<FileResult> {
   const tests: TestResult[] = [];
-  // The configuration must not send the tests to another database than the service.
+  // Ignore the configuration's database variables, since the tests must use the same database as the service.
   const added = Object.entries(file.config.env).filter(([name]) => !STORAGE_VARIABLE.test(name));
   const env = createEnvironment({ ...Object.fromEntries(added), ...options.env });
   let seen: Environment | undefined;
@@ -188,7 +188,7 @@ async function runTests(
   for (const each of [...setup, path])
     await modules.runMain(each, { ...loading, given, aliasesOf, meta, isHarness: true });
   let fail: ((error: unknown) => void) | undefined;
-  // An assertion in a callback fails the test that is running.
+  // An assertion that throws in a callback fails the running test.
   own.process.on("uncaughtException", (error) => fail?.(error));
   await runSuite(await collected(), {
     runner,

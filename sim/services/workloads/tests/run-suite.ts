@@ -3,18 +3,18 @@ import { type Body, type Runner, type SuiteStep, type Task, taskOf } from "./sui
 
 export interface SuiteHost {
   readonly runner: Runner;
-  /** Fields for the argument of each test, such as `expect`. */
+  /** Extra fields for each test's context argument, such as `expect`. */
   readonly context: object;
   readonly skipsCleanup: boolean;
   /** Rejects if the work takes too long. */
   limit(work: Promise<unknown>, timeoutMs: number | undefined): Promise<unknown>;
-  /** Called before the hooks of a test, with what registers its cleanup. */
+  /** Called before each test's hooks. `later` registers a cleanup function. */
   begin(later: (body: Body) => void): void;
-  /** What a test has done wrong without throwing. */
+  /** Returns the test's failures that were not thrown, such as soft assertions. */
   errors(): unknown[];
-  /** The body of a test begins or ends. */
+  /** Called when a test's body starts (true) and ends (false). */
   inTest(isInside: boolean): void;
-  /** @param errors empty if it has passed */
+  /** Reports a test's result. `errors` is empty if the test passed. */
   ended(name: string, errors: readonly unknown[]): void;
 }
 
@@ -23,7 +23,7 @@ const SKIPPED = new Error("skipped");
 export async function runSuite(root: Task, host: SuiteHost): Promise<void> {
   const { runner } = host;
 
-  /** Stops at the first error, and returns it. */
+  /** Runs the steps in order until one throws, and returns the errors. */
   async function runSteps(
     steps: readonly SuiteStep[],
     name: string,
@@ -81,7 +81,7 @@ export async function runSuite(root: Task, host: SuiteHost): Promise<void> {
 
   const ordered = (steps: readonly SuiteStep[]): readonly SuiteStep[] =>
     runner === "vitest" ? steps.toReversed() : steps;
-  // Node.js ignores `only` without a flag.
+  // `node:test` ignores `only` unless it is run with `--test-only`.
   const hasOnly = (task: Task): boolean =>
     runner !== "node" && (task.isOnly || task.children?.some(hasOnly) === true);
 

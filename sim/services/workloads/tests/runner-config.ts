@@ -1,6 +1,6 @@
 /**
- * Reads what tests need of the configuration of Vitest or Jest. A configuration is a program, so it runs on the simulated machine
- * of the clients, where it cannot change this computer. Its plugins are not loaded.
+ * Reads the parts of a Vitest or Jest configuration that tests need. A configuration is code, so it runs on the simulated client
+ * machine, where it cannot affect the real computer. Its plugins are not loaded.
  */
 import { readEnvFile } from "../../../engine/files/env-file.ts";
 import type { LoadSettings, Modules } from "../../nodejs/program/module-access.ts";
@@ -19,7 +19,7 @@ export interface RunnerConfig {
   readonly timeoutMs: number | undefined;
   /** The methods of `vi` or `jest` to call before each test. */
   readonly resets: readonly string[];
-  /** The options that matter to tests and are not applied. */
+  /** The configuration options that affect tests but are not supported here. */
   readonly unapplied: readonly string[];
 }
 
@@ -32,20 +32,20 @@ export const NO_CONFIG: RunnerConfig = {
   unapplied: [],
 };
 
-/** Such as `vitest.config.ts`, `vitest.e2e.config.ts` and `jest-e2e.json`, with the word for its tests. Vitest's come before Vite's. */
+/** Matches names like `vitest.config.ts` and `jest-e2e.json`, capturing the tool and any qualifier such as `e2e`. */
 const NAME =
   /^(jest|vitest|vite)(?:[.-](?!config)(\w+))?(?:\.config(?:\.(\w+))?\.[cm]?[jt]s|(?:\.config)?\.json)$/;
 
 const isFile = (path: string): boolean => projectFiles.kindOf(path) === "file";
 
-/** The folders from that of the file up to that of its package. */
+/** Returns the file's folder and its ancestors, up to the package root. */
 function foldersOf(file: string): string[] {
   const folder = dirname(file);
   if (isFile(join(folder, "package.json"))) return [folder];
   return folder === file ? [] : [folder, ...foldersOf(folder)];
 }
 
-/** The nearest. One for special tests counts only if the path of the test has its word. */
+/** Finds the nearest configuration file. One with a qualifier such as `e2e` counts only if the test's path contains that word. */
 export function findConfig(test: string, runner: Runner): string | undefined {
   const folders = runner === "node" ? [] : foldersOf(test);
   const words = relative(folders.at(-1) ?? "/", test).split(/\W/);
@@ -72,15 +72,15 @@ function namesIn(folder: string): string[] {
   }
 }
 
-/** Where the runner is started. */
+/** Returns the runner's working directory: the package root of the configuration file. */
 export const projectOf = (config: string): string =>
   foldersOf(config).find((folder) => isFile(join(folder, "package.json"))) ?? dirname(config);
 
 const PLUGIN = /^(?:@[^/]+\/)?(?:vite-|unplugin-|rollup-plugin-)|^@(?:vitejs|rollup)\/plugin-/;
-/** The loader does their work. */
+/** Matches plugins, presets and environments whose work the simulator's module loader already does. */
 const BUILT_IN = /swc|tsconfig-paths|^ts-jest|^(?:jest-environment-)?node$/;
 
-/** Vite's `loadEnv`. */
+/** Emulates Vite's `loadEnv`. */
 function loadEnv(mode: string, folder: string, prefixes: string | readonly string[] = "VITE_"): Fields {
   const files = [".env", ".env.local", `.env.${mode}`, `.env.${mode}.local`].map((name) =>
     join(folder, name),
@@ -93,7 +93,7 @@ function loadEnv(mode: string, folder: string, prefixes: string | readonly strin
   );
 }
 
-/** Vite's `mergeConfig`. */
+/** Emulates Vite's `mergeConfig`. */
 function mergeConfig(a: unknown, b: unknown): unknown {
   if (a === undefined || b === undefined) return a ?? b;
   if (Array.isArray(a) || Array.isArray(b)) return [a, b].flat();
@@ -102,7 +102,7 @@ function mergeConfig(a: unknown, b: unknown): unknown {
     : b;
 }
 
-/** What a configuration imports from the runner and from plugins. The real modules need native code and processes. */
+/** Stubs for the runner and plugin modules that a configuration imports. The real ones need native code and child processes. */
 function standIns(project: string): Readonly<Record<string, object>> {
   const same = (config: unknown): unknown => config;
   const lists = { include: [], exclude: [], coverage: { exclude: [] } };
@@ -167,7 +167,7 @@ function vitestConfig(vite: Fields, project: string, folder: string): RunnerConf
         ) ?? {};
       if (find === undefined) return [];
       const target = specifier.replace(find as string | RegExp, textOf(replacement));
-      // For Vite, `/src` may start at the root.
+      // In Vite, a path such as `/src` may be relative to the project root.
       return isPath(target) ? [target, join(root, target)] : [target];
     }),
   };
@@ -198,7 +198,7 @@ function jestConfig(jest: Fields, folder: string): RunnerConfig {
   };
 }
 
-/** An installed package is not replaced by a mock, such as `ioredis-mock`: the tests must use the database of the service. */
+/** Ignores aliases that replace an installed package with a mock (`ioredis-mock`), since tests must use the service's database. */
 function aliasing(
   root: string,
   targetsOf: NonNullable<RunnerConfig["aliasesOf"]>,

@@ -1,4 +1,4 @@
-/** What a test file gets for `vitest`, `@jest/globals` and `node:test`. `expect` and spies are those that the project has installed. */
+/** Replacements for `vitest`, `@jest/globals` and `node:test`. `expect` and spies come from the project's installed packages. */
 import type * as Module from "node:module";
 import { lazily } from "../../nodejs/global-object.ts";
 import type { Modules } from "../../nodejs/program/module-access.ts";
@@ -13,11 +13,11 @@ export interface RunnerModules {
   readonly given: Readonly<Record<string, object>>;
   readonly globals: object;
   readonly context: object;
-  /** Fields of `import.meta`. */
+  /** Extra fields for `import.meta`. */
   readonly meta?: object;
-  /** Called before the hooks of each test, with what registers its cleanup. */
+  /** Called before each test's hooks. `later` registers a cleanup function. */
   readonly begin?: (later: (body: Body) => void) => void;
-  /** What a test has done wrong without throwing, such as too few assertions. */
+  /** Returns the test's failures that were not thrown, such as too few assertions. */
   readonly errors?: () => unknown[];
 }
 
@@ -47,7 +47,7 @@ const SPIES = [
 ];
 const OF_VITEST =
   "waitFor waitUntil stubEnv unstubAllEnvs stubGlobal unstubAllGlobals hoisted mockObject defineHelper isFakeTimers getRealSystemTime getMockedSystemTime";
-/** Hooks call these to clean up, also where nothing was faked. Tests get three attempts anyway. */
+/** Methods that safely do nothing: cleanup hooks call them even if nothing was faked, and tests get three attempts anyway. */
 const NEEDLESS = /^(?:useRealTimers|clearAllTimers|unmock|doUnmock|resetConfig|retryTimes)$/;
 const SNAPSHOTS = [
   "toMatchSnapshot",
@@ -85,10 +85,10 @@ async function vitestModules(
   const isProduction = env["NODE_ENV"] === "production";
   const ofVite: Fields = { MODE: "test", DEV: !isProduction, PROD: isProduction, SSR: true };
   const metaEnv = new Proxy(env, { get: (_, name: string) => env[name] ?? ofVite[name] });
-  // Helpers look up their settings in the state of a worker.
+  // Vitest's helpers read their settings from this worker state.
   modules.global["__vitest_worker__"] = { config: {}, metaEnv };
   const real = (await modules.import(urlOfPath(main))) as Fields;
-  /** `expect.soft` and `expect.poll` write to the running test. */
+  /** Represents the running test, on which `expect.soft` and `expect.poll` record their results. */
   const task: { result?: { errors?: unknown[] }; onFinished?: Body[] } = {};
   const expect = withoutSnapshots(
     (real["createExpect"] as (test: object) => Expect)(Object.assign(task, { type: "test" })),
@@ -141,7 +141,7 @@ async function vitestModules(
 }
 
 function jestModules(main: string, { file, modules, api, resets, setTimeoutMs }: Host): RunnerModules {
-  // Not every package manager puts these at the top.
+  // Resolve along the dependency chain, since not every package manager hoists these packages.
   const from = ["@jest/core", "jest-runtime", "@jest/globals"].reduce(
     (parent, name) => requireFrom(modules, parent).resolve(name),
     main,
@@ -180,7 +180,7 @@ function withoutSnapshots(expect: Expect): Expect {
   return expect;
 }
 
-/** For `expect.assertions` and `expect.hasAssertions`. */
+/** Checks the assertion counts that `expect.assertions` and `expect.hasAssertions` require. */
 function countErrors(expect: Expect): Error[] {
   const { assertionCalls: made, expectedAssertionsNumber: wanted, isExpectingAssertions } = expect.getState();
   if (typeof wanted === "number" && made !== wanted)
@@ -200,14 +200,14 @@ function only(name: string, real: object, methods: readonly string[]): Readonly<
   return new Proxy({}, { get: (_, method) => methodOf(String(method)) });
 }
 
-/** Undefined if the code that is running belongs to a package. */
+/** Returns the project file that called this code, or undefined if the caller is in an installed package. */
 function callingFile(): string | undefined {
   const frames = new Error("caller").stack?.split(/(?=\n)/) ?? [];
   const file = frames.flatMap((frame) => ownPlace(frame) ?? [])[0]?.replace(/:\d+:\d+$/, "");
   return file === undefined || isInstalled(file) ? undefined : file;
 }
 
-/** Vitest and Jest give `__dirname`, `__filename` and `require` also to files that use `import`. */
+/** Defines `__dirname`, `__filename` and `require`, which Vitest and Jest provide even to ES modules. */
 export function addCommonNames(modules: Modules): void {
   const names = {
     __dirname: dirname,

@@ -1,4 +1,4 @@
-/** `describe`, `test` and the hooks, as Vitest, Jest and `node:test` have them. They only collect. */
+/** Implements `describe`, `test` and the hooks of Vitest, Jest and `node:test`. They collect tests without running them. */
 import { format } from "node:util";
 
 export type Runner = "vitest" | "jest" | "node";
@@ -15,7 +15,7 @@ export const unsupported = (name: string, advice: string) => (): never => {
 
 const HOOKS = ["beforeAll", "afterAll", "beforeEach", "afterEach"] as const;
 
-/** A test, or with `children` a suite. */
+/** A test, or a suite if it has `children`. */
 export interface Task extends SuiteStep, Record<(typeof HOOKS)[number], SuiteStep[]> {
   readonly name: string;
   readonly isOnly: boolean;
@@ -29,7 +29,7 @@ interface Options {
   readonly timeout?: number;
 }
 
-/** The runners take a name, options, a function and a timeout in different orders. Undefined for one that is skipped. */
+/** Parses a name, options, function and timeout, whose order differs between runners. Returns undefined for a skipped test. */
 export function taskOf(args: readonly unknown[], preset: Options = {}, isSuite = false): Task | undefined {
   const options: Options = { ...preset, ...args.find((each) => typeof each === "object") };
   const body = args.findLast((each) => typeof each === "function") as Body | undefined;
@@ -63,7 +63,7 @@ export function createCollector(runner: Runner) {
       current = parent;
     }
     const changed = (options: Options): Body => definer(isSuite, { ...preset, ...options });
-    /** `each` spreads a row, and gives no context. `for` gives the row, and the context. */
+    /** `each` spreads a row into arguments, without the test context. `for` passes the whole row, then the context. */
     const table =
       (spreads: boolean) =>
       (given: readonly unknown[], ...cells: unknown[]) =>
@@ -102,7 +102,7 @@ export function createCollector(runner: Runner) {
     });
   }
 
-  /** Vitest and Node.js allow `await` in a `describe`, so their suites are opened one after the other. */
+  /** Vitest and Node.js allow `await` in a `describe`, so their suite bodies run one at a time. */
   async function open(suite: Task): Promise<void> {
     current = suite;
     await suite.body();
@@ -137,7 +137,7 @@ export function createCollector(runner: Runner) {
   };
 }
 
-/** A template table: its head names the columns. */
+/** Parses a tagged-template table, whose first line names the columns. */
 function rowsOf(head: string, cells: readonly unknown[]): unknown[] {
   const names = head.split("|").map((name) => name.trim());
   return Array.from({ length: Math.floor(cells.length / names.length) }, (_, row) =>

@@ -1,6 +1,6 @@
 /**
- * Reads `curl` commands for bash, cmd or PowerShell, as browsers copy them and as people write them. Nothing is executed. A command
- * is read as a whole, or it is left out and named.
+ * Parses `curl` commands for bash, cmd or PowerShell, whether copied from a browser or written by hand. Nothing is executed. A
+ * command that cannot be parsed completely is left out and reported.
  */
 import { plainText } from "@phyxius/text";
 import { WorkloadError } from "../../generated-workload.ts";
@@ -14,20 +14,20 @@ import type { RecordedRequest } from "./recorded-request.ts";
 
 export interface CurlScript {
   readonly requests: RecordedRequest[];
-  /** What was not understood, such as `line 3: the option --digest is not supported`. They show no value of the text. */
+  /** Parse problems, such as `line 3: the option --digest is not supported`. They never quote values from the script. */
   readonly leftOut: string[];
 }
 
-/** Syntax that only this shell has. */
+/** Detects the shell by syntax that is unique to it. */
 const CMD = /^@echo off|^set "?\w+=|^.*\bcurl(?:\.exe)?(?: .*)? \^(?:"|[^\S\n]*$)|^ *curl.* "\{ *""\w/im;
 const POWERSHELL =
   /^[^#`\n]*\bcurl(?:\.exe)?(?: [^`\n]*)?(?: `[^\S\n]*$|`"\w+`"| --% )|^ *\$[\w:]+ *= *\S|^.*\bcurl\.exe .*(?:\$env:|'[[{]+ *\\")/im;
 
 /**
- * A variable that the text does not set to a constant stands for a value that an earlier response gives.
+ * A variable that the script does not set to a constant is assumed to hold a value from an earlier response.
  *
- * @param readFile gives the files that the commands name
- * @throws WorkloadError if the text is no script
+ * @param readFile reads the files that the commands refer to
+ * @throws WorkloadError if the text is not a valid script
  */
 export function readCurl(text: string, readFile: ReadFile = () => undefined): CurlScript {
   const script = withoutProse(plainText(text));

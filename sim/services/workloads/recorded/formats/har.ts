@@ -5,13 +5,12 @@ import { WorkloadError } from "../../generated-workload.ts";
 import { type Fields, fieldsOf, listOf, textOf } from "../../openapi/json.ts";
 import type { FormField, RecordedRequest } from "./recorded-request.ts";
 
-/** The content of a body that Playwright has put into a file of its own. */
+/** Reads a body that Playwright saved in a separate file. */
 export type Attachments = (name: string) => Uint8Array | undefined;
 
-/** A longer response is no source of links. */
+/** Larger response bodies are not searched for values that later requests reuse. */
 export const BODY_BYTES_MAX = 2_000_000;
 
-/** @throws WorkloadError */
 export async function readHar(
   pieces: AsyncIterable<string>,
   attachments: Attachments,
@@ -55,7 +54,7 @@ function requestOf(entry: Fields, attachments: Attachments): RecordedRequest {
     url: textOf(request["url"]),
     headers: { ...headers, ...(cookies.length > 0 && { cookie: cookies.join("; ") }) },
     body: textIn(post, attachments) ?? (fields.length > 0 ? fields : undefined),
-    // 0 and -1 stand for a request that was cancelled or blocked, and a 304 repeats an older answer.
+    // Status 0 or -1 means that the request was cancelled or blocked, and a 304 only repeats an older response.
     response: status > 0 && status !== 304 ? { status, headers: responseHeaders, text } : undefined,
     resourceType: textOf(entry["_resourceType"]),
     messageCount: listOf(entry["_webSocketMessages"]).filter((each) => fieldsOf(each)["type"] === "send")
@@ -63,7 +62,7 @@ function requestOf(entry: Fields, attachments: Attachments): RecordedRequest {
   };
 }
 
-/** Without the pseudo-headers of HTTP/2. */
+/** Returns the headers with lower-case names, omitting HTTP/2 pseudo-headers. */
 function headersOf(message: Fields, { mimeType }: Fields): [string, string][] {
   const headers = listOf(message["headers"])
     .map(fieldsOf)
@@ -72,7 +71,7 @@ function headersOf(message: Fields, { mimeType }: Fields): [string, string][] {
   return textOf(mimeType) === "" ? headers : [["content-type", textOf(mimeType)], ...headers];
 }
 
-/** Chrome leaves the fields of a form percent-encoded. */
+/** Decodes a form field, which Chrome leaves percent-encoded. */
 function fieldOf({ name, value, fileName }: Fields, isMultipart: boolean): FormField {
   const plain = (text: unknown): string =>
     isMultipart ? textOf(text) : unescape(textOf(text).replaceAll("+", " "));

@@ -1,10 +1,10 @@
-/** Runs existing tests once in the simulator, and takes what they send to the service as a recording. */
+/** Runs existing tests once in the simulator, and records the requests that they send to the service. */
 import { onceWithoutFaults, type WorkloadContext } from "../../generated-workload.ts";
 import { firstRun, TIMEOUT_MS } from "../../tests/judge-tests.ts";
 import { testFilesOf } from "../../tests/load-tests.ts";
 import type { RecordedRequest } from "./recorded-request.ts";
 
-/** @param settings those of `tests()` @throws WorkloadError or ProgramError */
+/** @param settings the options passed to `tests()` @throws WorkloadError or ProgramError */
 export function requestsOfTests(settings: unknown, context: WorkloadContext): Promise<RecordedRequest[]> {
   const { files, targetOf } = testFilesOf(settings, context);
   const [variant] = context.variants;

@@ -1,6 +1,6 @@
 /**
- * Reads a Postman collection with Postman's own library, which users install themselves. Scripts are not run. Where one saves a
- * field of the response in a variable, the request gets a response with just that field, so that later requests link to it.
+ * Reads a Postman collection with Postman's library, which users install themselves. Scripts are not run. If a script saves a
+ * response field in a variable, the request gets a fake response with just that field, so that later requests can refer to it.
  */
 import { METHODS } from "node:http";
 import { createRequire } from "node:module";
@@ -18,7 +18,7 @@ import {
 } from "./recorded-request.ts";
 import { hostPath, resolve } from "../../../nodejs/host/paths.ts";
 
-/** The part of `postman-collection` that is used here. Its own declarations lack most of it. */
+/** The part of `postman-collection` that is used here. The package's own type declarations lack most of it. */
 interface Library {
   readonly Collection: new (definition: object) => { forEachItem(visit: (item: Item) => void): void };
   readonly Property: {
@@ -63,7 +63,7 @@ function loadLibrary(): Library {
   }
 }
 
-/** Samples for Postman's dynamic variables, such as `{{$randomEmail}}`, which the library would draw at random. */
+/** Fixed values for Postman's dynamic variables, such as `{{$randomEmail}}`, which the library would generate at random. */
 const DYNAMIC: readonly (readonly [name: RegExp, sample: (count: number) => string])[] = [
   [/guid|uuid/i, (count) => `00000000-0000-4000-8000-${String(count).padStart(12, "0")}`],
   [/email/i, (count) => `random${count}@example.com`],
@@ -75,12 +75,11 @@ const DYNAMIC: readonly (readonly [name: RegExp, sample: (count: number) => stri
   [/./, (count) => `Random text ${count}`],
 ];
 
-/** A constant of a script may name another. */
+/** The depth limit for following script constants that refer to other constants. */
 const NESTING_MAX = 20;
 
-/** @throws WorkloadError */
 export function parsePostman(document: unknown): RecordedRequest[] {
-  // Postman's API wraps it.
+  // Postman's API wraps the definition in a `collection` field.
   const definition = fieldsOf(fieldsOf(document)["collection"] ?? document);
   if (!Array.isArray(definition["item"])) throw new WorkloadError(whyNoCollection(definition));
   const { Collection, Property } = loadLibrary();
@@ -120,7 +119,7 @@ export function parsePostman(document: unknown): RecordedRequest[] {
   try {
     new Collection(definition).forEachItem(add);
   } catch (error) {
-    // The message of the library may quote the collection.
+    // Replace the library's error message, which may quote private data from the collection.
     throw error instanceof WorkloadError
       ? error
       : new WorkloadError("it is not a valid Postman collection: export it again");
@@ -187,7 +186,7 @@ function requestOf(item: Item, filled: (text: string) => string): RecordedReques
     body = JSON.stringify({ query: filled(textOf(query)), variables: parsedJson(filled(textOf(variables))) });
     headers["content-type"] = "application/json";
   } else if (textOf(raw) !== "") {
-    // Postman allows comments in JSON.
+    // Strip comments, which Postman allows in JSON.
     const plain = filled(textOf(raw)).replaceAll(/("(?:[^"\\]|\\.)*")|\/\/.*|\/\*[^]*?\*\//g, "$1");
     const isJson =
       fieldsOf(fieldsOf(options)["raw"])["language"] === "json" || parsedJson(plain) !== undefined;
@@ -198,7 +197,7 @@ function requestOf(item: Item, filled: (text: string) => string): RecordedReques
   return { method, url: url.href, headers, body: disabled === true || method === "GET" ? undefined : body };
 }
 
-/** The variables that the tests of a request set, each with its path in the body of the response if that is plain to see. */
+/** Finds the variables that a request's test scripts set, each with its path in the response body if that can be inferred. */
 function savedBy(item: Item): [variable: string, path: string[]][] {
   const code = item.getEvents("test").flatMap(({ script }) => script?.toSource() ?? []);
   if (code.length === 0) return [];

@@ -1,4 +1,4 @@
-/** Reads a recording, whatever its format and its name. */
+/** Reads a recording, detecting the format from its content. */
 import { createReadStream, readFileSync, statSync } from "node:fs";
 import { decodeStream, decodeText, TextError } from "@phyxius/text";
 import { unpack } from "../../../../engine/files/unpack.ts";
@@ -11,17 +11,17 @@ import { basename, dirname, join, resolve } from "../../../nodejs/host/paths.ts"
 
 const MB = 1_000_000;
 const HAR_BYTES_MAX = 500 * MB;
-/** The other formats are read whole. */
+/** The size limit for formats other than HAR, which are read into memory whole. */
 const TEXT_BYTES_MAX = 20 * MB;
 const PIECE_BYTES = 1 << 20;
 const SNIFF_LENGTH = 4096;
 
 /**
- * Calls `onRequest` with each request of a HAR file (also in a zip or gzip file), of `curl` commands or of a Postman collection.
+ * Calls `onRequest` with each request in a HAR file (also zipped or gzipped), a `curl` script or a Postman collection.
  *
- * @param name for messages, which show nothing of the content
- * @param onLeftOut is told of each line that is not understood
- * @returns its text instead, if it is a file of requests such as `init` writes
+ * @param name the file name for error messages, which never quote the content
+ * @param onLeftOut called for each line that cannot be parsed
+ * @returns the file's text instead, if it is a request file as written by `init`
  * @throws WorkloadError
  */
 export async function readRecording(
@@ -77,7 +77,7 @@ async function requestsIn(
   folder: string,
 ): Promise<{ requests: RecordedRequest[]; leftOut?: string[] }> {
   const hasCurl = /\bcurl\b/i.test(text);
-  // A script may begin with a test or a block.
+  // A shell script may also start with `[` or `{`, so text that contains `curl` needs a stricter test for JSON.
   if ((hasCurl ? /^[\s[]*\{\s*"/ : /^\s*[[{]/).test(text)) {
     const document = parsedJson(text);
     if (document === undefined)
@@ -97,14 +97,14 @@ async function requestsIn(
   );
 }
 
-/** One that a script names, as in `-d @body.json`. */
+/** Reads a file that a script refers to, as in `-d @body.json`. */
 function namedFile(path: string): string | undefined {
   let bytes: Buffer | undefined;
   try {
     const found = statInput(path);
     if (found?.isFile() !== true || found.size > BODY_BYTES_MAX) return undefined;
     bytes = readInput(path);
-    // Line ends are a part of a body, so only what Windows has marked or encoded is converted.
+    // Line endings are part of the body, so normalize only Windows encodings (UTF-16, or UTF-8 with a BOM).
     return bytes.includes(0) || bytes[0] === 0xef ? decodeText(bytes) : bytes.toString();
   } catch {
     return bytes?.toString().replaceAll("\0", "\uFFFD");
@@ -116,7 +116,7 @@ async function* following(first: string, rest: AsyncIterable<string>): AsyncGene
   yield* rest;
 }
 
-/** A small file may unpack to any size. */
+/** Decompresses with a size limit, since a small file may expand to any size. */
 async function* limited(bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let count = 0;
   for await (const piece of unpack(bytes)) {

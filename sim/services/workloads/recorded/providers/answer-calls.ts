@@ -1,4 +1,4 @@
-/** The stand-in of a provider: answers each call as the recorded one that fits best, with the values of this run. */
+/** The stub for a third-party API: replies to each call with the best-matching recorded response, filled with this run's values. */
 import { groupBy } from "../../../../engine/kernel/collections.ts";
 import {
   KEY_HEADER,
@@ -12,12 +12,12 @@ import { callsAbout, newestFirst, type Played, played, relate, type Relations, s
 import { ANY, type Entry, isMadeUp, LINK, NOW, PLACEHOLDER, REQUEST } from "./read-providers.ts";
 import { pathOf, segmentsOf, type SentCall, sentCallOf, type Values } from "./sent-values.ts";
 
-/** Entries that differ only in their answers, which come one after the other. */
+/** A group of recorded calls that differ only in their responses, which are returned in sequence. */
 interface Kind {
   readonly name: string;
   readonly method: string;
   readonly segments: readonly string[];
-  /** The places of the segments that vary. */
+  /** The positions of the variable path segments, such as `path.2`. */
   readonly open: readonly string[];
   readonly operation: string | undefined;
   readonly after: string | undefined;
@@ -57,14 +57,14 @@ function hasRoute({ method, segments, operation }: Kind, call: SentCall): boolea
   );
 }
 
-/** Higher is better, the first number first. Undefined if it does not fit. @param about the calls about its object, newest first */
+/** Scores a match (compared in order, higher wins), or returns undefined. `about`: earlier calls on the object, newest first. */
 function rankOf(
   kind: Kind,
   { values }: SentCall,
   { origins }: Relations,
   about: readonly Played[],
 ): number[] | undefined {
-  // An id that this provider makes must be one that it has made.
+  // If the path expects a provider-generated id, the call must use an id that this provider really generated.
   if (
     kind.segments.some(
       (segment, at) =>
@@ -79,7 +79,7 @@ function rankOf(
   );
   const isOutermostWord = ([place, value]: (typeof fields)[number]) =>
     typeof value === "string" && place.split(".").length === 2;
-  // Another word and other fields: it asks for something else.
+  // A different top-level string together with a missing top-level field indicates a different operation.
   if (
     differing.some(isOutermostWord) &&
     fields.some((field) => !values.has(field[0]) && field[0].split(".").length === 2)
@@ -110,22 +110,22 @@ function entryOf({ name, after, entries }: Kind, call: SentCall, about: readonly
   const since = about.findIndex((each) => each.name === after);
   const earlier = (since < 0 ? about : about.slice(0, since)).filter((each) => each.name === name);
   const reached = entries.slice(0, earlier.length + 1);
-  // A write that was refused the second time is refused only if it is the same.
+  // A write that was rejected as a duplicate in the recording is rejected only if it repeats an earlier call.
   const isRepeat = call.isRead || earlier.some((each) => each.call.identity === call.identity);
   return reached.findLast((entry) => isRepeat || succeeds(entry)) ?? entries[0];
 }
 
-/** @param where the field, and the position in its text */
+/** Resolves a placeholder. `where` identifies the field and the placeholder's position in it. */
 type Lookup = (inner: string, where: string) => Id | boolean | undefined;
 
-/** A text that is one placeholder keeps the type of its value, and is null without one. */
+/** Fills in placeholders. A string that is exactly one placeholder takes its value's type, or becomes null if there is no value. */
 function filled(data: unknown, lookup: Lookup, name = ""): unknown {
   if (Array.isArray(data)) return data.map((item, at) => filled(item, lookup, `${name}.${at}`));
   if (isObject(data)) return mapFields(data, (field, key) => filled(field, lookup, key));
   if (typeof data !== "string") return data;
   let count = 0;
   function valueOf(whole: string, inner: string, as: string | undefined): unknown {
-    // A recorded text may have braces of its own.
+    // Recorded text may contain literal braces, which are left as they are.
     if (!LINK.test(inner) && !NOW.test(inner) && !isMadeUp(inner)) return whole;
     const value = lookup(inner, `${name} ${count++}`);
     if (value === undefined || as === undefined) return value;
@@ -164,7 +164,7 @@ function answerOf({ status = 200, headers = {}, json, form, text }: Entry, looku
   return { status, headers: { ...(type && { "content-type": type }), ...own }, body };
 }
 
-/** @returns makes the stand-in of one run */
+/** Returns a factory that creates a fresh provider stub for each run. */
 export function providerOf(entries: readonly Entry[]): () => RecordedProvider {
   const kinds = kindsOf(entries);
   return () => {
@@ -185,7 +185,7 @@ export function providerOf(entries: readonly Entry[]): () => RecordedProvider {
       for (const each of key === undefined ? [] : newestFirst(last))
         if (each.name === kind.name && keyOf(each.call) === key) return answers.get(each) as RecordedAnswer;
       const entry = entryOf(kind, call, callsAbout(relations, last));
-      // A read shows the same of one object each time.
+      // Seed reads by the object's ids, so that reading the same object always returns the same values.
       const ids = [...relations.origins].flatMap(([place, [, first]]) =>
         first.startsWith("made.") ? String(call.values.get(place)) : [],
       );
@@ -198,7 +198,7 @@ export function providerOf(entries: readonly Entry[]): () => RecordedProvider {
       );
       const [scope, previous] = [scopeOf(relations, last), last];
       const own = (last = played(kind.name, call, relations, made, previous));
-      // A list or a search without a known id shows the newest.
+      // A list or search call without a known id uses the values of the newest matching call.
       const named = (name: string) =>
         scope.get(name) ??
         (relations.subject ? undefined : [...newestFirst(previous)].find((each) => each.name === name));

@@ -1,40 +1,40 @@
-/** Which calls to a provider are about the same object. The recording and the stand-in decide that alike, by the ids that calls share. */
+/** Finds the calls to a third-party API that concern the same object, by the ids they share. Used by the recorder and the stub. */
 import type { Id } from "../../openapi/json.ts";
 import { isGenerated } from "../http-request.ts";
 import { nameAt, type SentCall, type Values } from "./sent-values.ts";
 
-/** A call that has been answered. It never changes, so the newest one is a whole state that can be put back. */
+/** A completed call. Calls form an immutable linked list, so the newest one is a snapshot that can be restored. */
 export interface Played extends Relations {
-  /** Of its kind: the route and the operation. */
+  /** The name of the call's kind, which is its route and operation. */
   readonly name: string;
   readonly call: SentCall;
-  /** What it has sent, and what the provider has made for it. */
+  /** The values that the call sent, and the values that the provider generated for it. */
   readonly values: Values;
-  /** The places of the ids that it was the first to have. */
+  /** Maps each id that first appeared in this call to its field path. */
   readonly ids: ReadonlyMap<string, string>;
   readonly previous: Played | undefined;
 }
 
 export interface Relations {
-  /** By the places of its ids: the call in which each appeared first, and where. */
+  /** Maps the field path of each id to the call and field where that id first appeared. */
   readonly origins: ReadonlyMap<string, readonly [Played, place: string]>;
-  /** The first call about its object. Undefined if that is new. */
+  /** The first call that concerned the same object, or undefined if the object is new. */
   readonly subject: Played | undefined;
-  /** Whether its path names that object. */
+  /** Whether the URL path contains the id of the `subject` call's object. */
   readonly isSubjectInPath: boolean;
-  /** The calls that have made its ids, and those that have made theirs. */
+  /** The calls for which the provider generated this call's ids, and transitively their makers. */
   readonly makers: ReadonlySet<Played>;
-  /** The ids of the service's own choice that it shares with its subject. */
+  /** The ids chosen by the service (not by the provider) that this call shares with `subject`. */
   readonly shared: readonly string[];
   readonly ids: ReadonlyMap<string, string>;
 }
 
-/** A shorter text that the service has chosen may mean different things in different fields. */
+/** Shorter strings chosen by the service match only within the same field, since they may be equal by coincidence. */
 const DISTINCT_LENGTH_MIN = 4;
 
 export const isIdName = (name: string): boolean => /(?:^|[_-])ids?$|^ID$|[a-z]I[Dd]s?$/.test(name);
 
-/** Amounts, times and sentences are none. */
+/** Amounts, timestamps and sentences do not count as ids. */
 export const looksLikeId = (value: Id | boolean): boolean =>
   typeof value === "string" &&
   !/^[-+]?[\d.]{0,9}$|^\d{4}-\d\d-\d\d(?:$|[T ])|\s|\//.test(value) &&
@@ -44,7 +44,7 @@ export function* newestFirst(last: Played | undefined): Iterable<Played> {
   for (let each = last; each !== undefined; each = each.previous) yield each;
 }
 
-/** @param open the places in its path that vary */
+/** Relates a call to earlier calls by shared ids. `open` lists its variable path segments. */
 export function relate({ values }: SentCall, open: readonly string[], last: Played | undefined): Relations {
   const unknown = new Map(
     [...values].flatMap(([place, value]) =>
@@ -55,7 +55,7 @@ export function relate({ values }: SentCall, open: readonly string[], last: Play
   );
   const isId = (place: string): boolean => open.includes(place) || isIdName(nameAt(place));
   const origins = new Map<string, readonly [Played, string]>();
-  // Counters of two kinds of objects give the same numbers, so a call of this route comes first.
+  // Different object types can have the same numeric ids, so prefer an earlier call whose path has the same collection name.
   const kindAt = (place: string) =>
     open.includes(place) ? values.get(`path.${Number(place.slice(5)) - 1}`) : undefined;
   const order = new Map<Played, number>();
@@ -73,7 +73,7 @@ export function relate({ values }: SentCall, open: readonly string[], last: Play
     }
     if (unknown.size === 0) break;
   }
-  // An account or a key is older than the object.
+  // The newest origin identifies the object. Older ids usually belong to an account or an API key.
   const found = [...origins].sort(([, [a]], [, [b]]) => (order.get(a) as number) - (order.get(b) as number));
   const isBrought = open.length > 0 && !origins.has(open.at(-1) as string);
   const subject = isBrought ? undefined : found[0]?.[1][0];
@@ -93,7 +93,7 @@ export function relate({ values }: SentCall, open: readonly string[], last: Play
   };
 }
 
-/** @param made by places that begin with `made.` */
+/** @param made the provider-generated values, whose keys start with `made.` */
 export function played(
   name: string,
   call: SentCall,
@@ -112,11 +112,11 @@ export function played(
   };
 }
 
-/** The calls about its object so far, newest first. */
+/** Returns the earlier calls that concern the same object, newest first. */
 export function callsAbout({ subject, makers, shared }: Relations, last: Played | undefined): Played[] {
   const found: Played[] = [];
   if (subject === undefined) return found;
-  // The next creation may share an account or a key with the first, and is not about it.
+  // Exclude later create calls that merely share an account or API key with the subject.
   const isSame = (each: Played): boolean =>
     makers.has(subject) ? each.name !== subject.name : shared.every((id) => each.shared.includes(id));
   for (const each of newestFirst(last)) {
@@ -126,7 +126,7 @@ export function callsAbout({ subject, makers, shared }: Relations, last: Played 
   return [...found, subject];
 }
 
-/** The calls whose values an answer may repeat: of each kind, the newest about its object, or else about what that belongs to. */
+/** Returns the calls whose values a response may reuse: the newest of each kind on the same object, or else on its parent objects. */
 export function scopeOf(relations: Relations, last: Played | undefined): Map<string, Played> {
   const scope = new Map<string, Played>();
   for (const each of [...callsAbout(relations, last), ...relations.makers])

@@ -1,4 +1,4 @@
-/** Reads a file of providers, after people have edited it. */
+/** Reads and validates a file of recorded third-party API calls, which users may have edited. */
 import { decodeText, TextError } from "@phyxius/text";
 import { z } from "zod";
 import { givenSecrets } from "../../../../engine/text/secrets.ts";
@@ -14,12 +14,12 @@ import { readValues, valuesFileOf } from "../script/values-file.ts";
 import { looksLikeId } from "./history.ts";
 
 export const PLACEHOLDER = /\{\{([^{}\s|]+)(?:\|(text|number|encoded))?\}\}/g;
-/** `made.id` of this call, or `post-orders.sent.amount` of an earlier one. */
+/** Matches a reference to a value in this call (`made.id`) or in an earlier call (`post-orders.sent.amount`). */
 export const LINK = /^(?:([\w-]+)\.)??((?:path|query|sent|header|made)\..+)$/;
-/** With seconds to add, and as an ISO text unless it has a unit. */
+/** Matches `now` with an optional offset in seconds and an optional unit. Without a unit, the time is an ISO string. */
 export const NOW = /^now([+-]\d+)?(?:\.(seconds|ms|whole))?$/;
 export const REQUEST = /^([A-Z]+) (\/[^\s?]*)(?: (\S+))?$/;
-/** Stands for any value of a request. */
+/** A wildcard that matches any request value. */
 export const ANY = "*";
 
 const fields = z.record(
@@ -51,18 +51,17 @@ const fileSchema = z.record(
   "expected origins, each with a list of calls",
 );
 
-/** A recorded call. Those of one kind have the same name. */
+/** A recorded call. Calls of the same kind share a name. */
 export type Entry = z.infer<typeof entrySchema>;
 
 export interface ProviderChoice {
-  /** As the machine file names it. */
+  /** The recording's path, as written in the machine file. */
   readonly recorded: string;
   readonly origin?: string | undefined;
-  /** The name of the machine. */
   readonly host: string;
 }
 
-/** @returns the calls to one origin, with the recorded values that this checkout has @throws BackendError */
+/** Returns the recorded calls to one origin, filled in from the local values file if there is one. @throws BackendError */
 export function readProvider(machineFile: string, choice: ProviderChoice): Entry[] {
   const { recorded } = choice;
   const path = resolve(dirname(machineFile), recorded);
@@ -124,7 +123,7 @@ function problemOf(entry: Entry, names: readonly string[]): string | undefined {
 export const isMadeUp = (inner: string): boolean =>
   /^(?:made-up|sample)$/.test(placeholderOf(inner)?.kind ?? "");
 
-/** @param values in turn a path in the entry and its value, both as JSON. With `+` before the path, the file has no such field */
+/** Restores recorded values. `values` alternates paths and values, as JSON. A `+` marks a path that the file omits. */
 function withRecorded(entry: Entry, values: RecordedValues): Entry {
   for (let at = 0; at < values.length; at += 2) {
     const [where, json] = [String(values[at]), String(values[at + 1])];
@@ -138,7 +137,7 @@ function withRecorded(entry: Entry, values: RecordedValues): Entry {
     );
     if (typeof owner !== "object" || owner === null) continue;
     const present: unknown = Reflect.get(owner, key);
-    // What somebody has written in place of a placeholder wins.
+    // Keep any value that a user has written in place of a placeholder.
     if (isLeftOut ? present !== undefined : !textOf(present).includes("{{")) continue;
     const value = parsedJson(json);
     Reflect.set(owner, key, value);

@@ -1,9 +1,9 @@
-/** A call to a provider as a flat list of values, the same for a recorded call and for one in a run. */
+/** Flattens a call to a third-party API into a list of values, the same way for recorded and simulated calls. */
 import { unescape } from "node:querystring";
 import { type Fields, type Id, isObject, listOf, mapFields, parsedJson, textOf } from "../../openapi/json.ts";
 import { graphqlOf, valuesByName } from "../http-request.ts";
 
-/** By their places, as placeholders name them: `path.3`, `query.limit`, `sent.items.0.price`, `header.x-request-id`, `made.id`. */
+/** Values by field path, as in placeholders: `path.3`, `query.limit`, `sent.items.0.price`, `header.x-request-id`, `made.id`. */
 export type Values = ReadonlyMap<string, Id | boolean>;
 
 export interface RawCall {
@@ -17,31 +17,31 @@ export interface RawCall {
 export interface SentCall {
   readonly method: string;
   readonly segments: readonly string[];
-  /** The name that GraphQL, JSON-RPC, SOAP or AWS gives it. */
+  /** The operation name of a GraphQL, JSON-RPC, SOAP or AWS call. */
   readonly operation: string | undefined;
   readonly isRead: boolean;
   readonly values: Values;
-  /** Equal for equal requests. */
+  /** A key that is the same for identical requests. */
   readonly identity: string;
 }
 
-/** An ending such as `.json` or `:cancel` is a segment of its own, with that sign. */
+/** Splits a path. A suffix such as `.json` or `:cancel` becomes its own segment, including the `.` or `:`. */
 export const segmentsOf = (path: string): string[] =>
   path.split(/\/|(?=[.:][A-Za-z]+$)(?<!@[^/]*|%40[^/]*|\/)/);
 
 export const pathOf = (segments: readonly string[]): string =>
   segments.join("/").replace(/\/(?=[.:][A-Za-z]+$)/, "");
 
-/** The name of the field at a place. */
+/** Returns the last field name in a dotted path, skipping array indexes. */
 export const nameAt = (place: string): string =>
   place.split(".").findLast((part) => !/^\d+$/.test(part)) ?? "";
 
-/** A name as a part of a place. */
+/** Sanitizes a name for use in a dotted field path. */
 export const partOf = (name: string): string => name.replaceAll(/[^\w$@:-]/g, "_");
 
 export const isXml = (text: string): boolean => /^\s*<[?\w]/.test(text) && !/<!|<html/i.test(text);
 
-/** An element of XML that has only text, or an attribute. */
+/** Matches the content of a text-only XML element, or an attribute value. */
 export const XML_VALUE =
   /(?<=<([\w:.-]+)(?:\s[^<>]*)?>)\s*[^<\s][^<]*(?=<\/)|(?<=\s([\w:.-]+)=")[^"<]+(?=")/g;
 
@@ -62,7 +62,7 @@ function bodyOf({ text, headers }: RawCall): unknown {
 const fieldsIn = (text: string, pattern: RegExp, pairOf: (found: string[]) => (string | undefined)[]) =>
   fieldsOfPairs([...text.matchAll(pattern)].map(pairOf) as [string, string][]);
 
-/** A repeated name gives a list. */
+/** Converts pairs to an object. A repeated name becomes an array. */
 const fieldsOfPairs = (pairs: Iterable<[string, string]>): Fields =>
   mapFields(valuesByName(pairs), (all) => (listOf(all).length > 1 ? all : listOf(all)[0]));
 
@@ -71,13 +71,13 @@ export function sentCallOf(call: RawCall): SentCall {
   const values = new Map<string, Id | boolean>();
   function add(place: string, data: unknown): void {
     if (typeof data !== "object") return void (data !== undefined && values.set(place, data as Id));
-    // Forms write `metadata[order]`.
+    // Split form keys such as `metadata[order]` into path parts.
     for (const [name, inner] of Object.entries(data ?? {}))
       add([place, ...(name.match(/[^[\].]+/g) ?? []).map(partOf)].join("."), inner);
   }
   const [segments, query, body] = [segmentsOf(path), fieldsOfPairs(searchParams), bodyOf(call)];
   const graphql = graphqlOf({ method, path, query, headers: {}, body });
-  // A document may have values in place of variables.
+  // A GraphQL document may have inline values instead of variables, so extract those as fields.
   const opened = (data: unknown): unknown =>
     graphql === undefined || !isObject(data)
       ? data

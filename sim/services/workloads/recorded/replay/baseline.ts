@@ -1,4 +1,4 @@
-/** Replays a script without faults. Only what holds then is demanded after faults, and the rest is reported to the user. */
+/** Replays a script without faults. Only behavior that holds in this baseline is required after faults. The rest is reported. */
 import { measureDurability, waitForExpiry } from "../../baseline.ts";
 import type { Client } from "../../generated-workload.ts";
 import { waitUntilListening } from "../../listening.ts";
@@ -22,25 +22,24 @@ import { hasKeys, type Template } from "./template.ts";
 import { type Caller, isFailure, isUnauthorized, type Sent, type Service, User } from "./user.ts";
 
 export interface Baseline {
-  /** With the links that work. */
+  /** The service, with the links between requests (values taken from earlier responses) that proved to work. */
   readonly service: Service;
   readonly refused: ReadonlyMap<RecordedStep, Sent>;
   readonly behaviours: Behaviours;
-  /** The steps that have worked, and have never failed since. */
+  /** The names of the steps that succeeded and have not failed since. */
   readonly healthy: ReadonlySet<string>;
-  /** By the step that creates a resource: what its reader shows later, in a new session. */
+  /** For each step that creates a resource, the result of reading that resource later in a new session. */
   readonly durable: ReadonlyMap<string, ReadResult>;
-  /** The steps after which the reader no longer shows it. */
+  /** The steps that delete a resource, as confirmed by reading it afterwards. */
   readonly deleting: ReadonlySet<string>;
   /** The writes that were seen to have an effect. */
   readonly effective: ReadonlySet<string>;
-  /** The labels of the requests that got no answer, without those that followed during a restart. */
+  /** The labels of requests that got no response. Of consecutive ones, as during a restart, only the first is listed. */
   readonly unanswered: readonly string[];
-  /** For `confirmLinks`. */
   readonly doubtfulLinks: DoubtfulLinks | null;
-  /** The steps that fail once the ids of different tables differ. */
+  /** The steps that fail when each table uses a different id range. */
   readonly unconfirmed?: ConfirmedLinks["unconfirmed"];
-  /** Why the sign-in does not work a second time. */
+  /** The error from signing in a second time, if that failed. */
   readonly secondSignIn: string | undefined;
 }
 
@@ -54,7 +53,7 @@ export const callerOf = (client: Client, { machines }: Pick<Service, "machines">
   signal: () => client.timeout(TIMEOUT_MS),
 });
 
-/** Signs in and replays the steps once, in their order. */
+/** Signs in and replays each step once, in order. */
 export async function replayOnce(
   client: Client,
   steps: readonly RecordedStep[],
@@ -88,7 +87,7 @@ export async function measureBaseline(
   const { user } = player;
   const setupWrites = findSetupWrites(player);
   for (const each of setupWrites) templates.set(each.step.name, { ...each, setupWrite: "once" });
-  // Repeating a rejected request may lock the account.
+  // Exclude rejected requests, because repeating them may lock the account.
   const working = (): Template[] =>
     [...templates.values()].filter(
       ({ step, isRefused }) =>
@@ -160,13 +159,13 @@ export async function measureBaseline(
     ({ creation, deletion }) => (deletion ?? creation).template.step.name,
   );
   const durable = new Map([...created.writes].map(([name, { result }]) => [name, result]));
-  // A read that never shows the resource cannot show that it came back.
+  // Count a deletion only if the read shows the resource when it exists. Otherwise it could not detect a reappearance.
   const deleting = new Set(
     [...deleted.writes].flatMap(([name, { creation }]) =>
       durable.get(creation.template.step.name) === "shown" ? name : [],
     ),
   );
-  // It comes last, so that nothing which is learned above depends on it.
+  // Look for effects last, so that the extra requests cannot influence the measurements above.
   const effective = new Set([...(await seeEffects(player, working(), caller)), ...usedUp]);
   for (const each of setupWrites)
     if ((await player.play(each, new Map(), caller)).refusal === undefined)
@@ -191,7 +190,7 @@ export async function measureBaseline(
   };
 }
 
-/** A logout among the requests shows in that a read which has worked is now turned away. The user is then signed in again. */
+/** Detects that the last request is a logout: a read that worked before is now unauthorized. If so, signs in again. */
 async function findSignOut(
   working: readonly Template[],
   player: Player,
@@ -216,13 +215,13 @@ async function findSignOut(
   return undefined;
 }
 
-/** A write that was accepted and is now rejected has changed something, unless the session, a rate limit or an error is the reason. */
+/** A write that was accepted but is now rejected must have changed something, unless the cause is a 401, a 429 or a server error. */
 function isUsedUp({ step }: Template, { log }: Player): boolean {
   const last = log.played.findLast(({ template }) => template.step.name === step.name);
   return last !== undefined && !isFailure(last) && !isUnauthorized(last) && last.reply.status !== 429;
 }
 
-/** Whether ordinary runs still have a write to choose if this one joins the sign-in. Steps of one form are a single operation there. */
+/** Whether normal runs would still have a write to send if this one, and others of the same form, moved into the sign-in. */
 function leavesOtherWrite(template: Template, working: readonly Template[], { templates }: Service): boolean {
   const moved = [template, ...[...templates.values()].filter(({ isSetup }) => isSetup === true)];
   const forms = new Set(moved.map(({ step }) => formOf(step)));
@@ -232,7 +231,7 @@ function leavesOtherWrite(template: Template, working: readonly Template[], { te
   );
 }
 
-/** What works only once, and comes before all that can be repeated, is what the others may depend on. */
+/** Moves a write that works only once, and its prerequisites, into the sign-in, since later requests may depend on it. */
 function moveToSetup(template: Template, templates: Map<string, Template>, player: Player): void {
   const { user, log } = player;
   const { step, isRead } = template;
@@ -243,7 +242,7 @@ function moveToSetup(template: Template, templates: Map<string, Template>, playe
   user.state.signedIn.set(step.name, sent);
 }
 
-/** Finds out what it takes to send a step again: other names, writes before it, or new resources. */
+/** Finds out what a step needs in order to succeed again: different names, preceding writes, or new resources. */
 async function learnToRepeat(
   template: Template,
   all: readonly Template[],
@@ -261,7 +260,7 @@ async function learnToRepeat(
       !each.isRead && !isDeletion(each) && !sources.has(each.step.name) && each.kind !== template.kind,
   );
   if (template.isRead) {
-    // After a form, the id of the new resource is only in a list.
+    // After a form submission, the new resource's id appears only in a list, so the list read needs that write first.
     const nouns = new Set([
       ...nounsOf(template.step),
       ...linksTo(template, service).flatMap(({ path }) =>

@@ -1,4 +1,4 @@
-/** Gives the final check the resources and requests of a recording. */
+/** Supplies a recording's resources and requests to the check that ends each run. */
 import { type Checked, EXPIRY, type Quoted, runFinalCheck } from "../../final-check.ts";
 import type { WorkloadCall } from "../../generated-workload.ts";
 import { leavesOf, textsIn } from "../../openapi/json.ts";
@@ -10,7 +10,7 @@ import { expectedResource } from "./resource-reads.ts";
 import { isReady, lineageOf, linksTo } from "./sources.ts";
 import { type Caller, isFailure, type Sent } from "./user.ts";
 
-/** Without a deletion, the resource must exist. */
+/** A created resource, which must still exist unless its deletion is also given. */
 type Expectation = readonly [resource: Played, deletion?: Played];
 
 export const finalCheck = (player: Player, baseline: Baseline, call: WorkloadCall): Promise<Checked> =>
@@ -59,9 +59,9 @@ export const finalCheck = (player: Player, baseline: Baseline, call: WorkloadCal
     };
   });
 
-/** A recording does not say what a write does. So nothing is expected of a resource that another write may have reached. */
+/** A recording does not say what a write does, so nothing is expected of a resource that another write may have touched. */
 function expectationsOf(played: readonly Played[], { durable, deleting, service }: Baseline): Expectation[] {
-  // Even a 4xx may have had an effect: many handlers answer any error of their database with 400.
+  // Even a 4xx may have had an effect, since many handlers return 400 for any database error.
   const writes = played.filter(({ template, reply }) => !template.isRead && reply.status !== 401);
   if (writes.some(({ template, refusal }) => template.isRefused === true && refusal === undefined)) return [];
   const named = new Map(
@@ -73,7 +73,7 @@ function expectationsOf(played: readonly Played[], { durable, deleting, service 
       ]),
     ]),
   );
-  // An id from a list may be any field of the resource.
+  // An id taken from a list may be any field of the resource, so such writes are compared against all fields.
   const isList = ({ template }: Played): boolean => template.isRead && linksTo(template, service).length > 0;
   const fromLists = new Set(writes.filter(({ sources }) => [...sources.values()].some(isList)));
   return writes.flatMap((resource): Expectation[] => {

@@ -1,4 +1,4 @@
-/** The checkpoints of a recorded session: for each request, the earlier requests that lead to the state in which it worked. */
+/** A recorded session's checkpoints. A request's checkpoint is the earlier requests that build the state in which it worked. */
 import type { PlanOperation } from "../../../../engine/contract/plan.ts";
 import { groupBy, sumOf } from "../../../../engine/kernel/collections.ts";
 import {
@@ -24,18 +24,18 @@ import { namesNewAccount } from "./user.ts";
 
 interface Checkpoint {
   readonly before: readonly PlanOperation[];
-  /** The rows that `before` has added. */
+  /** The number of rows that the `before` requests added. */
   readonly rowCount: number;
-  /** Null if the request was rejected. */
+  /** The replay's result, or null if the request was rejected. */
   readonly result: ReplayedRequest | null;
 }
 
-/** The second user repeats at most so many of the writes before a request, besides those that it links to. */
+/** The most preceding writes that the second user repeats for a request, besides those whose responses the request uses. */
 const REPEATED_WRITES_MAX = 12;
-/** Of the links of a rejected request that are dropped one by one. */
+/** The most links (values from earlier responses) to try dropping, one at a time, from a rejected request. */
 const UNLINKED_MAX = 6;
 
-/** First the request as it was recorded. Only small numbers are equal by chance, as seat 1 and room 1. */
+/** Lists variants to try, starting with the unchanged request. Only small numbers may be linked by coincidence (seat 1, room 1). */
 function adjustmentsOf(template: Template): Adjustment[] {
   const doubtful = linksOf(template).flatMap(({ key, recorded }) =>
     /^\d{1,5}$/.test(String(recorded)) ? key : [],
@@ -52,12 +52,12 @@ export class Checkpoints implements RecordedSession {
   private readonly builder: RequestBuilder;
   private readonly templates: readonly Template[];
   private byName = new Map<string, Checkpoint>();
-  /** The writes, and the reads of other rows, that follow the first request of their group. Known after the replay. */
+  /** Each group's later requests: writes, and reads of different rows. Set after the replay. */
   repeats: ReadonlyMap<string, Repeat> = new Map();
-  /** By the state and the request. Null if it was rejected. */
+  /** Memoized copies of requests, keyed by state and request. Null if the copy was rejected. */
   private readonly copies = new Map<string, PlanOperation | null>();
 
-  /** @param templates in their recorded order, without the sign-in and the logout */
+  /** @param templates in recorded order, excluding the sign-in and the logout */
   constructor(builder: RequestBuilder, templates: readonly Template[]) {
     [this.builder, this.templates] = [builder, templates];
   }
@@ -110,7 +110,7 @@ export class Checkpoints implements RecordedSession {
     return null;
   }
 
-  /** A list shows the most where the most rows exist, so a read without links is first tried there. */
+  /** Returns the states to send `f` in. An independent read tries the state with the most rows first, for fuller lists. */
   statesOf(f: string): (readonly PlanOperation[])[] {
     const own = this.byName.get(f);
     if (own === undefined) return [this.signedInState()];
@@ -123,7 +123,7 @@ export class Checkpoints implements RecordedSession {
     return [fullest.before, own.before];
   }
 
-  /** The first state in which all accounts have their sessions. */
+  /** Returns the first state in which every account is signed in. */
   private signedInState(): readonly PlanOperation[] {
     const { replayed } = this.builder;
     return replayed.slice(0, replayed.findLastIndex(({ f }) => this.templateOf(f).leadsToSession) + 1);
@@ -158,7 +158,8 @@ export class Checkpoints implements RecordedSession {
         if (isRead && targets.has(targetOf(step))) continue;
         targets.add(targetOf(step));
         const knownCount = conflicts.size;
-        // A trial can aim a link at the resource of the other request, but it cannot aim a constant id.
+        // The search can point a linked id at another request's resource, but not a constant id, so note which rows constant ids
+        // share.
         const isFixed = sourcesOf(template, this.builder.service).every(
           (source) => source.isRead || isSessionStep(source),
         );
@@ -204,7 +205,7 @@ export class Checkpoints implements RecordedSession {
     const template = this.templateOf(f);
     const choice: RequestChoice = builder.isReversed(template, given) ? { ...given, resource: 0 } : given;
     let { before = [] } = choice;
-    // In the second style, a login gives a new name, so a sign-up with that name must come first.
+    // In style 1, the login uses a new name, so a sign-up with that name must come first.
     if (choice.style > 0 && choice.repeatsWrites === true && namesNewAccount(template)) {
       const signUp = [...builder.service.templates.values()].find(namesNewAccount) as Template;
       return before.concat((signUp !== template && (await this.copy(send, signUp, choice))) || []);
@@ -215,7 +216,7 @@ export class Checkpoints implements RecordedSession {
       template.step.account === VISITOR
     )
       return before;
-    // A link takes the original of a step that has no copy.
+    // Steps that are not copied here fall back to the recording's original resource.
     const originals = builder
       .createdIn(choice)
       .filter((each) => isOriginal(each) && choice.shares?.includes(each.id) !== true)
@@ -251,7 +252,7 @@ export class Checkpoints implements RecordedSession {
     return before;
   }
 
-  /** The first user repeats only the writes to a resource that gets a copy, as the payment of a second order. */
+  /** Picks the earlier writes to repeat. User 1 repeats only writes to a copied resource, such as paying for a second order. */
   private writesToRepeat(
     template: Template,
     { user, shares }: RequestChoice,
@@ -259,7 +260,7 @@ export class Checkpoints implements RecordedSession {
     linked: ReadonlySet<Template>,
   ): Template[] {
     const isCopied = (each: Template): boolean => linked.has(each) && originals.includes(each);
-    // At a later checkpoint, the request itself and what followed it would use up the rival's resources.
+    // Stop before the request itself, since repeating it and later writes would use up the competing request's resources.
     const end =
       shares !== undefined && originals.includes(template) ? originals.indexOf(template) : undefined;
     return originals
@@ -290,7 +291,7 @@ export class Checkpoints implements RecordedSession {
     return this.copies.get(key) ?? null;
   }
 
-  /** These requests, and all that must be sent again before they work a second time. */
+  /** Returns these requests, plus all prerequisites that must be sent again for them to succeed a second time. */
   private withNeeds(templates: readonly Template[]): Set<Template> {
     const { service } = this.builder;
     const all = new Set(templates);

@@ -1,6 +1,7 @@
 /**
- * Confirms the links between small numbers. In a new database every table counts from 1, so a link to the wrong response works as long
- * as the two ids stay equal. A replay in which each table has its own range of ids shows which response a request needs.
+ * Verifies the links (request values taken from earlier responses) that hold small numbers. In a new database every table counts
+ * from 1, so a link to the wrong response works by coincidence. Replaying with a separate id range per table reveals the right
+ * one.
  */
 import type { Client } from "../../generated-workload.ts";
 import { waitUntilListening } from "../../listening.ts";
@@ -16,39 +17,37 @@ import { type Caller, type Sent, type Service, User } from "./user.ts";
 
 const ATTEMPTS_MAX = 24;
 
-/** A request with a small number that equals an id in another response than the one it is linked to. */
+/** A request with a small number that also equals an id in a response other than the one it is taken from. */
 interface Doubt {
-  /** By slot, the other contents that had the same value in the replay. */
+  /** For each slot key, the other possible sources that had the same value in the replay. */
   readonly alternatives: ReadonlyMap<string, readonly Content[]>;
-  /** See `marksOf`. */
+  /** Evidence that the request found its rows, from `marksOf`. */
   readonly marks: readonly string[];
 }
 
 export interface DoubtfulLinks {
-  /** As the first replay has left them. */
   readonly templates: ReadonlyMap<string, Template>;
-  /** By step name. */
   readonly doubts: ReadonlyMap<string, Doubt>;
 }
 
 export interface ConfirmedLinks {
-  /** The slots of the steps that need other links, by step name. */
+  /** The corrected slots of each step that had a wrong link, by step name. */
   readonly corrections: ReadonlyMap<string, readonly Slot[]>;
-  /** The steps for which no link works, by name. Each has its last attempt, which was rejected or has missed its rows. */
+  /** The steps for which no link works, each with its last attempt, which was rejected or did not find its rows. */
   readonly unconfirmed: ReadonlyMap<string, Sent>;
 }
 
-/** Signs that a request has found its rows. A service may accept any id, and then change nothing or return an empty list. */
+/** Collects evidence that a request found its rows. A service may accept any id, then change nothing or return an empty list. */
 function marksOf(played: Played, player: WatchingPlayer): string[] {
   const { template, parts } = played;
   if (template.isRead) return offersOf(template.step, { body: parts.body }).some(isIdOffer) ? ["an id"] : [];
-  // The names of keys and files may hold ids. SQLite is seen as a file.
+  // Omit key and file names, because they may contain ids. SQLite counts as a file.
   return (player.changes.get(played) ?? []).map(({ target, isInDatabase }) =>
     isInDatabase ? target : "another store",
   );
 }
 
-/** @param player that of the first replay. @returns null if no link is in doubt, or if the service stores nothing outside its memory */
+/** Finds the ambiguous links of the first replay. Returns null if there are none, or if the service stores data only in memory. */
 export function doubtfulLinksOf(player: WatchingPlayer): DoubtfulLinks | null {
   const { user, log, changes } = player;
   const { templates } = user.service;
@@ -66,7 +65,7 @@ export function doubtfulLinksOf(player: WatchingPlayer): DoubtfulLinks | null {
       if (links.length === 0) continue;
       const isLink = slot.content.kind === "link";
       hasDoubtfulLink ||= isLink;
-      // Seat 1 is no id at all.
+      // The number may not be an id at all (seat 1), so also try it as a constant.
       const value = Number(valueOf(slot, sent));
       const constant: Content = { kind: "literal", value, as: typeOf(slot, sent), isGuess: true };
       alternatives.set(slot.key, isLink ? [...links, constant] : links);
@@ -78,7 +77,7 @@ export function doubtfulLinksOf(player: WatchingPlayer): DoubtfulLinks | null {
   return hasDoubtfulLink && stores ? { templates: new Map(templates), doubts } : null;
 }
 
-/** The links to the other ids that equal the value of a slot. Writes come first, since they have created those ids. */
+/** Returns links to the other ids that equal the slot's value. Writes come first, since they created those ids. */
 function equalLinks(slot: Slot, sent: Played, earlier: readonly Sent[]): Content[] {
   const { content } = slot;
   const value = String(valueOf(slot, sent));
@@ -92,7 +91,7 @@ function equalLinks(slot: Slot, sent: Played, earlier: readonly Sent[]): Content
     .filter((link) => content.kind !== "link" || linkText(link) !== linkText(content));
 }
 
-/** Replays the steps on a system that has just started. */
+/** Replays the steps on a fresh system with a separate id range per table, and corrects the links that fail. */
 export async function confirmLinks(
   client: Client,
   given: Omit<Service, "templates">,
@@ -137,7 +136,7 @@ export async function confirmLinks(
       templates.set(name, { ...template, slots });
       break;
     }
-    // The first replay may have needed new resources too, or a pause.
+    // The link is not to blame if the request was rate-limited, or if it works with new resources.
     if (corrections.has(name) || status === 429) continue;
     const anew = player.playAnew(template, caller);
     if (!(await works(anew, doubt.marks))) unconfirmed.set(name, await anew);
@@ -145,7 +144,7 @@ export async function confirmLinks(
   return { corrections, unconfirmed };
 }
 
-/** The slots with other values: first with one change, then with two, and so on. */
+/** Lists combinations of alternative slot values: first those with one change, then two, and so on. */
 function combinationsOf(
   slots: readonly Slot[],
   { alternatives }: Doubt,

@@ -1,4 +1,4 @@
-/** Writes a filled request as its target, headers and bytes. */
+/** Serializes a request into its URL path, headers and body bytes. */
 import {
   CONTENT_TYPES,
   DEFAULT_ACCEPT,
@@ -12,7 +12,7 @@ import { type Fields, fieldsOf, textOf } from "../../openapi/json.ts";
 import type { EncodedRequest } from "../../send-request.ts";
 import type { HttpRequest } from "../http-request.ts";
 
-/** One transparent pixel. */
+/** A 1x1 PNG image. */
 const PNG =
   "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNkYPhfDwAChwGA60e6kgAAAABJRU5ErkJggg==";
 
@@ -35,7 +35,7 @@ export function encoded(request: HttpRequest): Omit<EncodedRequest, "method"> {
       accept: DEFAULT_ACCEPT,
       ...(encoding !== undefined && { "content-type": CONTENT_TYPES[encoding] }),
       ...(origin !== "" && { referer: `${origin}/` }),
-      // As a proxy would say, without which a service sets no secure cookie.
+      // Send this header as a proxy would, or the service will not set secure cookies.
       ...(origin.startsWith("https:") && { "x-forwarded-proto": "https" }),
       ...Object.fromEntries(named.filter(([, value]) => !/^(?:\w+ )?$/.test(value))),
     },
@@ -53,7 +53,7 @@ function bodyOf({ headers, encoding, body }: HttpRequest): EncodedRequest["body"
     : plain(body);
 }
 
-/** The content of a file is made up. */
+/** Builds a multipart section. File uploads get dummy content. */
 function partOf([name, value]: [string, unknown]): FormPart {
   const filename = fieldsOf(value)["$file"];
   if (typeof filename !== "string") return { name, content: plain(value) };

@@ -1,7 +1,7 @@
 /**
- * Made-up values simplify a recording, and a service may accept them but do something else: an unknown coupon is ignored, or a
- * rounded amount needs no approval. So the script is first replayed with its recorded values, and a made-up value is used only
- * where the writes then respond and store as they did.
+ * A service may accept generated values but behave differently: it ignores an unknown coupon, or needs no approval for a rounded
+ * amount. The script is therefore first replayed with its recorded values (the faithful replay). A generated value is used only
+ * if the writes still respond and store the same way.
  */
 import type { SeenChange } from "../../../effects/has-effect.ts";
 import { fieldsOf, isObject } from "../../openapi/json.ts";
@@ -11,7 +11,7 @@ import { PASSWORD } from "../script/stand-ins.ts";
 import type { Played } from "./player.ts";
 import { type Slot, templateOf } from "./template.ts";
 
-/** What each write that went as recorded was seen to do, by the name of its step. */
+/** The observed response shape and storage effects of each write that behaved as recorded, by step name. */
 export type Behaviours = ReadonlyMap<
   string,
   { readonly response: readonly string[]; readonly effects: readonly string[] }
@@ -20,17 +20,16 @@ export type Behaviours = ReadonlyMap<
 /** Replays the steps once, on a newly started system. */
 type Observe = (steps: readonly RecordedStep[]) => Promise<Behaviours>;
 
-/** Each replay boots the service. */
+/** Kept low because each replay boots the service. */
 const REPLAYS_MAX = 8;
 const DEPTH_MAX = 2;
 
-/** @param changes of each request of one replay */
 export function behavioursOf(changes: ReadonlyMap<Played, readonly SeenChange[]>): Behaviours {
   const accepted = [...changes.keys()].filter(({ refusal }) => refusal === undefined);
   const ofReads = accepted.filter(({ template }) => template.isRead).map((each) => changes.get(each) ?? []);
   const isRoutine = ({ place }: SeenChange): boolean =>
     ofReads.filter((all) => all.some((each) => each.place === place)).length > ofReads.length / 2;
-  // The path of a file may be made of the request's values.
+  // Drop file paths, since they may be built from the request's values.
   const placesOf = (played: Played): string[] =>
     (changes.get(played) ?? [])
       .filter((each) => !isRoutine(each))
@@ -40,7 +39,7 @@ export function behavioursOf(changes: ReadonlyMap<Played, readonly SeenChange[]>
   ]).toLowerCase();
   const isOfService = (word: string): boolean =>
     /^[a-z_]{1,30}$/i.test(word) && !isGenerated(word) && !recorded.includes(word.toLowerCase());
-  /** The fields that have a value. Only flags and words such as `pending` can be expected to stay equal. */
+  /** Lists the body's non-null fields, with values only for booleans and words like `pending`, which should not vary. */
   const outline = (body: unknown, path: readonly string[]): string[] =>
     Object.entries(fieldsOf(body)).flatMap(([name, value]) => {
       if (value === null || !isOfService(name)) return [];
@@ -64,7 +63,7 @@ export function behavioursOf(changes: ReadonlyMap<Played, readonly SeenChange[]>
   );
 }
 
-/** Accounts, passwords and the ids that a client chooses have to be new in each run. */
+/** Finds the slots whose recorded value was replaced, except accounts, passwords and client-chosen ids, which must be new each run. */
 function simplifiedSlots(step: RecordedStep): Slot[] {
   if (step.isSignIn || step.account === VISITOR) return [];
   return templateOf(step).slots.filter(
@@ -84,7 +83,7 @@ function pinned(step: RecordedStep, isChosen: (slot: Slot) => boolean = () => tr
   return keys.length === 0 ? step : { ...step, pinned: [...(step.pinned ?? []), ...keys] };
 }
 
-/** Replays with all recorded values, unless there is nothing to learn from that. */
+/** Replays with all recorded values, unless no write or recorded rejection could behave differently. */
 export async function observeFaithfully(
   steps: readonly RecordedStep[],
   observe: Observe,
@@ -96,7 +95,7 @@ export async function observeFaithfully(
   return isUseful ? observe(faithful) : new Map();
 }
 
-/** The recorded rejections that were not rejected again, or that stored nothing. */
+/** Returns the requests that were rejected in the recording, and that the replay either did not reject or saw store nothing. */
 export function idleRejections(steps: readonly RecordedStep[], faithful: Behaviours): RecordedStep[] {
   const linked = new Set(steps.flatMap(sourcesOf));
   return steps.filter(({ name, status, onlyIfStored }) => {
@@ -109,7 +108,7 @@ export function idleRejections(steps: readonly RecordedStep[], faithful: Behavio
   });
 }
 
-/** The ways to give recorded values to the step at an index or before it. Those that leave more to vary come first. */
+/** Yields ways to restore recorded values in step `at` and before it, starting with those that restore the fewest. */
 function* candidatesFor(steps: readonly RecordedStep[], at: number): Generator<RecordedStep[]> {
   const isConstant = ({ content }: Slot): boolean => content.kind === "sample";
   const isCode = ({ content }: Slot): boolean =>
@@ -125,10 +124,10 @@ function* candidatesFor(steps: readonly RecordedStep[], at: number): Generator<R
 }
 
 /**
- * Gives recorded values to the steps until each write does what it did in the faithful replay.
+ * Restores recorded values until each write behaves as it did in the replay with all recorded values.
  *
- * @param simplified of a replay of `given`
- * @returns `given` itself if nothing had to change, and the writes that still differ
+ * @param simplified the behavior observed when replaying `given`
+ * @returns the steps (`given` itself if nothing changed), and the writes that still differ
  */
 export async function withNeededValues(
   given: readonly RecordedStep[],

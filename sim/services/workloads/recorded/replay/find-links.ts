@@ -1,4 +1,4 @@
-/** What a slot may be filled with, judging by the responses of a replay. The service then decides. */
+/** Ranks the response values that could fill a request's placeholder. The replay then tests them against the service. */
 import { CSRF } from "../../login-visit.ts";
 import { isGenerated, isRead } from "../http-request.ts";
 import {
@@ -25,11 +25,11 @@ import type { Sent } from "./user.ts";
 
 const OPAQUE = /^(?=.*\d)[\w+/=.-]{16,}$/;
 const CANDIDATES_MAX = 3;
-/** An offer of the right kind of resource. */
+/** The base score of a response value that belongs to the right kind of resource. */
 const GOOD_FIT = 4;
 const SAME_VALUE_FIT = 20;
 
-/** Those that a check of the `Origin` header may allow. */
+/** The origins that the service's `Origin` header check may allow. */
 export interface Origins {
   readonly configured: readonly string[];
   readonly others: readonly string[];
@@ -37,25 +37,25 @@ export interface Origins {
 
 const originContent = (value: string): Content => ({ kind: "literal", value, isGuess: true });
 
-/** Whether both look like ids of one generator. */
+/** Whether both strings look like ids from the same generator. */
 const isShapedAlike = (a: string, b: string): boolean =>
   a.length >= 8 &&
   isGenerated(b) &&
   (/^\d+$/.test(a) ? /^\d{8,}$/.test(b) : a.length === b.length && !/[\s:]/.test(b));
 
 export class LinkFinder {
-  /** By the names of their steps. */
+  /** The accepted requests and the values in their responses, by step name. */
   private readonly accepted = new Map<string, { readonly sent: Sent; readonly offers: readonly Offer[] }>();
-  /** The link that each recorded value has turned out to be. */
+  /** The link that each `{{find.N}}` placeholder resolved to, by N. */
   private readonly found = new Map<string, string>();
   private readonly origins: Content[];
 
-  /** What a sign-up has taken from the recording, by its account and field. */
+  /** The recorded values that a sign-up used, by account and field. */
   private readonly identities = new Map<string, Content>();
 
   /**
-   * The origins of the settings come before the machine's own. A service that compares with `Host` refuses them at once, while one
-   * that compares with its settings may do so only after it has bound the session to the wrong one.
+   * Tries configured origins before the machine's own. A service that compares with `Host` rejects a wrong origin at once, but
+   * one that compares with its configuration may do so only after binding the session to that origin.
    */
   constructor({ configured, others }: Origins) {
     this.origins = [
@@ -65,18 +65,18 @@ export class LinkFinder {
     ];
   }
 
-  /** A refusal may say which one is expected. */
+  /** Collects origins from an error message, which may name the expected one. */
   noteOrigins(refusal: string): void {
     for (const [origin] of refusal.matchAll(/https?:\/\/[\w.-]+(?::\d+)?(?=[/'"\s\\])/g))
       if (!this.origins.some((each) => each.kind === "literal" && each.value === origin))
         this.origins.push(originContent(origin));
   }
 
-  /** @param recorded the slots as the script has them */
+  /** Learns from an accepted request. `recorded` holds its slots as written in the script. */
   accept(sent: Sent, recorded: readonly Slot[]): void {
     const { step, slots } = sent.template;
     this.accepted.delete(step.name);
-    // A guess is no source for later requests: two amounts that are both called `id` would become equal.
+    // Do not let later requests reuse a guessed value, or two unrelated fields named `id` would become equal.
     const guessed = new Set(
       slots.flatMap(({ content, place }) =>
         content.kind === "literal" && content.isGuess === true && place.part === "body" ? place.name : [],
@@ -96,7 +96,7 @@ export class LinkFinder {
     }
   }
 
-  /** The likeliest first. There is always one. */
+  /** Returns the possible contents of a slot, most likely first. Never empty. */
   candidates(slot: Slot, step: RecordedStep): Content[] {
     const { content, place } = slot;
     if (content.kind === "origin") return [...this.origins];
@@ -112,7 +112,7 @@ export class LinkFinder {
         ({ sent }) =>
           sent.template.step.name !== step.name && (sent.template.step.isSignIn || !step.isSignIn),
       )
-      // Of equals, the latest.
+      // Break ties in favor of the latest response.
       .flatMap(({ offers }, at) =>
         offers.map((offer) => ({ offer, score: this.scoreOf(slot, step, offer) + at / 1000 })),
       )
@@ -129,14 +129,14 @@ export class LinkFinder {
       path: offer.path,
       as: content.as,
     });
-    // Seed data begins at 1.
+    // Guess 1 for an id, since seed data ids start at 1.
     const guess: Content =
       isSecret || namesResource(place) || VERSION.test(place.name)
         ? { kind: "literal", value: isSecret ? "" : (fallback ?? 1), as: content.as, isGuess: true }
         : { kind: "made-up", form: "word" };
     const good = distinct.filter(({ score }) => score >= GOOD_FIT);
     const weak = distinct.filter((each) => !good.includes(each));
-    // The client may have made up the id, or the seed data may have it.
+    // The id may have been generated by the client, or may come from seed data.
     const recorded = String(slot.recorded ?? "");
     const mayBeNew =
       content.kind === "find" &&
@@ -164,10 +164,10 @@ export class LinkFinder {
     ];
   }
 
-  /** Below 1 for what does not fit at all. */
+  /** Scores how well a response value fits a slot. A score below 1 means no fit. */
   private scoreOf({ place, content, recorded = "" }: Slot, step: RecordedStep, offer: Offer): number {
     const { name, path, value } = offer;
-    // Only small numbers are equal by chance.
+    // Values other than small numbers (which have a fallback) are not equal by chance, so an earlier match can be trusted.
     const isUnique =
       content.kind === "find" && content.fallback === undefined && offer.step.account === step.account;
     if (isUnique && this.found.get(content.number) === linkText({ step: offer.step.name, path }))
@@ -178,10 +178,10 @@ export class LinkFinder {
     if (place.part !== "path" && CSRF.test(place.name)) {
       const isToken =
         CSRF.test(name) || (CSRF.test(offer.step.path) && path[0] === "body" && String(value).length > 8);
-      // A script may call it anything.
+      // A page's script may give the CSRF token any name.
       const isInPage = path[0] === "embedded" || path[0] === "html";
       if (!isToken && isInPage && isOfAccount && /token|nonce/i.test(name)) return 2;
-      // The cookie `_csrf` holds the secret from which tokens are made.
+      // The `_csrf` cookie holds the secret that tokens are derived from, not a token.
       const wantsCookie = place.name.startsWith("x-xsrf") && name !== "_csrf";
       return isToken && isOfAccount && path[0] !== "sent"
         ? GOOD_FIT + Number((path[0] === "cookie") === wantsCookie)

@@ -1,4 +1,4 @@
-/** Fills the slots of a template: with made-up values, and with those of earlier responses. */
+/** Fills a request template's slots (its variable values) with generated values and with values from earlier responses. */
 import type { Data } from "../../../../engine/contract/history.ts";
 import { type Id, isId } from "../../openapi/json.ts";
 import { madeUp } from "../made-up.ts";
@@ -15,20 +15,20 @@ import {
   type Template,
 } from "./template.ts";
 
-/** It fits the usual rules for passwords. */
+/** A password that satisfies common complexity rules. */
 export const MADE_UP_PASSWORD = "vK7!rq2-Zm9x#Tb4";
 
 export interface Filling {
   readonly seed: string | number;
-  /** Added to the recorded numbers. */
+  /** An amount to add to the request's recorded numbers. */
   readonly offset?: number;
-  /** The key of the only slot that gets the offset. */
+  /** If set, only the slot with this key gets the offset. */
   readonly offsetField?: string | undefined;
   readonly stepOf: (name: string) => RecordedStep | undefined;
   readonly linked: (link: Link) => Data | undefined;
 }
 
-/** Without what only the sender knows: its tokens, its account and the variables. */
+/** Builds an operation's input. Omits tokens, account details and environment variables, which the sender fills in. */
 export function inputOf(
   { slots, kind, variesKeys, isRead }: Template,
   { seed, offset = 0, offsetField, stepOf, linked }: Filling,
@@ -43,7 +43,7 @@ export function inputOf(
     if (content.kind !== "literal" && content.kind !== "sample") return undefined;
     const value = content.kind === "sample" ? sampleValue(content) : content.value;
     if (key === offsetField) return formattedLike(value, Number(value) + offset);
-    // A guessed id stays as it is.
+    // Guessed ids, and sample values that must not vary, are sent unchanged.
     if (content.kind === "sample" ? isRead || !mayVary(value, place) : content.isGuess === true) return value;
     if (typeof value === "number")
       return offsetField !== undefined || isNamedLikeId(place.name) ? value : value + offset;
@@ -56,12 +56,12 @@ export function inputOf(
   );
 }
 
-/** The recorded numbers of a request by the keys of their slots. The first item of a list stands for the others. */
+/** Returns a request's recorded numbers by slot key. Only the first item of each array is included. */
 export function recordedNumbersOf({ slots }: Template): Map<string, Id> {
   const numbers = new Map<string, Id>();
   const paths = new Set<string>();
   for (const { key, place, content, recorded } of slots) {
-    // An amount may have become a link because it equals an id or a version by chance.
+    // Include linked values, since an amount may have been linked only because it happened to equal an id or a version.
     const linked = content.kind === "link" && place.part === "body" ? recorded : undefined;
     const value =
       content.kind === "sample" ? sampleValue(content) : "value" in content ? content.value : linked;
@@ -73,14 +73,14 @@ export function recordedNumbersOf({ slots }: Template): Map<string, Id> {
   return numbers;
 }
 
-/** An amount in the format of a recorded value: a number, or a text with as many decimal places. */
+/** Formats an amount like a recorded value: as a number, or as a string with the same number of decimal places. */
 export const formattedLike = (recorded: Id | undefined, amount: number): Id =>
   typeof recorded === "string" ? amount.toFixed(recorded.split(".")[1]?.length ?? 0) : amount;
 
 /**
- * Where a response has the value of a link. A list may be shorter than it was in the recording.
+ * Finds a link's value in a response. Array indexes wrap around, since an array may be shorter than in the recording.
  *
- * @param shift moves on by so many items in the outermost list that has several
+ * @param shift is added to the index in the outermost array that has more than one item
  */
 export function locate(
   parts: Parts,

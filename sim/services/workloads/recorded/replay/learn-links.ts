@@ -1,4 +1,7 @@
-/** Replays a script once, in its order, and repairs the links that do not work against a new database. It works by trial and error, so it is only for the simulator. */
+/**
+ * Replays a script in order, and repairs the links between requests that fail on a new database. This uses trial and error, so it
+ * must run only in the simulator.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { waitUntilListening } from "../../listening.ts";
 import { CSRF } from "../../login-visit.ts";
@@ -22,7 +25,7 @@ import {
 import { type Caller, isUnauthorized, type Sent } from "./user.ts";
 
 const LINK_ATTEMPTS_MAX = 12;
-/** By the status. A person is slower than the replay, and meets no rate limit and no service that is still starting. */
+/** Retry delays by status. The replay is faster than a person, so it can hit rate limits or a service that is still starting. */
 const PAUSES_MS: Readonly<Record<number, number>> = { 429: 60_000, 503: 5000 };
 const PAUSES_MAX = 4;
 
@@ -30,12 +33,12 @@ export interface Learning {
   readonly player: Player;
   readonly finder: LinkFinder;
   readonly numbers: NumberLinker;
-  /** The service's own: it is filled here. */
+  /** The service's template map, which `learnLinks` fills in. */
   readonly templates: Map<string, Template>;
   readonly caller: Caller;
 }
 
-/** @returns the answer to each step that has not worked. Those of the sign-in are left out of the templates */
+/** Returns the response to each step that failed. Failed sign-in steps are removed from `templates`. */
 export async function learnLinks(
   steps: readonly RecordedStep[],
   { player, finder, numbers, templates, caller }: Learning,
@@ -43,7 +46,7 @@ export async function learnLinks(
   const { user } = player;
   const known: Known = new Map();
   const refused = new Map<RecordedStep, Sent>();
-  /** Chrome leaves `Authorization` out of the HAR files that it exports. */
+  /** The accounts that need a bearer token added, because Chrome omits `Authorization` from exported HAR files. */
   const needBearer = new Set<string>();
   const history: Sent[] = [];
   let pauseCount = 0;
@@ -73,7 +76,7 @@ export async function learnLinks(
     let telling = first;
     for (const template of withOtherOrigins(best, recorded, first)) {
       yield { template, recorded };
-      // It has come further, to the validation.
+      // Reaching validation means that this origin was accepted.
       if (isInvalid(last()) && !isInvalid(first)) {
         [best, telling] = [template, last()];
         break;
@@ -86,7 +89,7 @@ export async function learnLinks(
         yield { template, recorded };
         latest = last();
       }
-    // Its resource may be deleted by now, or in another state.
+    // Retry with a new resource, since the old one may have been deleted or changed state.
     if (!wasRejected && sourcesOf(best, user.service).length > 0)
       yield { template: best, recorded, isAnew: true };
     if (!wasRejected && hasKeys(best)) yield { template: { ...best, variesKeys: true }, recorded };
@@ -99,17 +102,17 @@ export async function learnLinks(
       if (count++ === LINK_ATTEMPTS_MAX) break;
       yield { template, recorded };
     }
-    // A 401 is mostly about the session, and many wrong attempts may lock the account.
+    // A 401 is usually about the session, so try only one variant. Many failed attempts may lock the account.
     const others = withOtherValues(best);
     for (const template of step.isSignIn || !isUnauthorized(telling) ? others : others.slice(-1))
       yield { template, recorded };
-    // No response may have what the recording has named, such as a row of the seed data.
+    // Try the recorded values, which may refer to something that no response contains, such as a row of seed data.
     for (const template of withUnlinkedValues(best, recorded)) yield { template, recorded };
     const linked = wasRejected ? best : await numbers.withLinks(best);
     if (linked !== best) yield { template: linked, recorded, isAnew: true };
   }
 
-  /** All places of the origin change together. */
+  /** Returns variants with other origins. Each variant uses the same origin in every field. */
   function withOtherOrigins(best: Template, recorded: Template, refused: Sent): Template[] {
     const isOrigin = (at: number): boolean => recorded.slots[at]?.content.kind === "origin";
     const first = best.slots.findIndex((_, at) => isOrigin(at));
@@ -117,7 +120,7 @@ export async function learnLinks(
     for (const { content, recorded: origin } of recorded.slots)
       if (content.kind === "origin" && origin !== undefined) finder.noteOrigins(`${origin}/`);
     if (isAboutOrigin(refused)) finder.noteOrigins(refused.refusal ?? "");
-    // Few refusals give the reason, and the usual check compares with `Host`.
+    // Few errors give the reason, so always try the machine's own origin, which passes the usual comparison with `Host`.
     const isLikely = isAboutOrigin(refused) || [403, 419].includes(refused.reply.status);
     return finder
       .candidates(recorded.slots[first] as Slot, best.step)
@@ -129,7 +132,7 @@ export async function learnLinks(
       }));
   }
 
-  /** @param linked has links in place of recorded ids: those that a new database does not have fail together */
+  /** Yields variants with other links. `linked` replaces all recorded ids at once, since a new database may lack several of them. */
   function* withOtherLinks(best: Template, linked: Template, slots: readonly Slot[]): Generator<Template> {
     for (const base of isDeepStrictEqual(linked, best) ? [best] : [linked, best]) {
       if (base !== best) yield base;
@@ -141,14 +144,14 @@ export async function learnLinks(
     }
   }
 
-  /** @param prefersLinks even a doubtful one, to the recorded id */
+  /** @param prefersLinks prefer even an uncertain value from an earlier response to the recorded id */
   function bestOf(template: Template, prefersLinks = false): Template {
     const taken = new Map<string, string>();
     const slots = template.slots.map((slot) => {
       const all = finder.candidates(slot, template.step);
       if (prefersLinks) all.sort((a, b) => Number(b.kind === "link") - Number(a.kind === "link"));
       const { content } = slot;
-      // Two different ids of one request, as in a transfer, are two resources.
+      // Two different ids in one request, as in a transfer, must refer to different resources.
       const isFree = (each: Content): boolean =>
         content.kind !== "find" || (taken.get(JSON.stringify(each)) ?? content.number) === content.number;
       const chosen = (all.find(isFree) ?? all[0]) as Content;
@@ -177,7 +180,8 @@ export async function learnLinks(
         await user.client.sleep(pauseMs);
         sent = await send();
       }
-      // Without recorded responses, nothing else tells that the login has a second step.
+      // A rejection with a token means that the login has a second step. Without recorded responses, this is the only sign of
+      // that.
       if (step.isSignIn && sent.refusal !== undefined && pendingTokensOf(sent.reply).length > 0) {
         const expecting = { ...template, step: { ...template.step, status: sent.reply.status } };
         templates.set(step.name, expecting);
@@ -204,7 +208,7 @@ export async function learnLinks(
   }
 
   for (const step of steps) await learn(step);
-  // What existed before the recording may be created later in it.
+  // Retry steps whose resource existed before the recording, since a later step may have created one like it.
   const isLinked = ({ name }: RecordedStep): boolean =>
     [...templates.values()].some((each) => linksOf(each).some(({ content }) => content.step === name));
   const links = (template: Template | undefined): number =>
@@ -229,7 +233,7 @@ const isAboutOrigin = ({ refusal = "" }: Sent): boolean =>
 const isInvalid = (sent: Sent): boolean => [400, 422].includes(sent.reply.status) && !isAboutOrigin(sent);
 const isAboutAccess = ({ place }: Slot): boolean => CSRF.test(place.name) || isCredentialName(place.name);
 
-/** If another slot has this link, the two change places, as the ends of a transfer may have to. */
+/** Sets a slot's content. If another slot already has that link, the two swap, as the two accounts of a transfer may need to. */
 function withContent(template: Template, { key }: Slot, content: Content): Template {
   const former = template.slots.find((slot) => slot.key === key)?.content as Content;
   const isTaken = (slot: Slot): boolean =>

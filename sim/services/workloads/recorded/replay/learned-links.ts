@@ -1,9 +1,9 @@
-/** The links that a replay has found and the request file lacks. */
+/** Lists the links (request values taken from earlier responses) that a replay found but the request file lacks. */
 import type { LearnedLink } from "../../generated-workload.ts";
 import { linkText, type RecordedStep } from "../script/script.ts";
 import { linksOf, type Template, templateOf } from "./template.ts";
 
-/** @param steps as the file has them @param templates as the replay has left them, by step name */
+/** @param steps as written in the file @param templates after the replay, by step name */
 export function learnedLinksOf(
   steps: readonly RecordedStep[],
   templates: ReadonlyMap<string, Template>,
@@ -16,7 +16,7 @@ export function learnedLinksOf(
     return (learned === undefined ? [] : linksOf(learned)).flatMap(({ key, content }) => {
       const written = slots.find((slot) => slot.key === key)?.content;
       if (written === undefined || !steps.slice(0, at).some(({ name }) => name === content.step)) return [];
-      // If a creation fails in the simulator, the replay takes any other row. That is a substitute, and no correction.
+      // If a create request fails in the simulator, the replay falls back to another row. Do not report that as a correction.
       const isCorrection =
         written.kind !== "link" ||
         (linkText(written) !== linkText(content) &&

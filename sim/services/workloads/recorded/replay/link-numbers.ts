@@ -1,6 +1,6 @@
 /**
- * Finds by experiment which resource a small number names. Tables count their rows alike, so in a recording it may equal several ids,
- * or be none. It names what a step creates if the next number is refused before that step has run again, and accepted afterwards.
+ * Finds by experiment which resource a small number refers to, since it may equal ids in several tables, or not be an id at all.
+ * The number refers to a step's resource if the next higher id is rejected before that step runs again, and accepted afterwards.
  */
 import { waitUntilListening } from "../../listening.ts";
 import { type Offer, offersOf, OWN_ID, sharesKind } from "../script/offers.ts";
@@ -13,17 +13,17 @@ import type { Caller } from "./user.ts";
 export const SMALL_NUMBER = /^[1-9]\d{0,8}$/;
 const CANDIDATES_MAX = 6;
 const REQUESTS_MAX = 400;
-/** Made-up values follow from the time of a log, and must differ from those of the replay. */
+/** Generated values are seeded by the log's time, so start far ahead to avoid repeating the replay's values. */
 const OWN_TIME = 1e6;
 
 export interface NumberLinker {
-  /** Corrects the templates that the replay has got accepted, if only by chance. */
+  /** Corrects the links of templates that the replay accepted, possibly by coincidence. */
   correctAll(): Promise<void>;
-  /** For one that it has not. The same template, if none of its constants is an id. */
+  /** Replaces a rejected template's constant ids with links. Returns the same template if none of its constants is an id. */
   withLinks(template: Template): Promise<Template>;
 }
 
-/** @param templates the service's own */
+/** @param templates the service's template map, which is updated in place */
 export function createNumberLinker(
   replay: Player,
   templates: Map<string, Template>,
@@ -33,7 +33,7 @@ export function createNumberLinker(
   const acceptedOf = ({ step }: Template): Played | undefined =>
     replay.log.played.findLast((each) => each.template.step.name === step.name && each.refusal === undefined);
 
-  /** The newest first. */
+  /** Returns the ids that earlier steps created, newest first. */
   function createdBefore({ step }: Template): Offer[] {
     const earlier = [...templates.values()].slice(0, [...templates.keys()].indexOf(step.name));
     return earlier
@@ -79,7 +79,7 @@ export const typeOf = (slot: Slot, sent: Played | undefined): Link["as"] =>
 const isConstant = ({ content }: Slot): boolean =>
   "value" in content && SMALL_NUMBER.test(String(content.value));
 
-/** None where the names leave no doubt. */
+/** Returns the created ids that equal the slot's value, or none if the field names already identify the right one. */
 function equalIds(
   slot: Slot,
   sent: Played,
@@ -89,14 +89,14 @@ function equalIds(
   const { content, place } = slot;
   const equal = created.filter(({ value }) => String(value) === String(valueOf(slot, sent)));
   if (content.kind !== "link") return isConstant(slot) ? equal : [];
-  // In `/users/2/cancel-booking`, the 2 may name a booking and only happen to be the id of a user.
+  // In `/users/2/cancel-booking`, the 2 may be a booking id that only happens to equal a user id.
   if (templates.get(content.step)?.step.isSignIn === true) return equal;
   const own = equal.find(({ step }) => step.name === content.step);
   const isClear = own === undefined || equal.length === 1 || sharesKind(place, sent.template.step, own);
   return isClear ? [] : [...new Set([own, ...equal])];
 }
 
-/** The outermost id in the answer to a POST, if it is a small number. */
+/** Returns the outermost id in a POST's response, if it is a small number. */
 function idOf({ template: { step, isRead }, parts: { body }, refusal }: Played): Offer | undefined {
   if (isRead || step.isSignIn || step.method !== "POST" || refusal !== undefined) return undefined;
   const ids = offersOf(step, { body }).filter(({ name }) => OWN_ID.test(name));
@@ -109,7 +109,7 @@ const withContent = (template: Template, { key, place }: Slot, content: Content)
   slots: template.slots.map((slot) => (slot.key === key ? { key, place, content } : slot)),
 });
 
-/** Whether a request needs the resource with that id, which `creation` makes. */
+/** Tests whether the id passed to `withId` refers to the kind of resource that `creation` creates. */
 async function needs(
   withId: (id: number) => Template,
   creation: Template,
@@ -118,7 +118,7 @@ async function needs(
 ): Promise<boolean> {
   const { client, service } = player.user;
   const known: Known = new Map();
-  // All else exists beforehand, so that only one resource is new at the second attempt.
+  // Create all other prerequisites first, so that only one resource is new on the second attempt.
   for (const source of sourcesOf(withId(0), service))
     if (!known.has(source.step.name))
       known.set(source.step.name, await player.playAnew(source, caller, known));
@@ -131,7 +131,7 @@ async function needs(
   if (Number.isNaN(next) || (await isAccepted())) return false;
   let second = await player.play(creation, known, caller);
   if (second.refusal !== undefined) {
-    // The first creation has used up what it links to, as a booking does with its reservation.
+    // The first creation used up its prerequisite, as a booking uses up a reservation, so create fresh ones.
     const fresh: Known = new Map();
     for (const source of sourcesOf(creation, service))
       fresh.set(source.step.name, await player.playAnew(source, caller, fresh));

@@ -1,9 +1,9 @@
-/** Tells the content of an update, which a client may leave out, from the id and the version that it must send. */
+/** Distinguishes an update's optional content fields from the id and version fields that a client must send. */
 import type { Effect } from "../../../effects/effect.ts";
 import { isObject, leavesOf } from "../../openapi/json.ts";
 import { isNamedLikeId, isToken, type Template } from "./template.ts";
 
-/** The numbers that the update has stored, and those that identified its row: a key, or a version that has moved by one. */
+/** Returns the numbers that an update stored, and those that identified its row: keys, and versions that increased by one. */
 function numbersIn(effects: readonly Effect[]): Record<"stored" | "keys" | "versions", number[]> {
   const fieldsOf = (sign: number) =>
     effects
@@ -26,7 +26,7 @@ function numbersIn(effects: readonly Effect[]): Record<"stored" | "keys" | "vers
   };
 }
 
-/** @param effects of the request in the replay. A field's name is used only where they leave its role open */
+/** Decides by the request's `effects` in the replay, and uses a field's name only when they are inconclusive. */
 export function optionalFields({ step: { body }, slots }: Template, effects: readonly Effect[]): string[] {
   const { stored, keys, versions } = numbersIn(effects);
   const identifying = slots.some(({ place }) => place.part === "path") ? versions : [...keys, ...versions];

@@ -1,9 +1,9 @@
-/** Lets two accounts of a recording change places in a request, so that the receiver of a transfer deposits, or transfers back. */
+/** Swaps two recorded accounts in a request, so that, for example, the receiver of a transfer sends money back. */
 import { VISITOR } from "../script/script.ts";
 import { isToken, linksOf, type Slot, type Template } from "./template.ts";
 import type { Service } from "./user.ts";
 
-/** The account that sends a request, and then the others whose names or resources it contains. */
+/** Returns the sending account, followed by the other accounts whose names or resources appear in the request. */
 export function accountsIn(template: Template, { templates }: Service): string[] {
   const linked = linksOf(template).flatMap((slot) => {
     const source = templates.get(slot.content.step)?.step;
@@ -13,7 +13,7 @@ export function accountsIn(template: Template, { templates }: Service): string[]
   return [...new Set([template.step.account, ...linked, ...named])].filter((each) => each !== VISITOR);
 }
 
-/** The account that takes the place of `account` if `sender` sends the request. */
+/** Returns the account that replaces `account` when `sender` sends the request instead of the recorded sender. */
 export const swappedAccount = ({ step }: Template, sender: string, account: string): string =>
   account === sender ? step.account : account === step.account ? sender : account;
 

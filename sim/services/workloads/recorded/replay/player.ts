@@ -1,4 +1,4 @@
-/** Sends templates as one user, with the resources that they need, and remembers every request for the final check. */
+/** Sends request templates as one user, creating the resources they need. Logs every request for the end-of-run check. */
 import { isUndecided } from "../../final-check.ts";
 import { inputOf, locate } from "./inputs.ts";
 import { inherited, isDeletion, lineageOf, needsOf, type Resource, shiftOf, sourcesOf } from "./sources.ts";
@@ -6,16 +6,16 @@ import type { Template } from "./template.ts";
 import { type Caller, isUnauthorized, type Sent, type User } from "./user.ts";
 
 export interface Played extends Sent, Resource {
-  /** Of the account. */
+  /** The `UserState.generation` of the account that sent the request. */
   readonly generation: number;
-  /** Positions in the order of all starts and ends. `Infinity` while it may still take effect. */
+  /** Logical timestamps of the request's start and end. `end` is `Infinity` while the request may still take effect. */
   readonly start: number;
   readonly end: number;
 }
 
-/** It outlasts a crash of the clients' machine. */
+/** The request log, which survives a crash of the client machine. */
 export interface Log {
-  /** In the order of their starts. One without an answer yet has status 0. */
+  /** Requests in start order. A request that has no response yet has status 0. */
   readonly played: Played[];
   time: number;
 }
@@ -30,7 +30,7 @@ export class Player {
     [this.user, this.log] = [user, log];
   }
 
-  /** @param known what the links take their values from, by the names of steps. @param seed by default a new one */
+  /** @param known earlier requests by step name, which supply linked values @param seed defaults to a new seed */
   async play(
     template: Template,
     known: ReadonlyMap<string, Played>,
@@ -86,7 +86,7 @@ export class Player {
     });
   }
 
-  /** Sends it for new resources, as far as the service allows more of them. */
+  /** Sends the request with newly created resources, falling back to existing ones if the service rejects the creation. */
   async playAnew(template: Template, caller: Caller, known: Known = new Map()): Promise<Played> {
     const { service } = this.user;
     for (const source of [...sourcesOf(template, service), ...needsOf(template, service)]) {
@@ -99,7 +99,7 @@ export class Player {
     return this.play(template, known, caller);
   }
 
-  /** An operation of an ordinary run. It reads again what it takes from a page or a list, as a browser does. */
+  /** Performs one operation of a normal run. Like a browser, it first reloads any page or list that it takes values from. */
   async perform(template: Template, caller: Caller, seed: number): Promise<Played> {
     const { user } = this;
     const known: Known = new Map();
@@ -107,7 +107,8 @@ export class Player {
       const free = source.isRead
         ? []
         : this.living(source).filter((each) => ![...known.values()].includes(each));
-      // The two oldest make requests meet, the newest is in its first state, and the others stay for the final check.
+      // Mostly pick the two oldest resources, to cause conflicts, and sometimes the newest, which is still fresh. Leave the rest
+      // for the final check.
       const found =
         inherited(source, known, user.service) ??
         (seed % 4 === 3 ? free.at(-1) : free[seed % Math.min(2, free.length)]);
@@ -124,7 +125,7 @@ export class Player {
     return sessions === user.state.sessions ? first : this.play(template, known, caller, seed);
   }
 
-  /** The resources of a kind that the account has made, and that no accepted request has deleted. */
+  /** Returns the resources of a kind that the current account has created and not deleted. */
   private living({ kind }: Template): Played[] {
     const accepted = this.log.played.filter(
       ({ refusal, generation }) => refusal === undefined && generation === this.user.state.generation,
@@ -136,6 +137,6 @@ export class Player {
   }
 }
 
-/** The resource that a request is about. */
+/** Returns the write that created the resource which this request acts on. */
 export const subjectOf = ({ sources }: Played): Played | undefined =>
   [...sources.values()].findLast(({ template }) => !template.isRead);

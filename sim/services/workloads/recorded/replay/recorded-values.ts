@@ -1,11 +1,11 @@
-/** Where the service refuses made-up values, the recorded ones are tried: as few as possible, since those do not vary. */
+/** Falls back to recorded values when the service rejects generated ones. Uses as few as possible, since they cannot vary. */
 import { plainName } from "../../openapi/json.ts";
 import { KEY_NAME } from "../script/offers.ts";
 import type { Content, Slot, Template } from "./template.ts";
 import type { Sent } from "./user.ts";
 
 const ROUNDS_MAX = 4;
-/** Of the fields that are tried one by one. */
+/** The most fields to try one at a time. */
 const SINGLES_MAX = 12;
 
 export const recordedContent = ({ recorded, content }: Slot): Content[] =>
@@ -14,7 +14,7 @@ export const recordedContent = ({ recorded, content }: Slot): Content[] =>
 export const hasRecorded = ({ slots }: Template): boolean =>
   slots.some(({ content }) => content.kind === "recorded");
 
-/** Outside of the sign-in, the account is the one that has signed up. */
+/** Finds the slots that may take recorded values. Account fields qualify only during the sign-in. */
 const replaceable = ({ slots, step }: Template): Slot[] =>
   slots.filter(
     ({ content, recorded }) =>
@@ -25,7 +25,7 @@ const replaceable = ({ slots, step }: Template): Slot[] =>
         (content.kind === "literal" && content.isGuess === true)),
   );
 
-/** Fields that were equal stay so, as a password and its confirmation. */
+/** Restores the chosen recorded values. Fields that were equal, such as a password and its confirmation, are restored together. */
 function withRecorded(template: Template, chosen: readonly Slot[]): Template {
   const all = new Set(
     replaceable(template).filter((slot) => chosen.some(({ recorded }) => recorded === slot.recorded)),
@@ -36,7 +36,7 @@ function withRecorded(template: Template, chosen: readonly Slot[]): Template {
   return { ...template, slots };
 }
 
-/** The fields that the refusals name, by their names or their values. */
+/** Yields variants that restore the fields whose name or value the latest error response mentions. */
 export function* withNamedValues(template: Template, last: () => Sent): Generator<Template> {
   let current = template;
   for (let round = 0; round < ROUNDS_MAX; round++) {
@@ -46,13 +46,13 @@ export function* withNamedValues(template: Template, last: () => Sent): Generato
       typeof text === "string" && plainName(text).length > 2 && answer.includes(plainName(text));
     const named = replaceable(current).filter(({ key, place }) => isNamed(place.name) || isNamed(input[key]));
     if (named.length === 0) return;
-    // Many errors have a field `name` of their own.
+    // Try `name` last, because many error objects have their own `name` field.
     const others = named.filter(({ place }) => place.name !== "name");
     yield (current = withRecorded(current, others.length > 0 ? others : named));
   }
 }
 
-/** For a refusal that names nothing. Names and texts come last: they may have to be unique, and are the most private. */
+/** Variants for an error that names no field. Names and free text come last, as they are private and may need to be unique. */
 export function withOtherValues(template: Template): Template[] {
   const all = replaceable(template);
   const isFree = ({ content, place }: Slot): boolean =>
@@ -69,7 +69,7 @@ export function withOtherValues(template: Template): Template[] {
   return choices.map((chosen) => withRecorded(template, chosen));
 }
 
-/** The request as it was recorded, but for the links that the recording itself has shown. @param script its slots as the script has them */
+/** Returns variants with recorded values in place of guessed links. `script` is the template as written in the script. */
 export function withUnlinkedValues(template: Template, script: Template): Template[] {
   const isOpen = ({ key, content, recorded }: Slot): boolean =>
     recorded !== undefined &&
@@ -83,7 +83,7 @@ export function withUnlinkedValues(template: Template, script: Template): Templa
   return [unlinked, ...withOtherValues(unlinked).slice(-1)];
 }
 
-/** For a write that is refused the second time: a field that must be unique may have got its recorded value along with others. */
+/** Variants for a write that fails when repeated: a field that must be unique may have been given its recorded value needlessly. */
 export function withFewerRecorded(template: Template): Template[] {
   const taken = template.slots.filter(({ replaced }) => replaced?.kind === "made-up").slice(0, SINGLES_MAX);
   const restored = (chosen: readonly Slot[]): Template => ({

@@ -1,4 +1,4 @@
-/** Builds a recorded request for a given state: its links refer to the responses of the requests that lead there. */
+/** Builds a recorded request for a given state, taking its ids from the responses of the requests that built that state. */
 import type { Data } from "../../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../../engine/contract/plan.ts";
 import type { Effect } from "../../../effects/effect.ts";
@@ -20,24 +20,24 @@ import { inherited, lineageOf, linksTo, type Resource, shiftOf, sourcesOf } from
 import { isToken, linksOf, type Template } from "./template.ts";
 import type { Service } from "./user.ts";
 
-/** The recording's own resources are number 0 of user 1. All others are copies. */
+/** Identifies a set of resources. The recording's originals are resource 0 of owner 1, and all others are copies. */
 type Holder = Pick<RequestChoice, "owner" | "resource">;
 
 interface Created extends Resource, Holder {
-  /** Of its request in the plan. */
+  /** The id of the creating request in the plan. */
   readonly id: string;
 }
 
 /** What the replay had to change for the service to accept a request. */
 export interface Adjustment {
   readonly variesKeys?: boolean;
-  /** The slots whose links are wrong: the value was equal by chance, and stays as recorded. */
+  /** The keys of slots that matched an earlier response only by chance, and so keep their recorded value. */
   readonly unlinked?: readonly string[];
 }
 
 export const isOriginal = ({ owner, resource }: Holder): boolean => owner === 1 && resource === 0;
 
-/** The steps of the sign-in from whose mails a later one takes a link or a code. */
+/** Returns the sign-in steps that trigger an email from which this step takes a URL or a code. */
 export const handoversOf = (template: Template, { templates }: Service): Template[] =>
   template.step.isSignIn
     ? linksOf(template).flatMap((slot) => {
@@ -48,10 +48,10 @@ export const handoversOf = (template: Template, { templates }: Service): Templat
 
 export class RequestBuilder {
   logins: readonly Accepted[] = [];
-  /** The requests of the replay that lead from one checkpoint to the next. */
+  /** The replayed requests in order. Each one leads from one checkpoint (saved state) to the next. */
   replayed: readonly PlanOperation[] = [];
   adjustments = new Map<Template, Adjustment>();
-  /** What each request has stored in the replay. */
+  /** The database changes that each request made in the replay. */
   readonly effects = new Map<Template, readonly Effect[]>();
   readonly service: Service;
   private readonly created = new Map<string, Created>();
@@ -60,7 +60,7 @@ export class RequestBuilder {
     this.service = service;
   }
 
-  /** Lets later requests link to an accepted one. */
+  /** Records an accepted request, so that later requests can use values from its response. */
   note(template: Template, choice: RequestChoice, { id, output }: Accepted): void {
     const { owner, resource } = choice;
     const parts = fieldsOf(output) as Parts;
@@ -77,7 +77,7 @@ export class RequestBuilder {
     return before.flatMap(({ id }) => this.created.get(id) ?? []);
   }
 
-  /** Whose copy of `source` a request takes. A page that only gives a token is always that of the sender. */
+  /** Chooses whose copy of `source` a request uses. A page that only supplies a token always belongs to the sender. */
   holderOf(source: Template, { user, owner, resource }: RequestChoice): Holder {
     return linksTo(source, this.service).length === 0 ? { owner: user, resource: 0 } : { owner, resource };
   }
@@ -89,7 +89,7 @@ export class RequestBuilder {
     );
   }
 
-  /** With two resources of one kind in a request, as in a transfer, the second choice is the opposite direction. */
+  /** If a request has two resources of one kind, as a transfer does, `resource: 1` means swapping them instead of using a copy. */
   isReversed(template: Template, { resource, values, shares }: RequestChoice): boolean {
     if (shares !== undefined) return false;
     const kinds = sourcesOf(template, this.service).flatMap(({ kind, isRead }) => (isRead ? [] : kind));
@@ -97,8 +97,8 @@ export class RequestBuilder {
   }
 
   /**
-   * The recording's resources for each link, by the name of its step. At the checkpoint of another request, the resources of that
-   * request come first, so that the two collide.
+   * Picks the original resource for each step that the request depends on. When the request is sent in another request's state,
+   * that request's resources are preferred, so that the two conflict.
    */
   originalsFor(template: Template, choice: RequestChoice): Map<string, Created> {
     const existing = this.createdIn(choice).filter(isOriginal);
@@ -143,7 +143,7 @@ export class RequestBuilder {
     return chosen;
   }
 
-  /** @returns null if the state lacks a resource that it needs */
+  /** Returns null if the state lacks a resource that the request needs. */
   build(template: Template, choice: RequestChoice): TrialRequest | null {
     const { service, logins } = this;
     const { values, style, amount, amountField, offsetField } = choice;
@@ -184,7 +184,7 @@ export class RequestBuilder {
     for (const key of unlinked) input[key] = null;
     if (choice.sender !== undefined) {
       input["$as"] = choice.sender;
-      // The client takes these values from the sign-in of the other account.
+      // Remove sign-in values, since the client takes them from the other account's sign-in.
       for (const { key, content } of linksOf(template))
         if (stepOf(content.step)?.isSignIn === true) Reflect.deleteProperty(input, key);
     }
@@ -193,7 +193,7 @@ export class RequestBuilder {
     for (const { key, content } of template.step.isSignIn && style > 0 ? template.slots : [])
       if (content.kind === "user" && content.field !== "password")
         input[key] = madeUp(content.field === "name" ? "word" : content.field, `new user ${values}`);
-    // All made-up passwords are equal, so a change of the password would leave the old one valid.
+    // All generated passwords are equal, so a password change needs a different one to invalidate the old password.
     for (const { key, content } of template.step.isSignOut === true && style === 0 ? template.slots : [])
       if (content.kind === "made-up" && content.form === "password") input[key] = `N${MADE_UP_PASSWORD}`;
     if (choice.half !== undefined)

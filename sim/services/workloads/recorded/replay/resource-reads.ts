@@ -1,4 +1,4 @@
-/** Finds the recorded request with which the baseline and the final check read a resource. */
+/** Finds the recorded request that reads a given resource, for the fault-free baseline and the end-of-run check. */
 import { MARK_LENGTH_MIN } from "../../final-check.ts";
 import { textsIn } from "../../openapi/json.ts";
 import { type ExpectedResource, resultOfRead } from "../../read-back.ts";
@@ -8,10 +8,10 @@ import { linksOf, type Template } from "./template.ts";
 import type { Caller, Service } from "./user.ts";
 import { isListener } from "../../sockets/methods.ts";
 
-/** A UUID or an ObjectId. A number or a slug may be given again after a deletion. */
+/** Matches a UUID or an ObjectId. Numbers and slugs are excluded because they may be reused after a deletion. */
 const UNIQUE_ID = /^[\da-f-]{24,}$/i;
 
-/** The read of the recording that is about what a write creates. */
+/** Finds the recorded read that fetches the resource which `creation` creates. */
 export function readerOf(creation: Template, service: Service): Template | undefined {
   if (creation.isRead || isDeletion(creation)) return undefined;
   const links = linksTo(creation, service);
@@ -25,7 +25,7 @@ export function readerOf(creation: Template, service: Service): Template | undef
   );
 }
 
-/** Sends a template about one resource. */
+/** Sends a request template against a specific resource. */
 export function playAbout(
   player: Player,
   template: Template,
@@ -68,7 +68,7 @@ export function expectedResource(
   };
 }
 
-/** The texts that were made up for it. If it was made of constants, the id by which it is read, unless another may get that. */
+/** Returns strings that identify the resource in a read: its generated values, or else its id if that cannot be reused. */
 function marksOf({ template, input, parts }: Played, read: Played): string[] {
   const madeUp = template.slots
     .flatMap(({ key, content }) =>

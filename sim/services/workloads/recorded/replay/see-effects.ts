@@ -1,4 +1,4 @@
-/** Finds out which writes have an effect. An accepted one may only read, or may hide its failure behind a redirect. */
+/** Finds out which writes have an effect. An accepted write may really be a read, or may hide a failure behind a redirect. */
 import { groupBy } from "../../../../engine/kernel/collections.ts";
 import { hasEffect, type SeenChange } from "../../../effects/has-effect.ts";
 import { waitUntilListening } from "../../listening.ts";
@@ -10,14 +10,14 @@ import type { Caller } from "./user.ts";
 import { isListener, isMessage } from "../../sockets/methods.ts";
 import { fieldsOf } from "../../openapi/json.ts";
 
-/** For work that goes on after the answer. */
+/** How long to wait for work that continues after the response. */
 const LATE_MS = 1000;
 const IDLE_MS = 10_000;
 const READS_MAX = 4;
 
-/** For requests that are sent one after the other. */
+/** A `Player` that records each request's storage changes. Requests must be sent one at a time. */
 export class WatchingPlayer extends Player {
-  /** What changed while each request waited for its answer. */
+  /** The storage changes seen while each request was in flight. */
   readonly changes = new Map<Played, readonly SeenChange[]>();
 
   override async play(...args: Parameters<Player["play"]>): Promise<Played> {
@@ -29,10 +29,10 @@ export class WatchingPlayer extends Player {
 }
 
 /**
- * Replays the steps once more, with a pause after each write.
+ * Replays the steps again, pausing after each write.
  *
- * @param working in their order
- * @returns the names of the steps with an effect
+ * @param working the steps that succeed, in order
+ * @returns the names of the steps that have an effect
  */
 export async function seeEffects(
   player: WatchingPlayer,
@@ -74,7 +74,7 @@ export async function seeEffects(
   for (const [at, template] of working.entries()) {
     const { name } = template.step;
     if (!isReady(template, known, service) || (template.isRead && !linked.has(name))) continue;
-    // A service may keep its state in memory.
+    // The service may keep its state in memory, so also compare reads before and after the write.
     const reads =
       template.isRead || hadEffect(template)
         ? []
@@ -100,11 +100,12 @@ export async function seeEffects(
     if (hasEffect(template.label, [...(player.changes.get(sent) ?? []), ...after], ofReads)) seen.add(name);
     for (const [read, view] of views) {
       if (seen.has(name) || (await viewOf(read)) === view) continue;
-      // A flash message is shown only once.
+      // Read again, to rule out a flash message, which is shown only once.
       if ((await viewOf(read)) !== view) seen.add(name);
     }
   }
-  // An update may change something only the first time. But what comes late may have been of the request before it.
+  // Also check earlier sends, since an update may change data only the first time. Delayed changes may be another request's, so
+  // skip them.
   const sentOnce = [...service.templates.values()].filter(({ isSetup }) => isSetup === true);
   for (const template of [...working, ...sentOnce])
     if (!template.isRead && (hadEffect(template) || isReadBack(template, accepted())))
@@ -112,14 +113,14 @@ export async function seeEffects(
   return seen;
 }
 
-/** A message without arguments that gets an answer, such as a list. */
+/** Whether this is a socket message with no arguments that gets a reply, such as a request for a list. */
 const asksOnSocket = ({ step: { method, body } }: Template): boolean =>
   isMessage(method) &&
   Object.keys(fieldsOf(body))
     .filter((name) => name !== "auth" && name !== "subscribe")
     .join() === "ack";
 
-/** Whether a read has found something by a new id that each of these requests has given. */
+/** Whether repeating this request returned different ids that a read then fetched successfully. */
 function isReadBack(template: Template, accepted: readonly Played[]): boolean {
   const reads = accepted.filter(
     (each) => each.template.isRead && [...each.sources.keys()].at(-1) === template.step.name,

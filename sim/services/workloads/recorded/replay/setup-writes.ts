@@ -1,6 +1,6 @@
 /**
- * The sign-in of a script may hold ordinary writes, such as a welcome bonus between the sign-up and the login. The replay shows which
- * steps these are, and they are counted and searched like all other writes.
+ * A script's sign-in may contain ordinary writes, such as claiming a welcome bonus between sign-up and login. This module finds
+ * these setup writes, so that they are counted and searched like any other write.
  */
 import { CSRF } from "../../login-visit.ts";
 import { suggestsSignOut } from "../../request-names.ts";
@@ -23,10 +23,10 @@ const accountSlotsOf = ({ slots }: Template): Slot[] =>
 const isSecret = ({ content, replaced = content }: Slot): boolean =>
   replaced.kind !== "user" || replaced.field === "password";
 
-/** The writes of the sign-in that give no credential to later requests, and neither create an account nor log in. Call it after a replay. */
+/** Finds the sign-in writes that do not create an account, log in, or yield a credential. Call this after a replay. */
 export function findSetupWrites({ user, log }: Player): Template[] {
   const all = [...user.service.templates.values()];
-  // A service may renew a cookie with every response.
+  // Ignore cookies that ordinary responses also set, since a service may renew a cookie on every response.
   const renewed = new Set(
     log.played.filter(({ template }) => template.step.account !== VISITOR).flatMap(cookiesOf),
   );
@@ -48,7 +48,7 @@ export function findSetupWrites({ user, log }: Player): Template[] {
   function opensAccount(template: Template): boolean {
     const own = writes.filter((each) => namedAccountOf(each) === namedAccountOf(template));
     const [first, ...later] = own.filter((each) => accountSlotsOf(each).length > 0);
-    // A script that is written by hand may have its credentials as constants.
+    // A handwritten script may have its credentials as constants.
     if (first === undefined)
       return (
         valuesOf(template.step).some(({ place }) => PASSWORD.test(place.name)) ||
@@ -58,7 +58,7 @@ export function findSetupWrites({ user, log }: Player): Template[] {
       !own.some((each) => passesCredential(each) || setsCookie(each) || accountSlotsOf(each).some(isSecret))
     )
       return false;
-    // After a sign-up, the login repeats the name and the password. It may keep the session that the visitor had.
+    // Recognize the login by its repeating the sign-up's name and password, since it may not set a new session cookie.
     const login = namesNewAccount(first) && later.find((each) => accountSlotsOf(each).length > 1);
     return template === first || template === login;
   }
@@ -68,13 +68,13 @@ export function findSetupWrites({ user, log }: Player): Template[] {
 const signInOf = ({ templates }: Service): Template[] =>
   [...templates.values()].filter(({ step }) => step.isSignIn);
 
-/** The name of the first of the setup writes with which the sign-in ends. */
+/** Returns the step name of the first of the ordinary writes at the end of the sign-in. */
 export function firstTrailingWrite(service: Service): string | undefined {
   const signIn = signInOf(service);
   return signIn[signIn.findLastIndex(({ setupWrite }) => setupWrite === undefined) + 1]?.step.name;
 }
 
-/** The name of the first setup write that needs a checkpoint. A copy of an ordinary request is searched as that request. */
+/** Names the first sign-in write that must be searched separately, skipping those that duplicate a request outside the sign-in. */
 export function firstSetupWrite(service: Service): string | undefined {
   const forms = new Set(
     [...service.templates.values()].flatMap(({ step }) => (step.isSignIn ? [] : formOf(step))),
@@ -86,7 +86,7 @@ export function firstSetupWrite(service: Service): string | undefined {
   )?.step.name;
 }
 
-/** Ends the sign-in before the step `until`. The remaining steps keep their order, and are replayed with a checkpoint for each. */
+/** Ends the sign-in before the step `until`. The remaining sign-in steps become ordinary requests, in the same order. */
 export function withShortSignIn(service: Service, until: string | undefined): Service {
   const signIn = signInOf(service);
   const start = signIn.findIndex(({ step }) => step.name === until);
@@ -102,6 +102,6 @@ export function withShortSignIn(service: Service, until: string | undefined): Se
   return { ...service, templates };
 }
 
-/** A step that only serves to sign in, although `withShortSignIn` has made it a request of its own. */
+/** Whether a step only serves to sign in, although `withShortSignIn` turned it into an ordinary request. */
 export const isSessionStep = ({ leadsToSession, setupWrite }: Template): boolean =>
   leadsToSession === true && setupWrite === undefined;

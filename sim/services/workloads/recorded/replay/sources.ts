@@ -1,27 +1,27 @@
-/** Which earlier requests a template takes its values from. */
+/** Finds the earlier requests that a request template takes its values from. */
 import type { Parts } from "../response-parts.ts";
 import type { Link } from "../script/script.ts";
 import { locate } from "./inputs.ts";
 import { isToken, linksOf, type Template } from "./template.ts";
 import type { Service } from "./user.ts";
 
-/** An accepted request that others can link to. */
+/** An accepted request whose response values later requests can use. */
 export interface Resource {
   readonly template: Template;
   readonly parts: Parts;
-  /** By the names of their steps. */
+  /** The requests that this one took values from, by step name. */
   readonly sources: ReadonlyMap<string, this>;
-  /** Of a list, the item that it stands for: see `locate`. */
+  /** For a list response, the index offset of the item that this resource represents. See `locate`. */
   readonly shift: number;
 }
 
-/** In the order of the recording, and without those of the sign-in. */
+/** Returns the steps that a template takes values from, in recorded order, excluding sign-in steps. */
 export function sourcesOf(template: Template, { templates }: Service): Template[] {
   const names = new Set(linksOf(template).map(({ content }) => content.step));
   return [...templates.values()].filter(({ step }) => names.has(step.name) && !step.isSignIn);
 }
 
-/** Ordinary runs send a write that works only once with the sign-in. Trials can undo it, so for them it stays a request of its own. */
+/** Moves once-only writes back out of the sign-in. The bug search restores stored state, so it can send them repeatedly. */
 export function inRecordedOrder(service: Service): Service {
   const restored = ({ isSetup, ...template }: Template): Template =>
     isSetup === undefined ? template : { ...template, step: { ...template.step, isSignIn: false } };
@@ -31,14 +31,14 @@ export function inRecordedOrder(service: Service): Service {
   };
 }
 
-/** Whether all that it links to is known. @param known by the names of steps */
+/** Whether every step that the template takes values from is in `known`, which is keyed by step name. */
 export const isReady = (template: Template, known: ReadonlyMap<string, unknown>, service: Service): boolean =>
   sourcesOf(template, service).every(({ step }) => known.has(step.name));
 
 export const needsOf = ({ needs = [] }: Template, { templates }: Service): Template[] =>
   needs.flatMap((name) => templates.get(name) ?? []);
 
-/** The links that take an id or a text from requests of a kind. */
+/** Returns all references to ids or strings (but not tokens) in the responses of this kind of request. */
 export function linksTo({ kind }: Template, { templates }: Service): Link[] {
   return [...templates.values()].flatMap(linksOf).flatMap((slot) => {
     const source = templates.get(slot.content.step);
@@ -46,14 +46,14 @@ export function linksTo({ kind }: Template, { templates }: Service): Link[] {
   });
 }
 
-/** The resource, and all that it was made from. */
+/** Returns the resource and, transitively, every resource that it was created from. */
 export function lineageOf<T extends Resource>(resource: T): T[] {
   const all = new Set([resource]);
   for (const { sources } of all) for (const source of sources.values()) all.add(source);
   return [...all];
 }
 
-/** A comment goes with the note that it was written for, whichever other notes there are. */
+/** Finds the `source` resource among the ancestors of those already chosen, so that a comment is paired with its own note. */
 export function inherited<T extends Resource>(
   source: Template,
   chosen: ReadonlyMap<string, T>,
@@ -71,7 +71,7 @@ export function inherited<T extends Resource>(
   return undefined;
 }
 
-/** A list stands for an item that no earlier one stands for, if it has one. */
+/** Picks an item of a list response that no earlier read has picked, if there is one, and returns its offset. */
 export function shiftOf(
   template: Template,
   parts: Parts,

@@ -1,6 +1,6 @@
 /**
- * Finds the recorded messages that a connection needs before others, such as a token or a room to join. A first replay keeps
- * connections open, as the recorded client did. A message that works there and stores nothing is a subscription.
+ * Finds the socket messages that a connection must send first, such as a token or a room to join. A first replay keeps
+ * connections open, as the recorded client did. A message that succeeds there and stores nothing counts as a subscription.
  */
 import { unescape } from "node:querystring";
 import { fieldsOf } from "../../openapi/json.ts";
@@ -9,7 +9,7 @@ import { isRead, labelOf } from "../http-request.ts";
 import { placeholdersIn, type RecordedValues, type RecordedStep } from "../script/script.ts";
 import type { Baseline } from "./baseline.ts";
 
-/** Of more subscriptions, a connection sends so many of the first and of the last. */
+/** A connection with too many subscriptions replays only the first 4 and the last 8. */
 const [FIRST_MAX, LAST_MAX] = [4, 8];
 
 export const onOpenConnections = <T extends RecordedStep>(steps: readonly T[]): T[] =>
@@ -17,7 +17,7 @@ export const onOpenConnections = <T extends RecordedStep>(steps: readonly T[]): 
     isOnSocket(step.method) ? { ...step, headers: { ...step.headers, [KEEP_OPEN]: step.account } } : step,
   );
 
-/** The names of their steps. @param baseline of `onOpenConnections` */
+/** Returns the step names of the subscriptions, given the baseline measured with `onOpenConnections`. */
 export function subscriptionsIn({ service, effective }: Baseline): string[] {
   const messages = [...service.templates.values()].filter(({ step }) => isMessage(step.method));
   const writes = new Set(
@@ -33,7 +33,10 @@ export function subscriptionsIn({ service, effective }: Baseline): string[] {
 const connectionOf = (step: RecordedStep): string =>
   `${step.account} ${isMessage(step.method) ? labelOf({ ...step, method: CONNECTION_OF[step.method] as string }).replace(/#[^#]*$/, "") : labelOf(step)}`;
 
-/** A message gets those before it. A listener gets those before the last write, since later ones may unsubscribe, and moves behind them. */
+/**
+ * Attaches earlier subscriptions to each message. A listener gets those before the last write (later ones may unsubscribe), and
+ * moves after them.
+ */
 export function withSubscriptions(steps: readonly RecordedStep[], names: readonly string[]): RecordedStep[] {
   const lastWriteAt = steps.findLastIndex((step) => !isRead(step) && !names.includes(step.name));
   const placed = steps.map((step, at) => {
@@ -57,7 +60,7 @@ export function withSubscriptions(steps: readonly RecordedStep[], names: readonl
     .map(({ step }) => (names.includes(step.name) ? { ...step, isSubscription: true } : step));
 }
 
-/** One for each placeholder, also after an edit. */
+/** Returns one recorded value per placeholder, or nulls if an edit has changed the number of placeholders. */
 function recordedOf(step: RecordedStep): RecordedValues {
   const placeholders = placeholdersIn(step);
   return step.recorded?.length === placeholders.length ? step.recorded : placeholders.map(() => null);

@@ -1,4 +1,4 @@
-/** A step that is ready to be sent: its slots are the places whose values differ from one request to the next. */
+/** A template is a step that is ready to send. Its slots are the values that differ from one request to the next. */
 import type { Data } from "../../../../engine/contract/history.ts";
 import { CSRF } from "../../login-visit.ts";
 import { fieldsOf, type Id, isId } from "../../openapi/json.ts";
@@ -17,51 +17,50 @@ import { isOnSocket, KEEP_OPEN } from "../../sockets/methods.ts";
 
 export type Content =
   | Placeholder
-  /** It is private, so it is no part of an input. */
+  /** A value from the recording. It is private, so it never appears in an operation's input. */
   | { readonly kind: "recorded"; readonly value: Id; readonly as?: Link["as"] }
   | { readonly kind: "literal"; readonly value: Id; readonly as?: Link["as"]; readonly isGuess?: boolean };
 
 export interface Slot {
-  /** Its name in the input of an operation. */
+  /** The slot's name in an operation's input. */
   readonly key: string;
   readonly place: Place;
   readonly content: Content;
-  /** What the recording had here. */
   readonly recorded?: Id | undefined;
-  /** The content that the recorded value has taken the place of. */
+  /** The previous content, if the recorded value replaced it. */
   readonly replaced?: Content;
 }
 
 export interface Template {
   readonly step: RecordedStep;
   readonly label: string;
-  /** Steps of one kind give resources that can take each other's place. */
+  /** The account and label. Steps of the same kind create interchangeable resources. */
   readonly kind: string;
   readonly isRead: boolean;
   readonly slots: readonly Slot[];
-  /** Its constant names and codes get a suffix, since the service refuses them a second time. */
+  /** If true, constant names and codes get a random suffix, because the service rejects duplicates. */
   readonly variesKeys?: boolean;
-  /** Writes that must come before it, though it has no link to them, as filling a cart before the checkout. */
+  /** Writes that must come first even though no value is taken from them, such as filling a cart before checkout. */
   readonly needs?: readonly string[];
-  /** The request works only once, so ordinary runs send it with the sign-in. */
+  /** True if the request works only once. Normal runs then send it as part of the sign-in. */
   readonly isSetup?: boolean;
   /** Set for an ordinary write in the script's sign-in: how often the service accepts it. */
   readonly setupWrite?: "once" | "repeatable";
-  /** Trials replay this step of the sign-in as a request of its own, and each user needs it to get a session. */
+  /** True for a sign-in step that the bug search replays as a separate request, but that each user still needs to get a session. */
   readonly leadsToSession?: boolean;
-  /** It has never worked without faults. */
+  /** True if the request never succeeded in the fault-free replay. */
   readonly isRefused?: boolean;
 }
 
-/** The values of the slots by their keys. `$omit` lists fields of the body that are left out; or `$set` replaces some. `$as` names another sender. */
+/** Slot values by key. `$omit` lists body fields to leave out, `$set` replaces body fields, and `$as` names another sender. */
 export type Input = Readonly<Record<string, Data>>;
 
 export const isNumeric = (value: Id): boolean => typeof value === "number" || /^-?\d+(?:\.\d+)?$/.test(value);
 
-/** Such a number keeps its value in the first variants of a request. Later ones change each number in turn. */
+/** Numbers named like ids or versions stay unchanged in a request's first variants. Later variants change each number in turn. */
 export const isNamedLikeId = (name: string): boolean => ID_NAME.test(name) || VERSION.test(name);
 
-/** Whether a constant of a write is a number or a key that requests may differ in. */
+/** Whether a constant in a write is a number or a unique key, and so may be varied between requests. */
 export function mayVary(value: Id, { name, part, isKey }: Place): boolean {
   if ((part !== "body" && part !== "query") || isKey === true) return false;
   if (isNumeric(value)) return true;
@@ -76,7 +75,7 @@ export function mayVary(value: Id, { name, part, isKey }: Place): boolean {
 export const sampleValue = ({ value, as }: Extract<Placeholder, { kind: "sample" }>): Id =>
   converted(value, as) as Id;
 
-/** Whether `variesKeys` changes it. */
+/** Whether the template has a constant that `variesKeys` would add a suffix to. */
 export const hasKeys = ({ slots, isRead: reads }: Template): boolean =>
   slots.some(({ content, place }) =>
     content.kind === "sample"
@@ -100,7 +99,7 @@ function visit(step: RecordedStep, fill: (content: Content, place: Place) => unk
     return value.replaceAll(PLACEHOLDER, (all, text: string, at: number) => {
       const content = placeholderOf(text);
       if (content === undefined) return all;
-      // In a GraphQL document, or in a text that is JSON.
+      // If the placeholder is inside a GraphQL document or a JSON string, use the field name before it.
       const inner = /(\w+)"?\s*:\s*\[?\s*"?$/.exec(value.slice(Math.max(0, at - 80), at))?.[1];
       const filled = String(
         fill(content, inner === undefined || part === "path" ? place : { part, path: [inner], name: inner }),
@@ -119,7 +118,7 @@ export function templateOf(step: RecordedStep): Template {
   const counts = new Map<string, number>();
   visit(step, (content, place) => {
     const field = place.part === "path" ? "id" : place.name || "value";
-    // Older plans have no input for these constants, and the keys of their other inputs must not shift.
+    // Name these constants separately. Older plans have no input for them, and their other input keys must not shift.
     const isApart = content.kind === "literal" && isNumeric(content.value) && isNamedLikeId(field);
     const name = isApart ? `constant ${field}` : field;
     counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -140,7 +139,7 @@ export function templateOf(step: RecordedStep): Template {
   };
 }
 
-/** Nothing refuses a made-up channel, but nothing is heard on it either. */
+/** Subscriptions need their recorded values: a generated channel name is accepted, but never receives anything. */
 const isSubscribing = ({ place }: Slot, { method, headers }: RecordedStep): boolean =>
   isOnSocket(method) && (KEEP_OPEN in headers || place.path[0] === "subscribe");
 
@@ -150,10 +149,10 @@ function asRecorded(slot: Slot): Slot {
   return { ...slot, content: { kind: "recorded", value: recorded, as: content.as }, replaced: content };
 }
 
-/** What the replay puts into a step that has lost its `Authorization`. */
+/** The placeholder name for the token that the replay adds when the recording omitted `Authorization`. */
 export const ADDED_TOKEN = "token";
 
-/** After an edit of the step, the recorded values no longer fit. */
+/** Attaches recorded values to the slots, unless an edit has changed the step's number of placeholders. */
 function withRecorded(slots: readonly Slot[], { recorded = [] }: RecordedStep): readonly Slot[] {
   const placeholders = slots.filter(
     ({ content }) =>
@@ -164,14 +163,14 @@ function withRecorded(slots: readonly Slot[], { recorded = [] }: RecordedStep): 
   return slots.map((slot) => ({ ...slot, recorded: values.get(slot) }));
 }
 
-/** Without the recorded values it is 1, where seed data begins. */
+/** Uses the recorded id as the fallback. Without recorded values it uses 1, the first id in seed data. */
 function withRecordedId(slot: Slot): Slot {
   const { content, recorded = 1 } = slot;
   const isOpen = content.kind === "find" && content.fallback === RECORDED_ID;
   return isOpen ? { ...slot, content: { ...content, fallback: String(recorded) } } : slot;
 }
 
-/** @param valueOf gives `""` for a header that is to be left out */
+/** @param valueOf returns a slot's value, or `""` to omit a header */
 export function filled(
   { step, slots }: Template,
   input: Input,
@@ -203,11 +202,11 @@ function converted(value: unknown, as: Link["as"]): unknown {
 export const linksOf = ({ slots }: Template): (Slot & { readonly content: Link })[] =>
   slots.filter((slot): slot is Slot & { readonly content: Link } => slot.content.kind === "link");
 
-/** Whether it takes a link or a code from a mail. */
+/** Whether the request takes a value, such as a URL token or a code, from an email. */
 export const usesMail = (template: Template): boolean =>
   linksOf(template).some(({ content }) => content.path[0] === "mail");
 
-/** A token of the session. The newest one is sent, as a browser would. */
+/** Whether the slot holds a session or CSRF token. For these, the newest value is sent, as a browser would. */
 export const isToken = (
   { place: { part, name }, content }: Slot,
   source: RecordedStep | undefined,

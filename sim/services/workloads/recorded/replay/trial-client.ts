@@ -1,4 +1,4 @@
-/** Sends the requests of trials for a recorded session. */
+/** The client that sends a recorded session's requests during the search for races and partial failures. */
 import type { Client, WorkloadCall } from "../../generated-workload.ts";
 import { fieldsOf } from "../../openapi/json.ts";
 import { LOG_IN } from "../../request-source.ts";
@@ -9,14 +9,14 @@ import { inRecordedOrder, linksTo } from "./sources.ts";
 import type { Input, Template } from "./template.ts";
 import { isFailure, namesNewAccount, newUserState, type Service, unexpectedIn, User } from "./user.ts";
 
-/** `$recorded` lists the slots that keep their recorded values. Those are private, so a plan has only their keys. */
+/** Fills in the slots listed in `$recorded` with their recorded values. Those are private, so a plan holds only the keys. */
 function withRecordedValues({ slots }: Template, input: Input): Input {
   const keys = new Set([input["$recorded"] ?? []].flat());
   const kept = slots.filter(({ key }) => keys.has(key));
   return { ...input, ...Object.fromEntries(kept.map(({ key, recorded = null }) => [key, recorded])) };
 }
 
-/** Sends the requests of trials as they are, each as its user. Unlike other clients it never signs in again by itself. */
+/** Sends each planned request unchanged, as its user. Unlike other clients, this one never signs in again automatically. */
 export function createTrialClient(
   learned: Service,
   operations: ReadonlyMap<string, Template>,
@@ -24,9 +24,9 @@ export function createTrialClient(
 ): (call: WorkloadCall) => Promise<unknown> {
   const users = new Map<number, User>();
   const { versions } = newUserState();
-  // In plans from before checkpoints, the login also sends the writes that work only once.
+  // Older plans lack the `inOrder` flag, and expect the login to also send the writes that work only once.
   let service = learned;
-  /** By the id of an operation: puts cookies, tokens and versions back to what they were before it. */
+  /** For each operation id, a function that restores cookies, tokens and versions to their state before that operation. */
   const restorers = new Map<unknown, () => void>();
   function saveSessions(): () => void {
     const saved = [...users.values()].map(({ state }) => [state, structuredClone(state.sessions)] as const);
@@ -59,7 +59,7 @@ export function createTrialClient(
     const user = users.get(number) as User;
     if (f === LOG_IN) {
       const refused = await user.signIn(caller);
-      // A page may refuse with 200, which must not pass for the status of the operation.
+      // A page may reject a login with status 200, so throw rather than report that status as a success.
       if (refused !== undefined)
         throw new Error(`${isFailure(refused) ? "" : "login failed: "}${refused.refusal}`);
       const signIn = [...inRecordedOrder(learned).templates.values()].filter(({ step }) => step.isSignIn);
@@ -77,7 +77,7 @@ export function createTrialClient(
     const template = service.templates.get(operations.get(f)?.step.name ?? f);
     if (template === undefined) throw new Error(`the recording has no request "${f}"`);
     if (isSetup) restorers.set(id, saveSessions());
-    // The stored state is put back after a trial, so the session must not move on either.
+    // The stored state is rolled back after each experiment, so only setup requests may update the session.
     const sender = fieldsOf(input)["$as"];
     const own = typeof sender === "string" ? sentBy(template, sender, service) : template;
     const sent = await user.send(own, withRecordedValues(template, fieldsOf(input) as Input), caller, {

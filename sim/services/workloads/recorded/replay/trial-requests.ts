@@ -1,4 +1,4 @@
-/** The requests of trials from a recorded session. The setup only signs in, and each request is searched from its checkpoint. */
+/** Supplies recorded requests to the bug search. Setup only signs in, and each request starts from its own saved state. */
 import type { Data } from "../../../../engine/contract/history.ts";
 import { fieldsOf } from "../../openapi/json.ts";
 import { logInUsers, type RequestSource, SETUP_VALUES, USUAL_CHOICE } from "../../request-source.ts";
@@ -12,10 +12,10 @@ import { inRecordedOrder } from "./sources.ts";
 import { type Template, usesMail } from "./template.ts";
 import type { Service } from "./user.ts";
 
-/** The second style signs up under a new name, and never takes the resources of another request. */
+/** Requests come in two styles. The second signs up under a new name, and never uses another request's resources. */
 const STYLE_COUNT = 2;
 
-/** What ordinary runs do not choose: the sign-in, the logout, and requests that are meant to be refused. */
+/** Returns the requests that normal runs never choose: the sign-in, the logout, and requests that are expected to be rejected. */
 function othersOf(service: Service, operations: ReadonlyMap<string, Template>): Template[] {
   const labels = new Set([...operations.values()].map(({ label }) => label));
   return [...service.templates.values()].filter((template) => {
@@ -27,7 +27,7 @@ function othersOf(service: Service, operations: ReadonlyMap<string, Template>): 
   });
 }
 
-/** @param ordinary the template of each operation of ordinary runs */
+/** @param ordinary the template that normal runs use for each operation */
 export function createRecordedRequests(
   learned: Service,
   ordinary: ReadonlyMap<string, Template>,
@@ -43,7 +43,7 @@ export function createRecordedRequests(
     [...service.templates.values()].filter(({ step, label, isRead }) => {
       if (step.isSignIn || step.isSignOut === true || isListener(label)) return false;
       const own = ordinary.get(step.name);
-      // If a step is rejected and one of the same form works, its name stands for that one.
+      // Skip a rejected step whose operation is represented by a working step of the same form.
       return own === undefined
         ? step.account !== VISITOR || isRead || isMeantToFail(step)
         : own.step.name === step.name;
@@ -86,7 +86,7 @@ export function createRecordedRequests(
         builder.logins = await logInUsers(keep, {
           input: { inOrder: true, ...(until !== undefined && { until }) },
         });
-      // The sign-in has used up the links and codes of these mails.
+      // Trigger these emails again, since the sign-in has used up their URLs and codes.
       for (const source of new Set(others.flatMap((each) => handoversOf(each, service))))
         for (const style of [0, 1]) {
           const choice = { ...USUAL_CHOICE, style, values: SETUP_VALUES };

@@ -1,4 +1,4 @@
-/** One user of the service, with the cookies and tokens of each of its accounts. Requests go only to simulated machines. */
+/** One user of the service, with cookies and tokens for each of its accounts. Requests go only to simulated machines. */
 import { unescape } from "node:querystring";
 import { memoized } from "../../../../engine/kernel/collections.ts";
 import { givenSecrets } from "../../../../engine/text/secrets.ts";
@@ -22,21 +22,20 @@ import { inputOf, locate, MADE_UP_PASSWORD } from "./inputs.ts";
 import { filled, type Input, isToken, linksOf, type Slot, type Template } from "./template.ts";
 import { noteVersions, type Versions, withNewestVersions } from "./versions.ts";
 
-/** What all runs share. */
+/** Facts about the service that all runs share. */
 export interface Service {
   readonly machines: readonly [string, ...string[]];
   readonly port: number;
-  /** Undefined if it is not set. */
+  /** Returns an environment variable's value, or undefined if it is not set. */
   readonly variable: (name: string) => string | undefined;
-  /** By the names of their steps, in an order in which they work. */
+  /** Request templates by step name, in an order in which they succeed. */
   readonly templates: ReadonlyMap<string, Template>;
 }
 
 export interface Caller {
-  /** Of the operation. */
   readonly id: string;
   readonly machine: string;
-  /** For each request. */
+  /** Returns the abort signal for each request. */
   readonly signal: () => AbortSignal;
 }
 
@@ -46,7 +45,7 @@ export interface Sent {
   readonly input: Input;
   readonly request: HttpRequest;
   readonly reply: Reply;
-  /** Such as `HTTP 404 no such note`. Undefined if it was accepted. */
+  /** The rejection, such as `HTTP 404 no such note`, or undefined if the request was accepted. */
   readonly refusal: string | undefined;
 }
 
@@ -55,15 +54,15 @@ interface Session {
   readonly tokens: Map<string, unknown>;
 }
 
-/** It outlasts a crash of the clients' machine. */
+/** The user's state, which survives a crash of the client machine. */
 export interface UserState {
-  /** Tells its account from those that were given up, and how many names were tried. */
+  /** Distinguishes the current account from abandoned ones. `attempts` counts the new account names tried. */
   generation: number;
   attempts: number;
   sessions: Map<string, Session>;
-  /** The requests of the sign-in, by the names of their steps. */
+  /** The accepted sign-in requests, by step name. */
   signedIn: Map<string, Sent>;
-  /** What the function `login` has returned. */
+  /** The headers that the user-supplied `login` function returned. */
   headers: Readonly<Record<string, string>>;
   isSignedIn: boolean;
   readonly versions: Versions;
@@ -83,7 +82,7 @@ export const isFailure = ({ reply: { status } }: Sent): boolean => status === 0 
 export const isUnauthorized = ({ reply: { status, redirect = "" }, refusal }: Sent): boolean =>
   refusal !== undefined && (status === 401 || LOGIN_PAGE.test(redirect));
 
-/** For the output of an operation. On the wire, such an answer looks like a success. */
+/** Flags a response in the operation's output if it has a success status but differs from the recorded response. */
 export const unexpectedIn = ({ template, reply, refusal }: Sent): { readonly unexpected?: string } =>
   refusal !== undefined && reply.status < 400 && differenceOf(template.step, reply) !== undefined
     ? { unexpected: refusal }
@@ -96,7 +95,7 @@ export class User {
   readonly service: Service;
   readonly client: Client;
   readonly state: UserState;
-  /** Whether the function `login` has asked which user it is for. */
+  /** Whether the `login` function read its `user` argument, and so can log in different users. */
   hasOwnLogin = false;
   private readonly number: number;
   private readonly login: OpenapiSettings["login"];
@@ -119,14 +118,14 @@ export class User {
     return !writes.some(namesNewAccount) || writes.some((each) => this.isLogin(each));
   }
 
-  /** Begins a new session. If that fails, the old one stays. @returns the request that has failed */
+  /** Starts a new session. On failure, keeps the old session and returns the failed request. */
   signIn(caller: Caller): Promise<Sent | undefined> {
     return (this.signingIn ??= this.signInAnew(caller).finally(() => (this.signingIn = undefined)));
   }
 
   private async signInAnew(caller: Caller): Promise<Sent | undefined> {
     const { state } = this;
-    // Other operations go on with the old session meanwhile.
+    // Sign in on a separate `User`, so that other operations can keep using the old session meanwhile.
     const attempt = async (generation: number): Promise<Sent | undefined> => {
       const signedIn = generation === state.generation ? state.signedIn : new Map<string, Sent>();
       const next = new User(this.service, this.client, this.number, {
@@ -140,7 +139,7 @@ export class User {
       for (const template of this.signInSteps) {
         if (template.isSetup === true && signedIn.has(template.step.name)) continue;
         const sent = await next.sendToSignIn(template, caller);
-        // Some services answer 500 to a name that is taken.
+        // A 500 does not mean that the service is down: some services return it when a name is taken.
         const isDown = isFailure(sent) && sent.reply.status !== 500;
         if (sent.refusal !== undefined && (isDown || !next.canDoWithout(template))) return sent;
       }
@@ -154,7 +153,7 @@ export class User {
       (isFailure(refused) && this.isLogin(refused.template))
     )
       return refused;
-    // The account may exist, though the answer to its sign-up was lost.
+    // Retry with a new name, since the account may already exist if the response to its sign-up was lost.
     return attempt(++state.attempts);
   }
 
@@ -186,14 +185,14 @@ export class User {
     return sent;
   }
 
-  /** The value of a link to the sign-in, such as the user's id. */
+  /** Looks up a value from a sign-in response, such as the user's id. */
   readonly linked = (link: Link) =>
     locate(this.state.signedIn.get(link.step)?.reply.parts ?? {}, link)?.value;
 
-  /** A sign-up is refused the second time. That does no harm if a login follows. */
+  /** Whether the sign-in can continue after this step is rejected. A repeated sign-up may fail harmlessly if a login follows. */
   private canDoWithout(template: Template): boolean {
     const { step, isRead } = template;
-    // What else it has created, such as a key of the API, is still there.
+    // Anything else that this step created earlier, such as an API key, still exists.
     if (this.state.signedIn.has(step.name) && !this.isLogin(template) && !namesNewAccount(template))
       return true;
     const all = this.signInSteps;
@@ -207,7 +206,7 @@ export class User {
     );
   }
 
-  /** Of an account's requests with its name or password, the first signs up, unless the account existed before. */
+  /** A sign-in request with the account's name or password is a login, unless it is the account's sign-up. */
   private isLogin(template: Template): boolean {
     const { step, slots, isSetup, setupWrite } = template;
     if (!step.isSignIn || isSetup === true || setupWrite !== undefined) return false;
@@ -220,7 +219,7 @@ export class User {
     return namesAccount && signUp?.step.name !== step.name;
   }
 
-  /** Without `keepsSession` it leaves cookies and tokens as they are, whatever the response sets */
+  /** Sends a request. If `keepsSession` is false, cookies and tokens in the response are ignored. */
   async send(
     template: Template,
     input: Input,
@@ -255,7 +254,7 @@ export class User {
       );
       reply = replyOf(request, { ...response, headers: [...response.headers] });
       if (earlier !== null && !isRefusal(reply)) reply = await this.withMail(reply, request, earlier);
-      // A visitor who signs up stays a visitor.
+      // Ignore cookies from an anonymous visitor's writes, so that the visitor stays signed out after a sign-up.
       if (keepsSession && (step.account !== VISITOR || template.isRead)) {
         keepCookies(session.cookies, response.headers, target);
         this.noteTokens(template, reply, this.service.templates.values());
@@ -275,7 +274,7 @@ export class User {
     };
   }
 
-  /** A queue may send it after the response. Other requests cause mails too, so one to an address of the request comes first. */
+  /** Waits for the request's email, which a queue may send late. Prefers emails to an address that the request contains. */
   private async withMail(reply: Reply, request: HttpRequest, earlier: ReadonlySet<Mail>): Promise<Reply> {
     const text = JSON.stringify([request.query, request.body]).toLowerCase();
     const fresh = (): Mail[] => this.client.mails().filter((mail) => !earlier.has(mail));
@@ -283,7 +282,7 @@ export class User {
       await this.client.sleep(MAIL_POLL_MS);
     const own = fresh().filter(({ to }) => to.some((address) => text.includes(address.toLowerCase())));
     const values = (own.length > 0 ? own : fresh()).map(valuesInMail);
-    // Object.assign keeps the getter of the parts lazy.
+    // Use `Object.assign`, because spreading would evaluate the lazy `embedded` getter.
     Object.assign(reply.parts, { mail: Object.assign({}, ...values) as object });
     return reply;
   }
@@ -304,7 +303,7 @@ export class User {
       return status === step.status && !redirect
         ? undefined
         : `HTTP ${status} ${reply.error ?? answer()}`.trim();
-    // A new user is often sent to the login.
+    // A redirect to the login page is normal after a sign-up.
     const mayGoToLogin =
       step.account === VISITOR ||
       template.leadsToSession === true ||
@@ -330,14 +329,14 @@ export class User {
     return memoized(sessions, account, () => ({ cookies: new Map(), tokens: new Map() }));
   }
 
-  /** Any page or header may renew a token. One in a body is renewed only by the same request, or by the sign-in. */
+  /** Any page or header may renew a token, but a token in a body is renewed only by the same route or by the sign-in. */
   private tokenKey({ step, path }: Link, { name }: Place): string {
     const source = this.service.templates.get(step);
     const owner = source?.step.isSignIn === false ? source.label : name;
     return `${path[0] === "body" ? owner : ""} ${path.join(".")}`;
   }
 
-  /** A step of the sign-in may answer with a token for something else, such as an invitation, in the same field as the login. */
+  /** Whether a sign-in step returns an unrelated token, such as an invitation, in the same field as the login token. */
   private givesOtherToken(step: RecordedStep, { path }: Link, { name }: Place): boolean {
     const uses = [...this.service.templates.values()]
       .flatMap(linksOf)
@@ -345,7 +344,7 @@ export class User {
     return uses.length > 0 && uses.every(({ place }) => place.name !== name);
   }
 
-  /** A link that is found later takes its token from responses that have come already. */
+  /** Extracts the tokens that a newly linked template needs from responses that have already arrived. */
   catchUp(template: Template, earlier: readonly Sent[]): void {
     for (const sent of earlier) this.noteTokens(sent.template, sent.reply, [template]);
   }
@@ -369,7 +368,7 @@ export class User {
     }
   }
 
-  /** Such as `tester1@example.com`. */
+  /** Returns an account's generated email, name, phone or password, such as `tester1x0@example.com`. */
   identity(field: string, account = MAIN_ACCOUNT): string {
     const { generation } = this.state;
     const name = `tester${this.number}${account === MAIN_ACCOUNT ? "" : account}x${generation}`;
@@ -400,7 +399,7 @@ export class User {
     const sessions = [step.account, this.stepOf(content.step)?.account ?? step.account].map((account) =>
       this.sessionOf(account),
     );
-    // A page reads the cookie for its own path, which the request need not share.
+    // Fall back to cookies of any path, since the page that read the cookie may have had a different path than this request.
     const cookieIn = (jar: CookieJar): string =>
       [...cookiesFor(jar, step.path), ...cookiesFor(jar)].find((each) => each.name === name)?.value ?? "";
     const values = sessions.map(({ cookies, tokens }) =>
@@ -410,10 +409,10 @@ export class User {
   }
 }
 
-/** The account that it creates, or else the one that sends it. */
+/** Returns the account that the request creates, or else the account that sends it. */
 export const namedAccountOf = ({ step, slots }: Template): string =>
   slots.flatMap(({ content }) => (content.kind === "user" ? (content.account ?? []) : []))[0] ?? step.account;
 
-/** A sign-up, or the login that follows one. */
+/** Whether the request is a sign-up, or the login that follows a sign-up. */
 export const namesNewAccount = ({ step, slots, isSetup }: Template): boolean =>
   step.isSignIn && isSetup !== true && slots.some(({ content }) => content.kind === "user");

@@ -1,11 +1,11 @@
-/** Optimistic locking: a request names the newest version of its resource that any response has shown, as a client would. */
+/** Supports optimistic locking: like a real client, a request sends the newest version of its resource seen in any response. */
 import { type Id, isId, leavesOf, objectsIn } from "../../openapi/json.ts";
 import type { HttpRequest } from "../http-request.ts";
 import type { Parts } from "../response-parts.ts";
 import { VERSION } from "../script/offers.ts";
 import { type Input, linksOf, type Template } from "./template.ts";
 
-/** By the name of the field, and then by the id of the resource or its path: all versions, the newest last. */
+/** All versions seen, newest last, keyed by field name and then by resource id or path. */
 export type Versions = Map<string, Map<string, Id[]>>;
 
 const versionLinksOf = (template: Template) =>
@@ -13,7 +13,7 @@ const versionLinksOf = (template: Template) =>
     .filter(({ place }) => place.part !== "path" && VERSION.test(place.name))
     .map(({ key, content }) => ({ key, field: content.path.at(-1) as string }));
 
-/** @param templates all of the service. Only the fields that they link to are kept */
+/** Records the versions in a response. Keeps only the version fields that some request in `templates` uses. */
 export function noteVersions(
   versions: Versions,
   templates: Iterable<Template>,
@@ -33,10 +33,10 @@ export function noteVersions(
     ];
     for (const [id, version] of shown) {
       if (!isId(id) || !isId(version)) continue;
-      // Small ids repeat among kinds, so those count only with the path that they were seen under.
+      // Different resource types share small ids, so the key for a small id includes a word from the path.
       const key = keyOf(id, path);
       const known = byResource.get(key) ?? [];
-      // A replica may show an old one again.
+      // Do not treat a known version as new, since a replica may return an old one again.
       if (!known.includes(version)) byResource.set(key, [...known, version]);
     }
   }
@@ -47,7 +47,7 @@ const keyOf = (id: Id, path: string): string =>
     ? `${path.split("/").findLast((word) => /^\D+$/.test(word))} ${id}`
     : String(id);
 
-/** @param request as it would be without this */
+/** @param request the request as filled from `input`, before versions are updated */
 export function withNewestVersions(
   versions: Versions,
   template: Template,

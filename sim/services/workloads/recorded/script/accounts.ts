@@ -1,4 +1,4 @@
-/** Finds the requests that sign up and log in, and the account with which each other request was sent. */
+/** Identifies the sign-up and login requests in a recording, and the account that sent each other request. */
 import { isCommon } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
 import { leavesOf, textOf } from "../../openapi/json.ts";
@@ -11,19 +11,19 @@ import { EMAIL, PASSWORD, PHONE } from "./stand-ins.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
 
 export interface Account {
-  /** Otherwise it existed before the recording began. */
+  /** Whether the recording creates the account. If not, it existed before the recording began. */
   readonly signsUp: boolean;
-  /** What each recorded value is to it. */
+  /** Maps each recorded credential value to its field. */
   readonly fields: Map<string, "email" | "name" | "phone" | "password">;
 }
 
 export interface Attributed extends Exchange {
-  /** Undefined if nobody signs in. */
+  /** The sending account, or undefined if nobody signs in. */
   readonly account: Account | undefined;
-  /** A creation is the sign-up of `created` by another account, such as an administrator. */
+  /** `creation` means that another account, such as an administrator, signs up the `created` account. */
   readonly role: "sign-up" | "creation" | "login" | "logout" | undefined;
   readonly created?: Account;
-  /** The passwords that the service has made up. */
+  /** The passwords that the service generated. */
   readonly issued: ReadonlySet<string>;
 }
 
@@ -42,14 +42,14 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
   const issued = issuedPasswords(exchanges);
   const credentials = exchanges.map(({ request }) => credentialsIn(request, issued));
   const hasCookies = exchanges.some(({ reply }) => Object.keys(reply?.parts.cookie ?? {}).length > 0);
-  // A service may keep the session that the visitor had, and Chrome leaves cookies out of what it exports.
+  // A login may show no new cookie: the service may keep the visitor's session, and Chrome omits cookies from exports.
   const mayLogIn = (exchange: Exchange): boolean =>
     exchange.reply === undefined ||
     givesSession(exchange) ||
     (isLoginForm(exchange.request) &&
       (!hasCookies || SESSION.test(textOf(exchange.request.headers["cookie"]))));
   const loggedOut = new Set<Account | undefined>();
-  // A header cannot be made of a made-up name and password, so such an account keeps its own.
+  // An account that uses Basic auth keeps its recorded credentials, since that header cannot be built from generated ones.
   const inBasic = new Set(exchanges.map(({ request }) => basicUserOf(request)));
   let current: Account | undefined;
 
@@ -76,7 +76,7 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
           labelOf(other.request) !== label && (suggestsSignIn(labelOf(other.request)) || mayLogIn(other))
         );
       });
-    // `POST /tokens { name }` or `POST /devices/register { name }` of somebody who is signed in names no account.
+    // When a signed-in user sends `POST /tokens { name }` or `POST /devices/register { name }`, `name` is not an account name.
     const namesAccount =
       names.length > 0 &&
       !isRead(request) &&
@@ -108,7 +108,7 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
       (current === undefined || (known !== undefined && fields.size === 2))
     )
       role = "login";
-    // `POST /register { email }` may book a seat, and `POST /tools/3/sign-out` may lend a tool.
+    // Rule out misleading route names: `POST /register { email }` may book a seat, and `POST /tools/3/sign-out` may lend a tool.
     if (role === "logout") {
       if (sender === undefined && isAnonymousWork(request)) role = undefined;
     } else if (
@@ -118,13 +118,13 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
       !mayLeadToSession(exchanges.slice(at), names)
     )
       role = undefined;
-    // The recording may lack the cookie of a login, so a first one is also known by its name or its redirect.
+    // The recording may lack a login's cookie, so also recognize the first login by its route name or its redirect.
     const isLoginRoute =
       loginLabels.has(label) ||
       says("sign-in", label) ||
       (loginLabels.size === 0 && (suggestsSignIn(label) || reply?.redirect !== undefined));
     const lacksSession = reply === undefined ? loginLabels.size > 0 : !givesSession(exchange);
-    // Credentials beside other data, as in a transfer, only confirm the request.
+    // Credentials sent along with other data, as in a transfer, only confirm that request and are not a login.
     if (role === "login" && hasPassword && lacksSession && !isLoginRoute && hasOtherData(request, fields)) {
       const account = sender ?? known ?? { signsUp: false, fields };
       if (!accounts.includes(account)) accounts.push(account);
@@ -154,7 +154,7 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
     for (const [, value] of leavesOf([reply?.parts.body, reply?.parts.header, reply?.parts.cookie]))
       if (String(value).length >= TOKEN_LENGTH_MIN)
         for (const form of [String(value), encodeURIComponent(value)]) byToken.set(form, account);
-    // The cookie that it came with now stands for this account.
+    // No new session was issued, so the cookie that the request carried now belongs to this account.
     if (reply !== undefined && !givesSession(exchange))
       for (const token of tokens) if (byToken.has(token)) byToken.set(token, account);
     current = account;
@@ -164,7 +164,7 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
   return all.map((each) => ({ ...each, account: each.account ?? accounts[0] }));
 }
 
-/** It is about some resource or data, and carries no session that it could end. */
+/** Whether the request acts on some resource or data without carrying a session, and so cannot be a logout. */
 const isAnonymousWork = (request: HttpRequest): boolean =>
   (labelOf(request).includes("{id}") || hasOtherData(request, new Map())) &&
   !valuesOf(request).some(({ place }) => place.name === "cookie" || isCredentialName(place.name));
@@ -182,7 +182,7 @@ function mayLeadToSession(exchanges: readonly Exchange[], names: readonly string
   return exchanges.some((exchange) => {
     const { request, reply } = exchange;
     if (!valuesOf(request).some(({ text }) => names.includes(text))) return false;
-    // Chrome leaves cookies out of what it exports, so only the replay can tell.
+    // Assume so, because Chrome omits cookies from exports and only the replay can tell.
     if (reply === undefined || says("sign-in", labelOf(request))) return true;
     const { body, cookie, mail } = reply.parts;
     return (
@@ -193,7 +193,7 @@ function mayLeadToSession(exchanges: readonly Exchange[], names: readonly string
   });
 }
 
-/** Whether its answer has a new cookie or a token. */
+/** Whether the response contains a new session cookie or a token. */
 function givesSession({ request, reply }: Exchange): boolean {
   const { body, header, cookie } = reply?.parts ?? {};
   const sent = textOf(request.headers["cookie"]);
@@ -211,7 +211,7 @@ function givesSession({ request, reply }: Exchange): boolean {
   );
 }
 
-/** Whether its body has more than the credentials, a CSRF token and checkboxes. */
+/** Whether the request body has anything besides credentials, a CSRF token and checkboxes. */
 const hasOtherData = (request: HttpRequest, credentials: Account["fields"]): boolean =>
   valuesOf(request).some(
     ({ text, place }) =>
@@ -223,12 +223,12 @@ const hasOtherData = (request: HttpRequest, credentials: Account["fields"]): boo
       !/^(?:true|false|on|)$/.test(text),
   );
 
-/** It is short, and is about no resource. */
+/** A login form has few fields, and no resource id in its path. */
 const isLoginForm = (request: HttpRequest): boolean =>
   !labelOf(request).includes("{id}") &&
   valuesOf(request).filter(({ place }) => place.part === "body").length <= LOGIN_VALUES_MAX;
 
-/** Those that a response has before any request. */
+/** Finds the passwords that the service generated: those that appear in a response before any request sends them. */
 function issuedPasswords(exchanges: readonly Exchange[]): Set<string> {
   const sent = exchanges.map(({ request }) => valuesOf(request));
   const open = new Set(
@@ -257,11 +257,11 @@ function credentialsIn(request: HttpRequest, issued: ReadonlySet<string>): Accou
     if (IDENTITY.test(place.name) && !/^(?:true|false|on|\d)$/.test(text))
       fields.set(text, EMAIL.test(text) || /mail/i.test(place.name) ? "email" : "name");
   }
-  // These name an account only if nothing else does.
+  // Use a phone number or `name` as the account identifier only if there is no other.
   for (const { text, place } of fields.size === 0 ? values : [])
     if (PHONE.test(place.name) || place.name === "name")
       fields.set(text, place.name === "name" ? "name" : "phone");
-  // An account may have its name as its password, so the two are kept apart.
+  // Prefix the password's key, since an account's password may equal its name.
   for (const { text, place } of values)
     if (PASSWORD.test(place.name) && !issued.has(text)) fields.set(passwordKey(text), "password");
   return fields;

@@ -1,4 +1,4 @@
-/** Of the earlier responses that have a value, chooses the one from which a request took it. Small numbers and words agree by chance. */
+/** Chooses which earlier response a request took a value from. Small numbers and common words can match by chance. */
 import { isCommon } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
 import { stemOf } from "../../openapi/json.ts";
@@ -19,36 +19,35 @@ import {
 } from "./offers.ts";
 import { GENERIC } from "./stand-ins.ts";
 
-/** A value in a request. */
 export interface Use {
   readonly text: string;
   readonly place: Place;
   readonly request: HttpRequest;
-  /** It must not stay as it is. */
+  /** Whether the value must be replaced rather than written to the script. */
   readonly isPrivate: boolean;
-  /** It is the name of an account. */
+  /** Whether the value is an account name. */
   readonly isHandle: boolean;
 }
 
 interface Rule {
   readonly appliesTo: (use: Use) => boolean;
   readonly fits: (use: Use, offer: Offer) => boolean;
-  /** Higher is better. @param offers those that fit, the oldest first */
+  /** Scores a candidate (higher is better). `offers` are all matching candidates, oldest first. */
   readonly rank: (use: Use, offer: Offer, offers: readonly Offer[]) => number;
 }
 
-/** The id of a resource that a request has just created. */
+/** The minimum `fitOf` score for the id of a newly created resource. */
 const CREATED_FIT = 3;
 
 const isSent = ({ path }: Offer): boolean => path[0] === "sent" || path[0] === "request";
 const isAlike = (use: Use, offer: Offer): boolean =>
   hasSameName(use.place, offer) || sharesKind(use.place, use.request, offer);
-/** The same text in a second request of a kind names nothing. */
+/** A value that was merely sent in an earlier request to the same route is a repetition, not a reference. */
 const isRepeated = ({ request }: Use, offer: Offer): boolean =>
   isSent(offer) && labelOf(offer.step) === labelOf(request);
 const newness = (offer: Offer, offers: readonly Offer[]): number => offers.indexOf(offer) / offers.length;
 
-/** The first request that has it has made it. What that has sent is never missing, and a cookie is the last resort. */
+/** Prefers the first request that had the value. A value that it sent ranks highest (it is never missing), and a cookie lowest. */
 const byOrigin: Rule["rank"] = ({ place, request }, offer, [first]) =>
   offer.step !== first?.step
     ? -2
@@ -76,7 +75,7 @@ const smallNumber: Rule = {
   appliesTo: ({ text }) => /^\d{1,9}$/.test(text),
   fits(use, offer) {
     const { place, request } = use;
-    // `product: 7` names a product, and `quantity: 7` does not name what its request is about.
+    // `product: 7` refers to a product, but `quantity: 7` does not refer to the request's resource.
     if (!namesResource(place))
       return (
         isIdOffer(offer) &&
@@ -101,7 +100,7 @@ const privateValue: Rule = {
   appliesTo: ({ isPrivate }) => isPrivate,
   fits(use, offer) {
     const { text, place, request, isHandle } = use;
-    // What is typed twice is a text of its own each time, unless it is a key.
+    // Free text that was typed twice is not a reference, unless the field is a key.
     const isTypedAgain =
       /\s/.test(text) && !isRead(request) && !namesResource(place) && !KEY_NAME.test(place.name);
     if (isRepeated(use, offer) || (isTypedAgain && isSent(offer))) return false;
@@ -110,7 +109,7 @@ const privateValue: Rule = {
   rank: byOrigin,
 };
 
-/** It is a constant of the service, unless the recording has created something under this name. */
+/** A plain word is treated as a constant of the service, unless the recording created something with that name. */
 const plainWord: Rule = {
   appliesTo: ({ text }) => !GENERIC.test(text),
   fits(use, offer) {
@@ -130,14 +129,14 @@ const plainWord: Rule = {
   rank: byOrigin,
 };
 
-/** @param offers those with the same value, the oldest first */
+/** @param offers the earlier response values that equal this value, oldest first */
 export function chooseOffer(use: Use, offers: readonly Offer[]): Offer | undefined {
   const rule = [version, csrfToken, smallNumber, privateValue, plainWord].find(({ appliesTo }) =>
     appliesTo(use),
   );
   if (rule === undefined) return undefined;
   const all = offers.filter((offer) => rule.fits(use, offer));
-  // The place of a value inside of a text is the least stable.
+  // Use a value embedded in a string only as a last resort, since its position is the least stable.
   const plain = all.filter(({ path }) => path[0] !== "embedded");
   const fitting = plain.length > 0 ? plain : all;
   const ranks = fitting.map((offer) => rule.rank(use, offer, fitting));

@@ -1,10 +1,10 @@
-/** An account that another one creates, and that logs in later, is needed by the sign-in. Its creation is an operation too. */
+/** Handles accounts that another account creates. The creation is needed by the sign-in, and is also an operation. */
 import { type Draft, renamed, withMadeUpAccount } from "./draft.ts";
 import { placeholdersIn, sourcesOf } from "./script.ts";
 
 /**
- * The sign-in gets copies of the requests that a creation links to, so that they stay operations. The creation is repeated after the
- * last request of its account, and what follows, such as a deletion, is about that second account.
+ * Copies each account creation and its prerequisites into the sign-in, leaving the originals as operations. The creation is
+ * repeated after the new account's last request, and later requests, such as a deletion, target that second account.
  */
 export function withCreationsApart(given: readonly Draft[]): Draft[] {
   let drafts = [...given];

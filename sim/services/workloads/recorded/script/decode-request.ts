@@ -1,4 +1,4 @@
-/** Decodes the query and the body of a recorded request, and takes batches apart. */
+/** Decodes a recorded request's query and body, and splits batched requests. */
 import { trpcStatus } from "../../../calls/procedure-calls.ts";
 import { type Fields, fieldsOf, isObject, listOf, mapFields, parsedJson } from "../../openapi/json.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
@@ -34,7 +34,7 @@ const fieldsFrom = (pairs: readonly FormField[]): Fields =>
     listOf(all).length > 1 || Array.isArray(listOf(all)[0]) ? all : listOf(all)[0],
   );
 
-/** Browsers leave out the contents of files, and cmd loses the carriage returns, so a strict parser would refuse these. */
+/** Parses leniently: browsers omit file contents and cmd drops carriage returns, which a strict parser would reject. */
 function multipartFields(text: string): FormField[] {
   const [boundary] = /^--\S+/m.exec(text) ?? [];
   return (boundary === undefined ? [] : text.split(boundary)).flatMap((part): FormField[] => {
@@ -49,7 +49,7 @@ export interface Decoded {
   readonly response: RawResponse | undefined;
 }
 
-/** Each call in a batch of tRPC or GraphQL becomes a request of its own. */
+/** Splits a tRPC or GraphQL batch into one request per call. */
 export function unbatched(request: HttpRequest, response: RawResponse | undefined): Decoded[] {
   const { path, body, query } = request;
   const isTrpc = query["batch"] === "1" && (isObject(query["input"] ?? body) || /trpc/i.test(path));

@@ -1,4 +1,4 @@
-/** A step while its script is made. */
+/** A script step under construction. */
 import type { Attributed } from "./accounts.ts";
 import { type RecordedStep, withPlaceholders } from "./script.ts";
 
@@ -9,7 +9,7 @@ export interface Draft {
   readonly reply: Attributed["reply"];
 }
 
-/** With its links led to other steps. */
+/** Returns the step with its references to other steps renamed. */
 export const renamed = (step: RecordedStep, names: ReadonlyMap<string, string>): RecordedStep =>
   withPlaceholders(step, (text) => text.replace(/^[\w-]+(?=\.)/, (name) => names.get(name) ?? name));
 

@@ -1,14 +1,14 @@
 /**
- * Leaves out the requests that a later run of `record` has repeated, under any account. The later ones stay, because the
- * copy of the databases is the one that they started from.
+ * Drops the requests that a later run of `record` repeated, under any account. The later requests are kept because the saved
+ * database copy is the state that they started from.
  */
 import { isRead } from "../http-request.ts";
 import type { Attributed } from "./accounts.ts";
 import { sourcesOf, type RecordedStep } from "./script.ts";
 
 /**
- * @param steps one for each exchange
- * @param formOf equal for steps that repeat each other
+ * @param steps one step per exchange
+ * @param formOf returns the same key for steps that repeat each other
  */
 export function withoutSuperseded(
   exchanges: readonly Attributed[],
@@ -23,7 +23,7 @@ export function withoutSuperseded(
   const lastSessions = new Map(all.map(({ step, session }) => [formOf(step), session]));
   const linked = new Set<string>();
   const senders = new Set<string>();
-  /** A write may depend on any earlier write of its session, and a login on the cookie of any earlier read. */
+  /** Sessions whose earlier requests are kept: a write may depend on any earlier write, and a login on a read's cookie. */
   const [needWrites, needReads] = [new Set<number>(), new Set<number>()];
   const kept = new Set<Attributed>();
   for (const { exchange, step, session } of all.toReversed()) {

@@ -1,4 +1,4 @@
-/** Many services answer a failure with 200 or a redirect. So a step keeps what signalled success in its recorded answer. */
+/** Many services report a failure with a 200 or a redirect, so each step stores what signaled success in its recorded response. */
 import { type Fields, fieldsOf, isObject, textOf } from "../../openapi/json.ts";
 import { isGenerated, isRead } from "../http-request.ts";
 import type { Reply } from "../response-parts.ts";
@@ -7,14 +7,14 @@ import type { Exchange } from "./select-requests.ts";
 
 type Expected = Pick<RecordedStep, "answer" | "redirect">;
 
-/** Any value of a field, or any segment of a path. */
+/** Matches any field value or path segment. */
 const ANY = "*";
-/** The page that the request came from, which is another one in a replay. */
+/** Means a redirect back to the referring page, whose URL differs in a replay. */
 const BACK = "back";
 const CODE = /^(?:(?:status|err|error|ret|result|response)_?)?code$|^(?:errno|ret|rc)$/i;
 const STATUS = /^(?:status|stat|result|ok|success|succeeded|error)$/i;
 const SUCCESS = /^(?:0|200|ok|success|true)$/i;
-/** A failure has these too. */
+/** Fields that error responses also have, and that therefore do not signal success. */
 const MESSAGE = /^(?:message|msg|description|errors?|request(?:_?id)?|timestamp)$/i;
 const FIELDS_MAX = 3;
 
@@ -24,20 +24,20 @@ function signalsOf(body: Fields): [string, unknown][] {
     if (typeof value === "object") return false;
     const text = JSON.stringify(value).replaceAll('"', "");
     if (CODE.test(name)) return SUCCESS.test(text) || (hasMessage && /^(?:\d{1,2}|20+)$/.test(text));
-    // A resource has a status of its own, which changes.
+    // Ignore `status` in a body with an id: that is the resource's own status, which changes.
     if (!STATUS.test(name) || "id" in body || "_id" in body) return false;
     return name === "error" ? /^(?:0|false)$/.test(text) : SUCCESS.test(text) && (text !== "0" || hasMessage);
   });
 }
 
-/** @param mayStay whether a name of a field, or a segment of a path, may be written */
+/** @param mayStay whether a field name or path segment is safe to write to the script */
 export function expectedOf(
   { request, reply }: Exchange,
   isSignIn: boolean,
   mayStay: { readonly field: (name: string) => boolean; readonly segment: (word: string) => boolean },
 ): Expected {
   if (reply === undefined) return {};
-  // The first login of an account often leads elsewhere than later ones.
+  // Expect no fixed response from a sign-in, since an account's first login often redirects elsewhere than later ones.
   const isFixed = !isRead(request) && !isSignIn;
   if (reply.redirect !== undefined && isFixed) {
     const referer = textOf(request.headers["referer"]);
@@ -55,7 +55,7 @@ export function expectedOf(
   return fields.length === 0 ? {} : { answer: Object.fromEntries(fields) };
 }
 
-/** What the recording had in place of this reply. Undefined if they agree. */
+/** Describes what the recorded response had that this reply lacks. Returns undefined if they match. */
 export function differenceOf(
   { answer = {}, redirect, status }: RecordedStep,
   reply: Reply,

@@ -1,4 +1,4 @@
-/** Infers the links of a recording: a value of a request is a link if an earlier response has offered it. */
+/** Infers a recording's links: the request values that were taken from earlier responses. */
 import type { Id } from "../../openapi/json.ts";
 import { type HttpRequest, isRead, onlyAsks, type Place } from "../http-request.ts";
 import { requestPart } from "../response-parts.ts";
@@ -12,27 +12,26 @@ import { linkText, type RecordedStep } from "./script.ts";
 import { PASSWORD } from "./stand-ins.ts";
 import { cookiePairs } from "./step-headers.ts";
 
-/** A UUID or an ObjectId, as in a filter, an address or a binary message. */
+/** Matches a UUID or an ObjectId inside a longer string, such as a filter, a URL or a binary message. */
 const INNER_ID = /([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\b[\da-f]{24}\b)/;
 
 const SCHEME = /^(?:Bearer|Token|JWT) /;
 
-/** Such a request names what a later one creates. */
+/** Matches paths such as `/check-slug`, whose requests only mention a name that a later request creates. */
 const NAMES_LATER = /(?:validate|check(?!out)|exists|available|preview|search)\w*\/?$/i;
 
 const OFFERS_MAX = 60;
 
-/** Only JSON has types. */
+/** Returns a placeholder's type suffix. Only values in a body or in nested JSON have types. */
 export const typeOf = (value: Id, { part, path }: Place): string =>
   part !== "body" && path.length < 2 ? "" : typeof value === "string" ? "|text" : "|number";
 
 export class Linker {
-  /** Only values that some request has are looked for in responses. */
+  /** The response values by their text. Only values that some request sends are tracked. */
   private readonly offers = new Map<string, Offer[]>();
   private readonly names: Names;
   private readonly privateValues: PrivateValues;
 
-  /** @param values those of all requests */
   constructor(values: ReturnType<typeof valuesOf>, names: Names, privateValues: PrivateValues) {
     [this.names, this.privateValues] = [names, privateValues];
     for (const { text, place } of values) {
@@ -44,7 +43,7 @@ export class Linker {
     }
   }
 
-  /** @param isPrivate whether the value must not stay */
+  /** Returns a placeholder for the value's source response, if any. `isPrivate` means that the value must not appear in the script. */
   linkTo(value: Id, place: Place, request: HttpRequest, isPrivate: boolean): string | undefined {
     const text = String(value);
     const use = { text, place, request, isPrivate, isHandle: this.names.isHandle(text) };
@@ -59,7 +58,7 @@ export class Linker {
     return `{{${linkText({ step: offer.step.name, path: offer.path })}${type}}}`;
   }
 
-  /** Cuts a text at the ids of earlier responses, unless it is itself from one. */
+  /** Splits a string around ids from earlier responses, unless the whole string came from a response. */
   piecesOf(value: Id, { part, name, isKey }: Place): string[] | undefined {
     if (typeof value !== "string" || isKey === true || part === "headers" || part === "path")
       return undefined;
@@ -74,7 +73,7 @@ export class Linker {
 
   readonly isOffered = (text: string): boolean => (this.offers.get(text)?.length ?? 0) > 0;
 
-  /** Notes what an exchange offers to later ones. Its step has `replaced` these values by placeholders, and the client has `chosen` those. */
+  /** Records values that later requests may reuse. `replaced` ones became placeholders, and the client generated `chosen` ones. */
   note(
     step: RecordedStep,
     { request, reply }: Attributed,
@@ -108,14 +107,14 @@ export class Linker {
         offer.path[0] === "cookie" ? [text, encodeURIComponent(text)] : [text, text.replace(SCHEME, "")];
       for (const form of new Set(forms)) {
         const same = this.offers.get(form);
-        // The first may have created it, and the last are the current ones.
+        // Evict from the middle: the first responses may have created the value, and the last ones are current.
         if (same?.length === OFFERS_MAX) same.splice(OFFERS_MAX / 2, 1);
         same?.push(offer);
       }
     }
   }
 
-  /** A link has the keys that lead to its value in its text. */
+  /** A placeholder spells out the keys on the path to its value, so none of those keys may be private. */
   private mayName({ path: [part, ...keys] }: Offer, request: HttpRequest): boolean {
     const { names, privateValues } = this;
     if (keys.some((key) => names.isHandle(key) || privateValues.isIn(key))) return false;

@@ -1,13 +1,13 @@
-/** Reaches the values inside of other values: in a GraphQL document, in a text that is JSON, and beside the fixed parts of a text. */
+/** Visits values nested inside strings: in GraphQL documents, in JSON strings, and next to fixed prefixes or suffixes. */
 import { unescape } from "node:querystring";
 import { parsedJson } from "../../openapi/json.ts";
 import { type Change, graphqlOf, type HttpRequest, mapData, mapValues, type Place } from "../http-request.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
 
-/** A comment, a string, a number, the name of an argument, or white space. */
+/** Matches a comment, a string, a number, an argument name, or whitespace. */
 const GRAPHQL_TOKEN = /#.*|"""[^]*?"""|"(?:[^"\\]|\\.)*"|(?<![\w$])-?\d+(?:\.\d+)?|(\w+)\s*:|\s+/g;
 
-/** As `mapValues`. What `change` returns for a number inside of a text is written without quotes. */
+/** Like `mapValues`, but also visits nested values. A replacement for a number inside a string is written without quotes. */
 export function mapInnerValues(request: HttpRequest, change: Change): HttpRequest {
   const isGraphql = graphqlOf(request) !== undefined;
 

@@ -1,4 +1,4 @@
-/** A file of requests lists all that a service can be asked to write: with a request where one is known, and else as a bare route. */
+/** Makes a request file list all of a service's write routes: with a request where one is known, and otherwise as a bare route. */
 import fc from "fast-check";
 import { isSeq, parseDocument } from "yaml";
 import { fieldsOf, isObject, mapFields, textOf } from "../../openapi/json.ts";
@@ -13,10 +13,10 @@ const NOTE =
   " The service has these writing routes too. They are counted, and not sent: record them, or add a request for each.";
 
 /**
- * A request calls the route that has most of its words: `/notes/archive` is no call of `/notes/:id`.
+ * Returns the routes that no request calls. The most specific route wins, so `/notes/archive` does not call `/notes/:id`.
  *
- * @param requests one that the recording rejected does not count
- * @param routes such as `PUT /notes/:id`. `ANY` is each method, and a final `/*` the path with all below it
+ * @param requests those that were rejected in the recording do not count
+ * @param routes such as `PUT /notes/:id`. `ANY` matches every method, and a final `/*` matches the path and all below it
  */
 export function uncalledAmong(
   routes: readonly string[],
@@ -50,7 +50,7 @@ export function uncalledAmong(
   return [...new Set(routes)].filter((route) => !called.has(route));
 }
 
-/** Replaces the list of routes without a request, and leaves all else in the text as it is. */
+/** Replaces the YAML's list of unrecorded routes, and leaves the rest of the text unchanged. */
 export function withNotRecorded(text: string, routes: readonly string[]): string {
   const document = parseDocument(text, { stringKeys: true, schema: "failsafe" });
   const list = document.get(NOT_RECORDED);
@@ -63,7 +63,7 @@ export function withNotRecorded(text: string, routes: readonly string[]): string
 
 const FORMS: Readonly<Record<string, string>> = { email: "email", url: "url", uri: "url", uuid: "uuid" };
 
-/** One value of a schema. Ids are looked for in the replay, and plain texts are new in each request. */
+/** Builds a sample value for a schema. Ids and plain strings become placeholders, which the replay looks up or generates. */
 function valueOf(given: unknown, name: string): unknown {
   const { type, properties, format, minLength, ...rest } = fieldsOf(given);
   if (isObject(properties)) return mapFields(properties, valueOf);
@@ -78,7 +78,7 @@ function valueOf(given: unknown, name: string): unknown {
   return fc.sample(schemaArbitrary(given, name, how), { seed: 1, numRuns: 1 })[0];
 }
 
-/** Steps for the routes that a recording has not called, sent with its session. Those that create come first, and those that delete last. */
+/** Builds steps for the routes that a recording never called, using its session headers. Creates come first, and deletes last. */
 export function stepsFor(routes: readonly Route[], recorded: readonly RecordedStep[]): RecordedStep[] {
   const routeOf = ({ method, basePath, path }: Route): string =>
     `${method} ${basePath}${path.replaceAll(SLOT, ":$1")}`;

@@ -1,4 +1,4 @@
-/** Chromium does not tell Playwright the body of a form that has a file. The page with the form has its fields. */
+/** Reconstructs a file upload form's fields from its HTML page, because Chromium does not give Playwright the body. */
 import { Parser } from "htmlparser2";
 import type { FormField } from "../formats/recorded-request.ts";
 
@@ -9,7 +9,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   date: "2100-01-01",
 };
 
-/** @param pagePath where the page is from. @returns undefined if it has no form that is sent to the path */
+/** Returns the fields of the form that posts to `path`, or undefined if there is none. `pagePath` is the page's own path. */
 export function fieldsOfForm(page: string, pagePath: string, path: string): FormField[] | undefined {
   const base = `http://service${pagePath}`;
   let found: FormField[] | undefined;

@@ -1,4 +1,4 @@
-/** Which words of routes and names of fields may stay in a script. A key or a segment can be data too, as in `/people/marta`. */
+/** Decides which path segments and field names are safe to keep in a script. Either can be personal data, as in `/people/marta`. */
 import { isRandom } from "../../../../engine/text/secret-names.ts";
 import { leavesOf } from "../../openapi/json.ts";
 import { graphqlOf, type HttpRequest, isGenerated, type Place } from "../http-request.ts";
@@ -8,7 +8,7 @@ import type { Sources } from "./project-sources.ts";
 import { EMAIL, GENERIC } from "./stand-ins.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
 
-/** The names by which a path may mean an account: user names, and what stands before the `@` of an address. */
+/** Finds the names that may identify an account in a path: user names, and the part of an email address before the `@`. */
 export const handlesIn = (data: unknown): string[] =>
   leavesOf(data).flatMap(([name, value]) => {
     const text = String(value).toLowerCase();
@@ -23,7 +23,7 @@ export class Names {
   private readonly privateValues: PrivateValues;
   private readonly handles: ReadonlySet<string>;
 
-  /** @param data what the recording has sent and received */
+  /** @param data the recording's queries, request bodies and response bodies */
   constructor(sources: Sources, privateValues: PrivateValues, data: readonly unknown[]) {
     [this.sources, this.privateValues] = [sources, privateValues];
     this.handles = new Set(data.flatMap(handlesIn).filter((handle) => !sources.hasName(handle)));
@@ -31,7 +31,7 @@ export class Names {
 
   readonly isHandle = (text: string): boolean => this.handles.has(text.toLowerCase());
 
-  /** Before the program has run, nobody knows which names its packages bring. Then nothing is written for git, and any may be one. */
+  /** Before the program has run, its packages' names are unknown, so any name passes. Nothing is written for git at that stage. */
   readonly isKnown = (name: string): boolean =>
     !this.isPrivate(name) && (this.sources.hasName(name) || (this.sources.packagesHaveName?.(name) ?? true));
 
@@ -39,7 +39,7 @@ export class Names {
 
   isRouteWord(text: string): boolean {
     if (/^\d+$/.test(text)) return text === "0";
-    // Such as `2fa`, `1.0` or `2024-10`.
+    // Keep segments that appear in the source code, even with digits, such as `2fa`, `1.0` or `2024-10`.
     if (this.sources.has(text) && !isRandom(text) && !this.isHandle(text)) return true;
     if (isGenerated(text) || this.isHandle(text) || (isRandom(text) && text.length > 11)) return false;
     if (/^\d\.\d$/.test(text) || this.sources.hasName(text)) return /^[\w$~.,:*-]+$/.test(text);
@@ -50,14 +50,14 @@ export class Names {
   }
 
   /**
-   * The client's author has chosen the outermost names, which a service may store without naming them. But `epilepsy: true` and
-   * `?epilepsy` say all by their names.
+   * Whether a key is safe to keep. Top-level keys are chosen by the client's author, so they need not appear in the service's
+   * source. Flags must, because `epilepsy: true` or `?epilepsy` reveals data by its name alone.
    *
-   * @param place of the object that has the key
+   * @param place the location of the object that has the key
    */
   isField(key: string, { part, path }: Place, request: HttpRequest): boolean {
     if (part === "headers" || key === "$file" || /^\d{1,2}$|\$ACTION_/.test(key)) return true;
-    // The recorder has chosen these.
+    // The top-level keys of a socket message come from the recorder, so they are safe.
     if (part === "body" && path.length === 0 && isOnSocket(request.method)) return true;
     if (this.isPrivate(key)) return false;
     if (this.sources.has(key) && /\p{L}/u.test(key)) return true;
@@ -68,7 +68,7 @@ export class Names {
       (part === "query" && value === "") ||
       /^(?:true|false|on)$/.test(JSON.stringify(value ?? "").replaceAll('"', ""));
     const isOutermost = path.length === 0 && !isFlag;
-    // Forms write `note[title]`.
+    // In a form key such as `note[title]`, only the nested part must be a known name.
     return this.isKnown(isOutermost ? key.replace(/^[^.[]*/, "") : key);
   }
 }

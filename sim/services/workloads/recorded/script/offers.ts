@@ -1,4 +1,4 @@
-/** The values that responses offer to later requests, and how well one fits a place by their names. */
+/** Offers are the values in a response that later requests may reuse. This module lists them, and scores their fit by field names. */
 import { secrecyOf, SECRECY } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
 import { type Id, isId, plainName, stemOf } from "../../openapi/json.ts";
@@ -9,7 +9,7 @@ import { isNested, type Link, type RecordedStep } from "./script.ts";
 export interface Offer {
   readonly step: RecordedStep;
   readonly path: Link["path"];
-  /** Of its field. */
+  /** The name of the field that holds the value. */
   readonly name: string;
   readonly value: Id;
 }
@@ -19,16 +19,16 @@ export const ID_NAME = /(?:^|[_.-])(?:ids?|uuids?|pk)$|[a-z\d](?:Ids?|IDs?|Uuids
 
 export const OWN_ID = /^_?(?:id|uuid)$/i;
 
-/** With a digit or with capitals inside, as a short id such as `2KxeDn08MR` has. */
+/** Matches a word with a digit or inner capitals, like the short id `2KxeDn08MR`. */
 export const ODD_WORD = /^(?=.*[A-Za-z])(?=.*(?:\d|.[A-Z].*[a-z]|[a-z][A-Z]))[\w-]{5,}$/;
-/** Chosen by people, and often unique. */
+/** Matches the names of fields whose values are chosen by people and often must be unique. */
 export const KEY_NAME = /(?:slug|key|code|sku|name|handle|number|ref|reference|alias|address|hash)$/i;
-/** The role of a resource, and not its kind. */
+/** Matches field names that give a resource's role rather than its type. */
 export const ROLE = /^(?:from|to|source|target|destination|other|parent|input|json)$/;
-/** Only the service can have chosen these. */
+/** Matches the names of version fields, whose values always come from the service. */
 export const VERSION = /(?:version(?:_?id)?|revision|rev|etag|if-match|(?:updated|modified)_?at)$/i;
 
-/** Words that say nothing of the kind of a resource. */
+/** Words that say nothing about a resource's type. */
 const FILLER = new Set(
   `id uuid pk data result json item node edge body payload input variable record row value response where connect content
   api trpc graphql get post put patch list create add new insert save update edit set delete remove by all one my find fetch of to from for
@@ -46,7 +46,7 @@ const wordsOf = (text: string): string[] =>
     .filter((word) => word.length > 1 && !FILLER.has(word))
     .flatMap((word) => (PERSON.test(word) ? [word, "user"] : word));
 
-/** What a request is about: `note` for `POST /api/notes/7/create`, and for `createNote`. */
+/** Returns the resource nouns of a request: `note` for both `POST /api/notes/7/create` and `createNote`. */
 export function nounsOf(request: HttpRequest): string[] {
   return (
     labelOf(request)
@@ -57,7 +57,7 @@ export function nounsOf(request: HttpRequest): string[] {
   );
 }
 
-/** The kind of resource that a field names: by its own name, by the object that it is in, or by its request. */
+/** Infers the resource type that a field refers to, from its own name, its enclosing object, or else its request. */
 export function kindOf(names: readonly string[], request: HttpRequest): string[] {
   return names.map(wordsOf).findLast((words) => words.length > 0) ?? nounsOf(request);
 }
@@ -65,7 +65,7 @@ export function kindOf(names: readonly string[], request: HttpRequest): string[]
 export const isCredentialName = (name: string): boolean =>
   CSRF.test(name) || secrecyOf(name) === SECRECY.always;
 
-/** Links name fields, so a field that is named after a value is left out. */
+/** Lists a response's reusable values. Skips keys that look generated, since a placeholder needs stable field names. */
 export function offersOf(step: RecordedStep, parts: Parts): Offer[] {
   const offers: Offer[] = [];
   function add(value: unknown, path: Link["path"], name: string): void {
@@ -92,11 +92,11 @@ export const isIdOffer = ({ path: [part], name }: Offer): boolean =>
   part === "request" ||
   (part === "body" && /^(?:data|json|result|)$/.test(name));
 
-/** The name that a request has given to what it creates, as `collection` in `POST /collections`. */
+/** Whether the value is the name that a request gave to what it creates, like the `collection` field of `POST /collections`. */
 export const namesOwnKind = ({ path, name, step }: Offer): boolean =>
   path[0] === "sent" && path.length === 2 && step.method === "POST" && nounsOf(step).at(-1) === stemOf(name);
 
-/** @returns whether the place and the offer are about the same kind of resource */
+/** Whether the request field and the response value refer to the same type of resource. */
 export function sharesKind(place: Place, request: HttpRequest, offer: Offer): boolean {
   const offered = kindOf(offer.path.slice(1), offer.step);
   const wanted = kindOf(place.part === "path" ? [place.name] : place.path, request);
@@ -105,7 +105,7 @@ export function sharesKind(place: Place, request: HttpRequest, offer: Offer): bo
   );
 }
 
-/** Higher is better. The id of a new resource of the right kind has about 7, and of any kind about 3. */
+/** Scores how well a response value fits a request field. A new resource's id scores about 7 if its type matches, else about 3. */
 export function fitOf(place: Place, request: HttpRequest, offer: Offer): number {
   const { name, path, step } = offer;
   const isOwnId = OWN_ID.test(name) || path[0] === "location";
@@ -126,7 +126,7 @@ export function fitOf(place: Place, request: HttpRequest, offer: Offer): number 
 export const namesResource = ({ part, name }: Place): boolean =>
   part === "path" || ID_NAME.test(name) || ROLE.test(name);
 
-/** Its name does not say of which kind the resource is. */
+/** Whether the field's name leaves the resource type open. */
 export const takesAnyKind = ({ part, name }: Place): boolean =>
   part === "path" || ROLE.test(name) || /^_?ids?$/i.test(name);
 

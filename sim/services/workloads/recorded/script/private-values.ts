@@ -1,4 +1,4 @@
-/** The secrets and personal values of a recording. What is one under any name stays under no name, and is in no file for git. */
+/** Collects a recording's secrets and personal data. A value that is private in one field is kept out of all files meant for git. */
 import { isCommon, isRandom, isSecret, isSecretName } from "../../../../engine/text/secret-names.ts";
 import { WorkloadError } from "../../generated-workload.ts";
 import { isId } from "../../openapi/json.ts";
@@ -9,15 +9,15 @@ import type { Exchange } from "./select-requests.ts";
 import { EMAIL, GENERIC, PASSWORD, PHONE } from "./stand-ins.ts";
 
 const LENGTH_MIN = 4;
-/** A shorter word in a path belongs to the route, even if it is somebody's password too. */
+/** A shorter path segment counts as part of the route, even if it is also somebody's password. */
 const SEGMENT_LENGTH_MIN = 6;
-/** Settings and translations have texts under names such as `resetPassword`. */
+/** Matches UI text and URLs, which settings and translations store under names such as `resetPassword`. These are not secrets. */
 const ABOUT_SECRETS = /\s|^\/|pass|token|secret/i;
 
 export class PrivateValues {
-  /** Plain words and numbers, which count only as whole values. */
+  /** Private values that are common words or numbers, and so match only a whole value. */
   private readonly words = new Set<string>();
-  /** These count inside of other texts too. */
+  /** Private values that also match as substrings. */
   private readonly texts: string[] = [];
 
   constructor(exchanges: readonly Exchange[]) {
@@ -47,7 +47,8 @@ export class PrivateValues {
       visit([body, header, cookie, html, location], "", false);
     }
     for (const text of found) {
-      // A setting such as `tokenField` names a field. A password is taken for one only if both sides use it so.
+      // Skip values that are field names, as in a `tokenField` setting. A password must be a field name in both requests and
+      // responses.
       const uses = Object.values(fieldNames).filter((names) => names.has(text)).length;
       const isField = uses >= (passwords.has(text) ? 2 : 1);
       const isOfProgram = GENERIC.test(text) || (isField && /^[a-z_]+$/i.test(text) && !isRandom(text));
@@ -62,7 +63,7 @@ export class PrivateValues {
     return isWord || this.texts.some((each) => text.includes(each));
   }
 
-  /** The last check, of the text as it would be written. @throws WorkloadError, which does not show the value */
+  /** Checks, as a last safeguard, that no private value is in the text to be written. @throws WorkloadError without the value */
   requireAbsent(steps: readonly RecordedStep[]): void {
     const at = steps.findIndex(
       (step) =>

@@ -1,6 +1,6 @@
 /**
- * What a project's own code and schema say already. Only that may stay in a script: git has it anyway.
- * Comments, tests, data files and what git ignores do not count, since a recording's values end up in those too.
+ * The text of a project's own code and schemas. Only values found there may stay in a script, since git has them anyway.
+ * Comments, tests, data files and git-ignored files do not count, because recorded values can end up in those too.
  */
 import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
 import { ignoredAmong } from "../../../../engine/files/git-ignore.ts";
@@ -10,23 +10,23 @@ import { oxc } from "../../../nodejs/program/transform/syntax.ts";
 import { stemOf } from "../../openapi/json.ts";
 
 export interface Sources {
-  /** Whether they have exactly this text, as whole words. */
+  /** Whether the sources contain exactly this text, as whole words. */
   has(text: string): boolean;
-  /** Any number is somewhere in a large program, so it counts only close to the name of its field. */
+  /** Whether the number appears near its field name. Almost any number appears somewhere in a large program. */
   hasNumber(text: string, field: string): boolean;
-  /** Whether they have this word of a route or name of a field, in any case and also as a plural or a part of a file's path. */
+  /** Whether the sources or their file paths contain this route word or field name, ignoring case and plurals. */
   hasName(name: string): boolean;
-  /** The same of the packages that the program has loaded, which may bring routes and fields. Undefined before it has run. */
+  /** Like `hasName`, but also searches the loaded packages, which may add routes and fields. Undefined before the program has run. */
   readonly packagesHaveName?: ((name: string) => boolean) | undefined;
-  /** Whether those have this word as a whole string in quotes, as an SDK has the statuses of its provider. */
+  /** Whether a loaded package has this word as a string literal, as an SDK has its API's status names. */
   readonly packagesQuote?: ((word: string) => boolean) | undefined;
 }
 
 export interface Project {
   readonly folders: readonly string[];
-  /** The recording, whatever its name. Absolute. */
+  /** The absolute path of the recording, which is excluded from the sources. */
   readonly recording?: string | undefined;
-  /** For requests that tests have sent. */
+  /** Whether test files count as sources. Set when the requests came from tests. */
   readonly countsTests?: boolean;
   /** The files that the program has read while it ran. */
   readonly loaded?: readonly string[] | undefined;
@@ -38,7 +38,7 @@ const SCHEMA_OR_TEMPLATE =
 const DATA = /\.(?:json|ya?ml)$/;
 const KINDS = [CODE, SCHEMA_OR_TEMPLATE, DATA];
 const IMPORTED_JSON = /\b(?:require\(|import\(|from)\s*["'][^"'\n]*\/([^"'/\n]+\.json)["']/g;
-/** How OpenAPI, JSON Schema and the content types of Strapi begin. */
+/** Recognizes OpenAPI documents, JSON Schemas and Strapi content types by a leading key. */
 const DESCRIPTION = /^[\s{]*["']?(?:openapi|swagger|\$schema|collectionName)["']? *:/m;
 const TESTS = /(?:^|\/)(?:__tests__|tests?|e2e|cypress)\/|\.(?:test|spec|cy)\.\w+$/;
 const MACHINE_FILE = /\.sim\.\w+$/;
@@ -47,21 +47,21 @@ const ROWS = /^COPY .* FROM stdin;$[^]*?^\\\.$|^(?:INSERT|REPLACE) INTO [^]*?\);
 const WORD = /[\p{L}\p{N}_]+/gu;
 const IN_WORD = /[\p{L}\p{N}_]/u;
 const NEAR_LENGTH = 60;
-/** A larger file is a bundle or data. */
+/** Larger files are skipped as bundles or data. */
 const FILE_BYTES_MAX = 2_000_000;
 const ENTRIES_MAX = 50_000;
 
 interface SourceFile {
   readonly text: string;
-  /** Without comments and rows. Parsing is slow and few words are asked for, so only a file that has one is parsed. */
+  /** Returns the text without comments and SQL dump rows. It is lazy because parsing is slow, and needed only after a match. */
   readonly meant: () => string;
 }
 
-/** @param texts code without its comments, and schemas */
+/** @param texts schemas, and code with its comments removed */
 export const sourcesOf = (texts: readonly string[]): Sources =>
   sourcesIn(texts.map((text) => ({ text, meant: () => text })));
 
-/** @param paths of the files, which name routes in some frameworks */
+/** @param paths the file paths, which define routes in some frameworks */
 function sourcesIn(files: readonly SourceFile[], paths: readonly string[] = []): Sources {
   const words = new Set<string>();
   for (const { text } of files) for (const word of text.match(WORD) ?? []) words.add(word);
@@ -88,7 +88,7 @@ function sourcesIn(files: readonly SourceFile[], paths: readonly string[] = []):
 
 export const NO_SOURCES = sourcesOf([]);
 
-/** It may start git, so not during a run. */
+/** Reads the project's sources. This may spawn git, so it must not be called during a run. */
 export function readSources({ folders, recording, countsTests = false, loaded }: Project): Sources {
   const found = new Map(
     folders
@@ -125,7 +125,7 @@ export function readSources({ folders, recording, countsTests = false, loaded }:
   };
 }
 
-/** A service is often named after its resource. The scope is left out, since it may be a person's user name. */
+/** Returns the package name, since a service is often named after its resource. Omits the scope, which may be a person's user name. */
 function packageNameIn(path: string): string[] {
   if (basename(path) !== "package.json") return [];
   try {
@@ -136,7 +136,7 @@ function packageNameIn(path: string): string[] {
   }
 }
 
-/** Programs put names together, as `createOneNote`, `note_ids` or `notes.list`. */
+/** Checks a name whole or part by part, since programs compose names such as `createOneNote`, `note_ids` or `notes.list`. */
 function isMadeOf(name: string, has: (word: string) => boolean): boolean {
   const hasAll = (parts: readonly string[]): boolean =>
     parts.every((part) => /^\d{0,2}$/.test(part) || has(part));
@@ -175,7 +175,7 @@ function withoutComments(path: string, text: string): string {
     .join(" ");
 }
 
-/** What cannot be read keeps no value. */
+/** Treats an unreadable or oversized file as empty. */
 function textOf(path: string): string {
   try {
     return statSync(hostPath(path)).size > FILE_BYTES_MAX ? "" : readFileSync(hostPath(path), "utf8");
@@ -192,7 +192,7 @@ function isSameFile(path: string, other: string | undefined): boolean {
   return a?.ino === b?.ino && a?.dev === b?.dev;
 }
 
-/** Those that git does not ignore, level by level, so that it is asked once for each and no ignored folder is entered. */
+/** Lists the source files that git does not ignore. Walks level by level, to call git once per level and skip ignored folders. */
 export function filesIn(root: string): string[] {
   let [folders, files, count] = [[root], [] as string[], 0];
   while (folders.length > 0 && count < ENTRIES_MAX) {
@@ -219,7 +219,7 @@ function entriesOf(folder: string): Dirent[] {
       a.name < b.name ? -1 : 1,
     );
   } catch {
-    // The volume of a container often belongs to another user.
+    // Skip unreadable folders. A container's volume often belongs to another user.
     return [];
   }
 }

@@ -1,16 +1,16 @@
-/** A rejected write may still store something, such as a failed login or a declined payment. Only its replay can tell. */
+/** Keeps rejected writes, since they may still store something (a failed login, a declined payment). Only a replay can tell. */
 import { isRead } from "../http-request.ts";
 import type { Attributed } from "./accounts.ts";
 import { valuesOf } from "./inner-values.ts";
 import type { Exchange } from "./select-requests.ts";
 
-/** A 429 depends on the pace of the recording, and a 5xx is no behaviour to expect. */
+/** Excludes 429, which depends on the recording's pace, and 5xx, which is not behavior to expect. */
 function isRejectedWrite({ request, reply }: Exchange): boolean {
   const status = reply?.status ?? 0;
   return !isRead(request) && status >= 400 && status < 500 && status !== 429;
 }
 
-/** Puts the rejected writes back among the accepted requests, in the recorded order and with their senders. */
+/** Merges the rejected writes back among the accepted requests in recorded order, and infers who sent each. */
 export function withRejectedWrites(accepted: readonly Attributed[], all: readonly Exchange[]): Attributed[] {
   const byRequest = new Map(accepted.map((each) => [each.request, each]));
   const merged = [...accepted];

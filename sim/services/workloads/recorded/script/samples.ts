@@ -1,14 +1,14 @@
-/** Constants that stand in for recorded numbers and dates. They keep their order, which services check. */
+/** Constants that replace recorded numbers and dates. They preserve ordering, which services check. */
 import { WALL_START_MS } from "../../../../engine/world/clocks/machine-clock.ts";
 
-/** Quantities, pages and ratings. The search needs them as they are, and they identify nobody. */
+/** Numbers up to this size (quantities, pages, ratings) are kept: they identify nobody, and the bug search needs them. */
 const SMALL_MAX = 20;
 export const NUMBER = /^-?(?:0|[1-9]\d{0,8})(?:\.\d+)?$/;
 export const isSmall = (text: string): boolean => /^-?\d+$/.test(text) && Math.abs(Number(text)) <= SMALL_MAX;
 
 /**
- * The first digit stays, so that two withdrawals of 80 still overdraw 100. A text of digits that is not round may be a code, and
- * keeps only its length.
+ * Keeps only a number's first digit and magnitude, so that two withdrawals of 80 still overdraw 100. A digit string that does not
+ * end in 0 may be a code, so it keeps only its length.
  */
 export function sampleNumber(value: string | number): string {
   const [, sign = "", first = "", rest = "", fraction] =
@@ -20,22 +20,22 @@ export function sampleNumber(value: string | number): string {
     : `${whole}.${"5".padEnd(typeof value === "string" ? fraction.length : 1, "0")}`;
 }
 
-/** ISO 8601: a day, a time, or both. */
+/** Matches an ISO 8601 date, time, or both. */
 const MOMENT = /^(?=.)(\d{4}-\d\d-\d\d)?(?:(^|[T ])(\d\d?:\d\d)(:\d\d(?:\.\d+)?)?(Z|[+-]\d\d:?\d\d)?)?$/;
-/** A day before the recording stays in the past, far enough for the birthday of an adult. */
+/** Dates before the recording are moved to 1990, early enough to be an adult's birthday. */
 const PAST = Date.UTC(1990, 0, 1);
-/** Any other lies so many years after both the recording and the start of a run. */
+/** All other dates are moved this many years past both the recording and the start of a run. */
 const YEARS_AHEAD = 4;
 const DAY_MS = 86_400_000;
 const [FIRST_MINUTE, MINUTES] = [9 * 60, 8 * 60];
 
 export interface Times {
   readonly recordedMs: number;
-  /** The wall time at the start of a run. */
+  /** The wall-clock time at the start of a run. */
   readonly startMs: number;
 }
 
-/** @param texts all values of a recording. @returns a function that gives undefined for what is no day or time */
+/** Given all values of a recording, returns a function that maps a date or time to its replacement, and other text to undefined. */
 export function createSampleDates(
   texts: readonly string[],
   { recordedMs, startMs }: Times = { recordedMs: WALL_START_MS, startMs: WALL_START_MS },

@@ -15,7 +15,7 @@ const HEADING = ` The requests of recorded(), in an order in which they work. Ea
  {{post-notes.body.id}} is a value from an earlier response, {{text}} and {{sample.700}} are made up, and {{env.NAME}} is a variable.
  See docs/simulator/recorded.md in the package cache-sim.`;
 
-/** The question mark of `{{find.note.1=?}}` does not start the query. */
+/** Matches a request line. The `?` in `{{find.note.1=?}}` does not start the query string. */
 const REQUEST = new RegExp(
   String.raw`^(GET|HEAD|POST|PUT|PATCH|DELETE|${SOCKET_METHODS.join("|")}) (/(?:[^\s?]|(?<==)\?(?=\}\}|\|))*)(?:\?(\S*))?$`,
 );
@@ -66,13 +66,13 @@ const fileSchema = z.strictObject({
     .nullish(),
 });
 
-/** The routes of the service that have no request. Call it after `parseScript`. */
+/** Returns the file's list of routes that have no request. Validate the text with `parseScript` first. */
 export const notRecordedIn = (text: string): string[] =>
   (text.includes(NOT_RECORDED)
     ? (parse(text, { logLevel: "silent" }) as z.infer<typeof fileSchema>)[NOT_RECORDED]
     : []) ?? [];
 
-/** Its `recordedAt`, if that is valid. */
+/** Returns the file's `recordedAt` time, if it is valid. */
 export const recordedAtIn = (text: string): number | undefined =>
   text.includes("recordedAt")
     ? wallStartOf(parseDocument(text, { logLevel: "silent" }).get("recordedAt"))
@@ -133,7 +133,6 @@ export function scriptText(steps: readonly RecordedStep[], recordedMs = 0): stri
   return document.toString({ lineWidth: 0 }).replaceAll(/(?<!\n)\n(?=signIn:|requests:|signOut:)/g, "\n\n");
 }
 
-/** @throws WorkloadError */
 export function parseYaml(text: string): Document {
   const document = parseDocument(text, { logLevel: "silent", stringKeys: true });
   const [error] = document.errors;
@@ -149,7 +148,6 @@ export function parseYaml(text: string): Document {
   return document;
 }
 
-/** @throws WorkloadError */
 export function parseScript(text: string): RecordedStep[] {
   const document = parseYaml(text);
   const texts = parseDocument(text, { logLevel: "silent", stringKeys: true, schema: "failsafe" });
@@ -195,7 +193,7 @@ export function parseScript(text: string): RecordedStep[] {
   return steps;
 }
 
-/** YAML takes a no-break space for a letter, so it may become a part of a key without any error. */
+/** Rejects pasted code fences and no-break spaces. YAML treats the latter as letters, so they can silently end up in a key. */
 function refusePasted(text: string, document: Document): void {
   const PASTED = /^```|^[ -]*\u00A0|:\u00A0/m;
   let offset = document.errors.length > 0 ? text.search(PASTED) : -1;

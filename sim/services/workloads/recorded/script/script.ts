@@ -1,68 +1,68 @@
-/** A script is a recording with placeholders for its ids, secrets and personal data. It is what `init` writes, and what is replayed. */
+/** A script is a recording with placeholders for its ids, secrets and personal data. `init` writes it for later replay. */
 import type { Fields, Id } from "../../openapi/json.ts";
 import { numbered } from "../../request-names.ts";
 import type { HttpRequest } from "../http-request.ts";
 import type { Parts } from "../response-parts.ts";
 
 export interface RecordedStep extends HttpRequest {
-  /** By which links name it, such as `post-notes`. */
+  /** The name that placeholders use to refer to this step, such as `post-notes`. */
   readonly name: string;
-  /** Whose cookies and tokens it is sent with. */
+  /** The account whose cookies and tokens are sent with the request. */
   readonly account: string;
-  /** Each user sends these first. */
+  /** Whether the step is part of the sign-in, which each user sends first. */
   readonly isSignIn: boolean;
-  /** It ends the session, so only trials send it. */
+  /** Whether the step ends the session. Only the bug search sends such steps, since it can undo them. */
   readonly isSignOut?: boolean | undefined;
-  /** A message that the later steps on its socket send first. */
+  /** Whether this is a socket message that later steps on the same socket must send first. */
   readonly isSubscription?: boolean;
-  /** A later step takes a value from the mail that it causes. */
+  /** Whether the step triggers an email that a later step takes a value from. */
   readonly sendsMail?: boolean | undefined;
-  /** The recorded status, if it was no 2xx. */
+  /** The recorded status, unless it was 2xx. */
   readonly status?: number | undefined;
-  /** The recording rejected this request. It is left out unless its replay stores something, such as a failed attempt. */
+  /** The request was rejected in the recording. It is kept only if its replay stores something, such as a failed attempt. */
   readonly onlyIfStored?: boolean | undefined;
-  /** The keys of the slots that get their recorded values, because the service treats made-up ones differently. */
+  /** The keys of the placeholders that must keep their recorded values, because the service treats generated ones differently. */
   readonly pinned?: readonly string[];
-  /** Fields that its answer must have, with these values. Of those with `*`, one is enough. */
+  /** Fields and values that the response must have. Of the fields whose value is `*`, at least one must be present. */
   readonly answer?: Fields | undefined;
-  /** The path that it must redirect to, with `*` for any segment, or `back` for any path. */
+  /** The path that the response must redirect to. `*` matches any segment, and `back` matches any path. */
   readonly redirect?: string | undefined;
   readonly recorded?: RecordedValues | undefined;
 }
 
-/** What each placeholder of a step has replaced, in their order. Null for a token. They are private. */
+/** The private values that a step's placeholders replaced, in order. Null for a token. */
 export type RecordedValues = readonly (Id | null)[];
 
 export const isMeantToFail = ({ status = 0 }: RecordedStep): boolean => status >= 400;
 
 export const MAIN_ACCOUNT = "user";
-/** Somebody who never signs in. */
+/** The account name for an anonymous user who never signs in. */
 export const VISITOR = "visitor";
 
 const MADE_UP = ["text", "word", "email", "phone", "url", "uuid", "token", "password"] as const;
 
 interface Typed {
-  /** What the value is converted to. */
+  /** The type that the value is converted to. */
   readonly as?: "text" | "number" | "encoded" | undefined;
 }
 
-/** `{{post-notes.body.id}}` */
+/** A reference to a value in an earlier step's response, such as `{{post-notes.body.id}}`. */
 export interface Link extends Typed {
   readonly kind: "link";
   readonly step: string;
   readonly path: readonly [keyof Parts, ...string[]];
 }
 
-/** As it stands between the braces. */
+/** Formats a link as its placeholder text, without the braces. */
 export const linkText = ({ step, path }: Pick<Link, "step" | "path">): string => [step, ...path].join(".");
 
-/** The parts of a response that a link follows field by field. In the others, a name may have dots. */
+/** Whether a link into this response part is a dotted path. In the other parts, dots belong to a single name. */
 export const isNested = (part: string): part is keyof Parts =>
   /^(?:body|sent|href|option|embedded)$/.test(part);
 const isFlat = (part: string): part is keyof Parts =>
   /^(?:header|cookie|location|html|mail|request)$/.test(part);
 
-/** `{{find.note.2=17}}`: a link that the replay looks for. Equal numbers were equal values, and 17 is tried too. */
+/** A value whose source the replay must find. In `{{find.note.2=17}}`, 2 identifies the value and 17 is a fallback. */
 export interface Find extends Typed {
   readonly kind: "find";
   readonly name: string;
@@ -70,25 +70,25 @@ export interface Find extends Typed {
   readonly fallback: string | undefined;
 }
 
-/** In place of the 17: the recorded id, which is private. */
+/** Written as a `Find` placeholder's fallback when the recorded id is private. */
 export const RECORDED_ID = "?";
 
 export type Placeholder =
   | Link
   | Find
-  /** `{{email}}`, `{{text.20}}` for so many characters, or `{{like.AAA-000}}` for letters and digits in a pattern. */
+  /** A generated value: `{{email}}`, `{{text.20}}` for 20 characters, or `{{like.AAA-000}}` for a pattern of letters and digits. */
   | (Typed & { readonly kind: "made-up"; readonly form: string })
   /** `{{sample.700}}`: a constant in place of the recorded value. */
   | (Typed & { readonly kind: "sample"; readonly value: string })
-  /** `{{user.email}}` of the account that sends it, or `{{user2.email}}` of the one that it creates. */
+  /** An account field: `{{user.email}}` for the sender, or `{{user2.email}}` for an account that the request creates. */
   | (Typed & { readonly kind: "user"; readonly field: string; readonly account?: string })
-  /** `{{env.API_KEY}}` */
+  /** An environment variable, such as `{{env.API_KEY}}`. */
   | (Typed & { readonly kind: "env"; readonly variable: string })
   | (Typed & { readonly kind: "origin" });
 
 export const PLACEHOLDER = /\{\{([a-z][^{}\s]*)\}\}/gi;
 
-/** @param text without its braces. @returns undefined if it is none */
+/** Parses the text between a placeholder's braces. Returns undefined if it is invalid. */
 export function placeholderOf(text: string): Placeholder | undefined {
   const [, plain = "", type] = /^(.*?)(?:\|(text|number|encoded))?$/.exec(text) ?? [];
   const as = type as Typed["as"];
@@ -114,11 +114,11 @@ export const sampleText = (value: string): string => `sample.${value.replaceAll(
 const contentOf = ({ path, query, headers, body }: HttpRequest): string =>
   JSON.stringify([path, query, headers, body]);
 
-/** The texts between the braces. */
+/** Returns the request's placeholders, without their braces. */
 export const placeholdersIn = (request: HttpRequest): string[] =>
   [...contentOf(request).matchAll(PLACEHOLDER)].map(([, text = ""]) => text);
 
-/** The names of the steps that it links to. */
+/** Returns the names of the steps that the request takes values from. */
 export const sourcesOf = (request: HttpRequest): string[] =>
   placeholdersIn(request)
     .map(placeholderOf)
@@ -130,9 +130,9 @@ export function withPlaceholders<T extends HttpRequest>(request: T, change: (tex
   return { ...request, path, query, headers, body: request.body === undefined ? undefined : body };
 }
 
-/** Such as `post-notes-id-comments`, with a number if the name is taken. */
+/** Returns a step name such as `post-notes-id-comments`, with a number appended if it is taken. */
 export function uniqueName(label: string, taken: Set<string>): string {
-  // The name of a GraphQL operation, or else the last two words of the path.
+  // Use the GraphQL operation name, or else the last two words of the path.
   const words = label
     .replace(/^\w+ \S+ (?=\w)/, "")
     .replace(/ .*?(?=(?:\/[^/{]+(?:\/\{id\})*){2}\/?$)/, " ")

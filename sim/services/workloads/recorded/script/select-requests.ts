@@ -1,4 +1,4 @@
-/** Keeps the requests to the service. Assets, preflights and other hosts are dropped. */
+/** Filters a recording down to the requests to the service, dropping assets, CORS preflights and other hosts. */
 import { counted } from "../../../../engine/check/wording.ts";
 import { wallStartOf } from "../../../nodejs/time/wall-start.ts";
 import { noteOf, WorkloadError } from "../../generated-workload.ts";
@@ -10,12 +10,12 @@ import { fieldsOfForm } from "./missing-bodies.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
 
 export interface Exchange {
-  /** With all of its recorded headers. */
+  /** The request, with all of its recorded headers. */
   readonly request: HttpRequest;
   readonly reply: Reply | undefined;
-  /** See `RecordedRequest`. */
+  /** The number of `record` runs before the one that saw this request. */
   readonly session?: number | undefined;
-  /** A rejected request gives no values to later ones. */
+  /** Whether the service rejected the request. Later requests take no values from a rejected one. */
   readonly isRejected?: boolean;
 }
 
@@ -41,13 +41,13 @@ const ASSET_PATH =
 const SOCKET_POLLING = /\/(?:socket\.io|sockjs(?:-node)?)\//;
 const OF_A_CDN = /\/cdn-cgi\//;
 
-/** Bounds for each host, so that memory does not grow with the recording. */
+/** Per-host limits, so that memory use does not grow with the recording. */
 const REPEATS_MAX = 50;
 const REQUESTS_MAX = 5000;
 const TEXT_LENGTH_MAX = 50_000_000;
 
 export class Selector {
-  /** The first whole second after the last call: tokens are dated in seconds. */
+  /** The end of the recording, rounded up to the next second because token timestamps are in seconds. */
   endMs: number | undefined;
   private readonly hosts = new Map<string, Host>();
   private assetCount = 0;
@@ -76,7 +76,7 @@ export class Selector {
       if (count >= REPEATS_MAX) continue;
       if (host.kept.length === REQUESTS_MAX) return void this.overCount++;
       host.counts.set(label, count + 1);
-      // A tracker gets many requests, but of few kinds.
+      // Score each route only once, since an analytics host gets many requests but on few routes.
       if (count === 0) host.score += recorded.resourceType === "ping" ? 0 : isRead(request) ? 1 : 3;
       const hasRoom = (host.textLength += response?.text?.length ?? 0) <= TEXT_LENGTH_MAX;
       host.kept.push({
@@ -87,7 +87,7 @@ export class Selector {
     }
   };
 
-  /** @param wanted the host of the service. Default: the one with the most kinds of writes @throws WorkloadError */
+  /** @param wanted the service's host. Defaults to the host with the most kinds of writes @throws WorkloadError */
   select(wanted: string | undefined): Selection {
     const ranked = [...this.hosts].sort(([, a], [, b]) => b.score - a.score);
     const names = ranked.map(([name]) => name);
@@ -130,7 +130,7 @@ export function isCall({ method, response, resourceType = "", headers }: Recorde
   if (isOnSocket(method)) return true;
   const type = response?.headers.findLast(([name]) => name === "content-type")?.[1] ?? "";
   if (!/^https?:$/.test(url.protocol) || !/^(?:GET|POST|PUT|PATCH|DELETE)$/.test(method)) return false;
-  // The request that follows one of these redirects is the same again.
+  // Drop 301, 307 and 308 redirects, since the same request follows them.
   if (
     [101, 301, 307, 308].includes(response?.status ?? 0) ||
     [SOCKET_POLLING, OF_A_CDN].some((each) => each.test(url.pathname))
@@ -150,7 +150,7 @@ function withFormFields(recorded: RecordedRequest, { pathname }: URL, { kept }: 
   if (recorded.body !== undefined || recorded.headers["content-type"]?.startsWith("multipart/") !== true)
     return recorded;
   const page = kept.findLast(({ response }) => response?.text?.includes("multipart/form-data"));
-  // Without a page, this is the usual name.
+  // If no page has the form, assume the usual field name, `file`.
   const body = (page && fieldsOfForm(page.response?.text ?? "", page.request.path, pathname)) ?? [
     ["file", { $file: "file.png" }],
   ];

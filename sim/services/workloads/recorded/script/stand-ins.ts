@@ -1,4 +1,4 @@
-/** A recorded value stays in a script only if the project's sources have it. Any other gets a placeholder of its shape. */
+/** A recorded value stays in a script only if it appears in the project's sources. Any other gets a placeholder of the same shape. */
 import { isSecret } from "../../../../engine/text/secret-names.ts";
 import type { Id } from "../../openapi/json.ts";
 import { isUnknown } from "../formats/recorded-request.ts";
@@ -12,18 +12,18 @@ export const PASSWORD = /pass(?:word|wd|phrase)|^(?:pass|pwd?)$/i;
 export const EMAIL = /^[^\s@]+@[^\s@]+$/;
 export const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 export const PHONE = /phone|mobile|^(?:tel|fax|msisdn)$/i;
-/** Names of accounts that are nobody's own, and that paths have too. */
+/** Generic account names, which identify no person and also occur in routes. */
 export const GENERIC =
   /^(?:admin(?:istrator)?|root|users?|test(?:er)?|demo|guest|api|default|system|info|me|app|dev|mail|support|new)$/i;
 
-/** The literals of JSON and JavaScript, what a checkbox sends, and the wildcard. */
+/** Matches JSON and JavaScript literals, a checkbox's `on`, and the wildcard. */
 const LITERAL = /^(?:|true|false|null|undefined|on|\*)$/;
-/** The fields in which GraphQL, jQuery, Next.js and Remix name code. */
+/** Fields whose values are code identifiers set by GraphQL, jQuery, Next.js or Remix, rather than user data. */
 const OF_PROTOCOL =
   /^(?:operationName|sha256Hash|__typename|_method|x-http-method-override|x-requested-with|next-action|_data|_routes)$/;
 const FILE = /\.(?:png|jpe?g|gif|webp|svg|pdf|txt|csv|json|md|zip|docx?|xlsx?|mp[34])$/i;
 
-/** Formats with a checksum or with ranges, which random characters would not fit. */
+/** Fixed samples for formats with a checksum or range limits, which random characters would violate. */
 const FORMATS: readonly (readonly [format: RegExp, sample: string])[] = [
   [/^[2-6]\d{3}(?:[ -]?\d){11,12}$/, "4242424242424242"],
   [/^[A-Z]{2}\d\d(?: ?[A-Z\d]){11,30}$/, "DE89370400440532013000"],
@@ -33,13 +33,13 @@ const FORMATS: readonly (readonly [format: RegExp, sample: string])[] = [
 
 const HEX = /^(?=.*[a-f])[\da-f]{12,128}$/;
 const PATTERN_LENGTH_MAX = 64;
-/** Made-up values are a part of plans and reports. */
+/** Generated values appear in plans and reports, so their length is capped. */
 const LENGTH_MAX = 99_999;
 
 export const textOfLength = (form: "text" | "word", length: number): string =>
   `{{${form}.${Math.min(LENGTH_MAX, length)}}}`;
 
-/** The form of made-up values that look like the text. */
+/** Returns the placeholder pattern that generates values shaped like this text. */
 export function formLike(text: string): string {
   if (UUID.test(text)) return "uuid";
   if (HEX.test(text)) return `like.${"x".repeat(text.length)}`;
@@ -54,17 +54,17 @@ export class StandIns {
   private readonly sources: Sources;
   private readonly sampleDate: (text: string) => string | undefined;
 
-  /** @param texts all values of the recording's requests */
+  /** @param texts every value in the recording's requests */
   constructor(sources: Sources, texts: readonly string[], times?: Times) {
     this.sources = sources;
     this.sampleDate = createSampleDates(texts, times);
   }
 
-  /** A placeholder, or undefined if the value may stay. */
+  /** Returns a replacement for the value, or undefined if it is safe to keep. */
   of(value: Id, place: Place): Id | undefined {
     const text = String(value);
     const { name, path } = place;
-    // superjson lists the types of the values.
+    // Keep protocol values, including superjson's type annotations in `meta.values`.
     if (LITERAL.test(text) || OF_PROTOCOL.test(name) || /(?:^|,)meta,values\b/.test(path.join()))
       return undefined;
     if (typeof value === "number") return isUnknown(value) ? 1 : this.ofNumber(value, name);
@@ -79,7 +79,7 @@ export class StandIns {
   }
 
   private isInSources(text: string, { part }: Place): boolean {
-    // A list of fields, or a filter: `tags,authors.roles`, `-createdAt` or `type:paid+active:true`.
+    // Split a query value that may be a field list or a filter: `tags,authors.roles`, `-createdAt` or `type:paid+active:true`.
     const words = part === "query" && !/\d/.test(text) ? text.split(/[,.:+*()-]| (?=asc|desc)/i) : [text];
     return this.sources.has(text) || words.every((word) => LITERAL.test(word) || this.sources.has(word));
   }

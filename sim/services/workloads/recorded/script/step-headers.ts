@@ -1,4 +1,4 @@
-/** Which headers of a recorded request its step keeps. */
+/** Decides which headers of a recorded request are kept in the script. */
 import { unescape } from "node:querystring";
 import { isCommon } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
@@ -7,7 +7,7 @@ import { isOnSocket } from "../../sockets/methods.ts";
 import { isRead } from "../http-request.ts";
 import type { Attributed } from "./accounts.ts";
 
-/** What a browser, a proxy or a tracer adds. */
+/** Headers that browsers, proxies and tracers add. */
 const DROPPED_PREFIX =
   /^(?:sec-(?!websocket-protocol)|accept-(?:encoding|language|charset)$|x-forwarded-|x-b3-|x-datadog-|cf-|proxy-|hx-(?!request|boosted))/;
 
@@ -21,14 +21,14 @@ const DROPPED_HEADERS = new Set(
 export const cookiePairs = (header: string): [name: string, value: string][] =>
   header.split(/; */).map((pair) => [pair.replace(/=.*/, ""), unescape(pair.replace(/^[^=]*=?/, ""))]);
 
-/** The replay's default prefers JSON and takes anything. That is the same if the client took anything too, and got JSON. */
+/** Whether the replay's default `Accept` (prefer JSON, accept anything) is equivalent to the recorded header. */
 const isLikeDefault = (accept: string, reply: Attributed["reply"]): boolean =>
   /^(?:application\/json, *(?:text\/plain, *)?)?\*\/\*(?:;q=[\d.]+)?$/.test(accept) &&
   (!accept.startsWith("*") ||
     reply === undefined ||
     (reply.redirect === undefined && textOf(reply.parts.body) === ""));
 
-/** A list of media types, without the parameters that may be private. */
+/** Removes the parameters that may be private from a list of media types. */
 export function publicMediaTypes(header: string, isPublic: (text: string) => boolean): string {
   const mayStay = (parameter: string): boolean => {
     const [, value] = /^; *[\w-]+="?([^"]*)"? *$/.exec(parameter) ?? [];
@@ -40,7 +40,7 @@ export function publicMediaTypes(header: string, isPublic: (text: string) => boo
   return header.replaceAll(parameters, (parameter) => (mayStay(parameter) ? parameter : ""));
 }
 
-/** @param cookies the names of those that responses have set */
+/** @param cookies the names of the cookies that earlier responses have set */
 export function headersOf(
   { request, reply, account }: Attributed,
   cookies: ReadonlySet<string>,
@@ -61,14 +61,14 @@ export function headersOf(
   // On a write this header is a precondition: create the resource only if it does not exist.
   if (!isRead(request) && others["if-none-match"] === "*") headers["if-none-match"] = "*";
   if (origin !== undefined && (!isRead(request) || isOnSocket(request.method))) headers["origin"] = origin;
-  // The recording began after the login, so its cookie may be all that lets it in.
+  // If the recording began after the login, keep its session cookie, which may be the only credential.
   const sessions = textOf(cookie)
     .split(/; */)
     .filter((pair) => /^[^=]*(?:sess|sid|token|auth|key|jwt)/i.test(pair) && !CSRF.test(pair));
   const isGiven = (pair: string): boolean => cookies.has(pair.replace(/=.*/, ""));
   if (account === undefined && sessions.length > 0 && !sessions.some(isGiven))
     headers["cookie"] = sessions.join("; ");
-  // A script of the page may keep a token in a cookie.
+  // Keep cookies in which the page's JavaScript stored a token from an earlier response.
   const stored = cookiePairs(textOf(cookie)).filter(
     ([name, value]) => !cookies.has(name) && !isCommon(value) && isOffered(value),
   );

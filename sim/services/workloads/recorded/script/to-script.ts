@@ -1,4 +1,4 @@
-/** Makes a short script of the requests to a service: with links, without repetitions, and with the sign-in apart. */
+/** Condenses recorded requests into a script: links values to earlier responses, drops repeats, and separates the sign-in. */
 import { groupBy } from "../../../../engine/kernel/collections.ts";
 import { noteOf } from "../../generated-workload.ts";
 import { CSRF } from "../../login-visit.ts";
@@ -33,24 +33,24 @@ import { StepWriter } from "./write-step.ts";
 
 export interface Script {
   readonly steps: readonly RecordedStep[];
-  /** The recorded value of each variable that the steps name. Empty if the recording has only a variable too. */
+  /** The recorded value of each environment variable that the steps use. Empty if the recording itself had only a variable. */
   readonly variables: ReadonlyMap<string, string>;
-  /** By the names of the steps. */
+  /** The placeholders' recorded values, by step name. */
   readonly recorded: ReadonlyMap<string, RecordedValues>;
   readonly notes: readonly string[];
-  /** When the recording ended, if it says so. */
+  /** When the recording ended, if known. */
   readonly recordedMs?: number | undefined;
-  /** Only of a file of requests: the other routes of the service. */
+  /** The service's routes that have no request. Set only when the script was read from a request file. */
   readonly notRecorded?: readonly string[];
-  /** Only of a recording. */
+  /** Set only when the script was built from a recording. */
   readonly privateValues?: PrivateValues;
 }
 
 const STEPS_MAX = 300;
 const WIZARD_STEPS_MAX = 6;
-/** Of the reads before a step of the sign-in that may have a value for it. */
+/** The most preceding reads to keep as possible sources of values for a sign-in step. */
 const SOURCES_MAX = 3;
-/** Of writes that differ only in their values. Others stay if a later request links to them, or if the limit allows. */
+/** How many writes that differ only in their values are always kept. More are kept if referenced, or if `STEPS_MAX` allows. */
 const REPEATS_MAX = 2;
 
 export function toScript(
@@ -125,7 +125,7 @@ export function toScript(
   const [labels, used] = [new Set(steps.map(labelOf)), new Set(steps.flatMap(placeholdersIn))];
   const missing = (all: readonly string[]): string[] =>
     [...new Set(all)].filter((label) => !labels.has(label));
-  // Their labels must be without personal data too.
+  // Convert failed requests to steps too, so that their labels in the notes contain no personal data.
   const refused = [...failed].map((each) =>
     writer.stepOf(
       { ...each, account: undefined, role: undefined, issued: new Set(), isRejected: true },
@@ -164,23 +164,23 @@ export function toScript(
 
 function isRefused({ request, reply }: Exchange): boolean {
   if (reply === undefined) return false;
-  // A 401 may set the cookie that the login needs.
+  // Keep a read that sets a cookie, since even a 401 may set the cookie that the login needs.
   if (isRead(request) && reply.status < 500 && Object.keys(reply.parts.cookie ?? {}).length > 0) return false;
-  // A wrong password leads back to the login.
+  // A wrong password redirects back to the login page.
   return (
     isRefusal(reply) ||
     (!isRead(request) && LOGIN_PAGE.test(request.path) && LOGIN_PAGE.test(reply.redirect ?? ""))
   );
 }
 
-/** A login may be refused with a token for its next step, such as accepting the terms. */
+/** Whether a rejected login returned a token that a later request uses, such as accepting the terms. */
 function leadsOn({ request, reply }: Exchange, later: readonly Exchange[]): boolean {
   if (reply === undefined || !valuesOf(request).some(({ place }) => PASSWORD.test(place.name))) return false;
   const tokens = new Set(pendingTokensOf(reply));
   return tokens.size > 0 && later.some((each) => valuesOf(each.request).some(({ text }) => tokens.has(text)));
 }
 
-/** Whoever copies only the request of a form leaves out the page that has its CSRF token. */
+/** Adds a GET of the page that supplies a form's CSRF token, which is missing if the user copied only the form's request. */
 function withFormPages(exchanges: readonly Exchange[]): Exchange[] {
   return exchanges.flatMap((exchange, at) => {
     const { request, reply } = exchange;
@@ -200,21 +200,21 @@ function withFormPages(exchanges: readonly Exchange[]): Exchange[] {
 }
 
 /**
- * The writes that may lead from an empty database to a user who can work, besides the sign-up and the login. This only decides what is
- * sent first: the replay finds the ordinary writes among them, which are tested like all others.
+ * Finds the writes, besides sign-up and login, that may be needed to get from an empty database to a working user. This only
+ * decides what is sent first. The replay finds the ordinary writes among them, and tests those like any other.
  */
 function setupOf(drafts: readonly Draft[]): Set<Draft> {
   const writes = drafts.filter(({ step, role }) => !isRead(step) || role === "login");
   const first = writes.findIndex(({ role }) => role === "login" || role === "sign-up");
   if (first < 0) return new Set();
-  // Whoever has logged out or done much before the login had a session without it.
+  // If a logout or many writes precede the login, the user already had a session, so the login does not end the setup.
   const entrance = drafts.findIndex(({ role }) => role === "login" || role === "logout");
   const at = drafts[entrance]?.role === "login" ? writes.indexOf(drafts[entrance]) : -1;
   const loginAt = at - first > WIZARD_STEPS_MAX ? -1 : at;
   const isNamed = ({ step }: Draft): boolean => SETUP.test(labelOf(step).replaceAll("{id}", ""));
   const { role, reply, setsCookie } = writes[first] as Draft;
   const givesSession = setsCookie || leavesOf(reply?.parts.body).some(([name]) => isCredentialName(name));
-  // Until the login, nobody could do anything else.
+  // If the sign-up gave no session, every write before the login must be setup.
   let end =
     role === "sign-up" && !givesSession && loginAt > 0
       ? loginAt
@@ -222,7 +222,7 @@ function setupOf(drafts: readonly Draft[]): Set<Draft> {
   const start = writes.slice(0, end + 1).some(isNamed) ? 0 : first;
   end = Math.max(end, start === 0 ? -1 : first);
   const setup = writes.slice(start, end + 1);
-  // The last write prepares no other.
+  // Exclude the last write, since it cannot be setup for another.
   const workEnd = writes.findLastIndex((each) => each.role !== "logout");
   for (const each of writes.slice(Math.max(end, first) + 1, workEnd)) {
     if (each.role === undefined && !isNamed(each)) break;
@@ -231,7 +231,7 @@ function setupOf(drafts: readonly Draft[]): Set<Draft> {
   return new Set(setup.filter((each) => each.role === undefined));
 }
 
-/** The sign-in also has what gives it a cookie or a token, and what gives a token to the other requests. */
+/** Marks the sign-in steps, including those that supply a cookie or token to the sign-in, or a token to other requests. */
 function markSignIn(drafts: readonly Draft[]): void {
   const byName = new Map(drafts.map((draft) => [draft.step.name, draft]));
   function mark(draft: Draft | undefined, account?: string): void {
@@ -250,7 +250,7 @@ function markSignIn(drafts: readonly Draft[]): void {
     const { step, role } = draft;
     const before = drafts.slice(0, at);
     const previous = before.at(-1);
-    // The session may begin only where the login redirects to.
+    // Include the page that the login redirects to, since the session may start only there.
     const isFollowed = previous?.step.isSignIn === true && previous.reply?.redirect !== undefined;
     if (isFollowed && isRead(step) && draft.reply?.redirect !== undefined && draft.setsCookie) mark(draft);
     if ((role !== undefined && role !== "logout") || setup.has(draft)) {
@@ -268,7 +268,7 @@ function markSignIn(drafts: readonly Draft[]): void {
       );
       if (placeholdersIn(step).some((text) => text.startsWith("find.")))
         for (const each of since.filter(isAlone).slice(-SOURCES_MAX)) mark(each, step.account);
-      // Between a sign-up and its first login, the recording must have had a reason to log out.
+      // Keep a logout between a sign-up and the first login, since the service probably requires it.
       const own = before.filter((each) => each.step.account === step.account && each.role !== undefined);
       if (role === "login" && own.length === 2 && own[0]?.role === "sign-up" && own[1]?.role === "logout")
         mark(own[1]);
@@ -290,7 +290,7 @@ function markSignIn(drafts: readonly Draft[]): void {
   }
 }
 
-/** Tests often sign up anew for each case. Accounts that have nothing to do with each other become one, so that their requests meet. */
+/** Tests often sign up a new account per case. Merges accounts that never interact, so that their requests can conflict. */
 function mergeAccounts(drafts: readonly Draft[]): void {
   const accountOf = new Map(drafts.map(({ step }) => [step.name, step.account]));
   const meetings = new Set(
@@ -303,7 +303,7 @@ function mergeAccounts(drafts: readonly Draft[]): void {
   );
   const groups: { readonly form: string; readonly accounts: string[] }[] = [];
   for (const { step } of drafts.filter(({ role }) => role === "sign-up")) {
-    // A role among its values makes another kind of account.
+    // Merge only sign-ups of the same form, since a value such as a role makes a different kind of account.
     const form = formOf({ ...step, account: "", headers: {} });
     const group = groups.find(
       (each) =>
@@ -318,7 +318,7 @@ function mergeAccounts(drafts: readonly Draft[]): void {
   }
 }
 
-/** An account signs up and logs in once. Links to a later time lead to the first. */
+/** Keeps only each account's first sign-up and login, and redirects references from the later ones to those. */
 function withoutRepeatedSignIn(drafts: readonly Draft[]): Draft[] {
   const first = new Map<string, string>();
   const aliases = new Map<string, string>();
@@ -359,7 +359,7 @@ function endsSession({ step, role }: Draft, drafts: readonly Draft[]): boolean {
   );
 }
 
-/** One request of each route that changes the credentials or deletes the account. Trials can undo those, unlike ordinary runs. */
+/** Picks one request per route that changes credentials or deletes the account. The bug search can undo these, unlike normal runs. */
 function accountChangesAmong(harmful: readonly Draft[], kept: readonly RecordedStep[]): RecordedStep[] {
   const names = new Set(kept.map(({ name }) => name));
   const byLabel = new Map<string, RecordedStep>();
@@ -370,7 +370,7 @@ function accountChangesAmong(harmful: readonly Draft[], kept: readonly RecordedS
   return [...byLabel.values()];
 }
 
-/** Equal for requests that differ only in their texts, numbers and ids. */
+/** Returns a request's form: a key shared by requests that differ only in their free text, numbers and ids. */
 export function formOf(step: RecordedStep): string {
   const values = valuesOf(step).filter(({ place }) => place.part === "body" || place.part === "query");
   const fields = values.map(
@@ -383,7 +383,7 @@ export function formOf(step: RecordedStep): string {
   return JSON.stringify([step.account, labelOf(step), [...new Set([...fields, ...flags])].sort()]);
 }
 
-/** Equal for reads that ask for the same rows. A time in milliseconds in the query only makes the URL unique. */
+/** Returns a key shared by reads of the same rows. Ignores millisecond timestamps in the query, which only make the URL unique. */
 export function targetOf(step: RecordedStep): string {
   const { account, path, query, headers, body, recorded = [] } = step;
   let at = 0;
@@ -393,7 +393,7 @@ export function targetOf(step: RecordedStep): string {
   return JSON.stringify([account, inPath, inQuery.replaceAll(/\b1\d{12}\b/g, ""), inBody]);
 }
 
-/** @param all also those that are left out, which stay only if a link needs them */
+/** @param all also includes the dropped steps, which are restored only if a kept step takes a value from them */
 function withoutRepeats(steps: readonly RecordedStep[], all: readonly Draft[]): RecordedStep[] {
   const counts = new Map<string, number>();
   const needed = new Set<string>();
@@ -401,10 +401,10 @@ function withoutRepeats(steps: readonly RecordedStep[], all: readonly Draft[]): 
   const setUpAt = steps.findLastIndex((step) => step.isSignIn && !isRead(step));
   const workAt = steps.findIndex((step) => !step.isSignIn && !isRead(step) && step.onlyIfStored !== true);
   for (const [at, step] of steps.entries()) {
-    // A second one matters if it is about something else, as when each of two orders is paid before its next step.
+    // Allow a write to repeat, since the second may concern another resource, as when two orders are each paid.
     const form = `${step.isSignIn} ${formOf(step)}`;
 
-    // A user who has signed in is sent away from the pages that lead there.
+    // Drop login and setup pages, which redirect a signed-in user away.
     const isEntrance =
       isRead(step) &&
       (LOGIN_PAGE.test(step.path) ||
@@ -420,7 +420,7 @@ function withoutRepeats(steps: readonly RecordedStep[], all: readonly Draft[]): 
   return all.map(({ step }) => step).filter(({ name }) => needed.has(name));
 }
 
-/** The reads that have the form of an essential one, but another target: only the recipient's account shows that a transfer arrived. */
+/** Finds reads that repeat a kept read for other rows, such as the recipient's balance after a transfer. */
 function readsOfOtherRows(
   essential: readonly RecordedStep[],
   steps: readonly RecordedStep[],
@@ -434,7 +434,7 @@ function readsOfOtherRows(
   return [...groupBy(others, targetOf).values()].map(([first]) => first);
 }
 
-/** One rejected write of each form, and all repeated writes: a purchase may need the third top-up. */
+/** Returns one rejected write of each form, and all repeated writes, since a purchase may need the third top-up. */
 function otherWritesAmong(
   essential: readonly RecordedStep[],
   steps: readonly RecordedStep[],
@@ -445,7 +445,7 @@ function otherWritesAmong(
   for (const step of steps.filter((each) => !each.isSignIn && !isRead(each))) {
     if (step.onlyIfStored === true) {
       const form = `${step.status} ${formOf(step)}`;
-      // Nobody should have to set a variable to an expired token.
+      // Skip a rejected write that needs its own variable, so that users are not asked to supply an expired token.
       const needsVariable = placeholdersIn(step).some((text) => text.startsWith("env.") && !used.has(text));
       if (rejections.has(form) || needsVariable) continue;
       rejections.add(form);
@@ -455,7 +455,7 @@ function otherWritesAmong(
   return writes;
 }
 
-/** Up to the limit, adds the other steps and those that they link to. */
+/** Adds the optional steps, and the steps that they depend on, up to `STEPS_MAX`. */
 function withOthers(
   essential: readonly RecordedStep[],
   others: readonly RecordedStep[],
@@ -475,7 +475,7 @@ function withOthers(
   };
 }
 
-/** Signing up is an operation too, since two visitors may choose the same name at once. */
+/** Copies the sign-up as an operation for an anonymous visitor, since two visitors may choose the same name at once. */
 function asVisitor(signUp: RecordedStep, signIn: readonly RecordedStep[]): RecordedStep[] {
   const before = signIn.slice(
     0,
@@ -488,14 +488,14 @@ function asVisitor(signUp: RecordedStep, signIn: readonly RecordedStep[]): Recor
     name: `${step.name}v`,
     account: VISITOR,
     isSignIn: false,
-    // The recorded account may exist by then.
+    // Drop the recorded account values, since that account may already exist.
     recorded: placeholdersIn(step).map((text, at) =>
       /^user\d*\./.test(text) ? null : (step.recorded?.[at] ?? null),
     ),
   }));
 }
 
-/** Saved plans refer to steps by name, so the steps in `extra` take their names last. */
+/** Names the steps. Those in `extra` are named last, so that the names used in saved plans stay stable. */
 function named(steps: readonly RecordedStep[], extra: ReadonlySet<RecordedStep>): RecordedStep[] {
   const taken = new Set<string>();
   const inOrder = steps.toSorted((a, b) => Number(extra.has(a)) - Number(extra.has(b)));

@@ -1,4 +1,4 @@
-/** The file beside a file of requests that has the recorded values of its placeholders. Git ignores it, so it may be missing. */
+/** The git-ignored file that holds the recorded values of a request file's placeholders. It may be missing. */
 import { existsSync } from "node:fs";
 import { readUserText, UnreadableError } from "../../../../engine/files/env-file.ts";
 import { WorkloadError } from "../../generated-workload.ts";
@@ -15,7 +15,7 @@ export const valuesFileOf = (requestsFile: string): string =>
 export const valuesText = (recorded: ReadonlyMap<string, RecordedValues>): string =>
   `${JSON.stringify(Object.fromEntries(recorded))}\n`;
 
-/** @throws WorkloadError, which shows nothing of the content */
+/** @throws WorkloadError, whose message never quotes the content */
 export function readValues(
   requestsFile: string,
   remedy = "run init --from again",

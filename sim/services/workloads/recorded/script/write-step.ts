@@ -1,4 +1,4 @@
-/** Turns each recorded request into a step: a value that an earlier response gave becomes a link, and a private one a placeholder. */
+/** Turns a recorded request into a script step, replacing private values and values from earlier responses with placeholders. */
 import { memoized } from "../../../../engine/kernel/collections.ts";
 import { isCommon, isRandom, isSecret } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
@@ -28,45 +28,45 @@ import { EMAIL, formLike, GENERIC, PASSWORD, StandIns, textOfLength, UUID } from
 import { cookiePairs, headersOf, publicMediaTypes } from "./step-headers.ts";
 
 export interface Surroundings {
-  /** The recorded one. */
+  /** The service's host in the recording. */
   readonly host: string;
-  /** The variables of the service. A secret that one of them has is named after it. */
+  /** The service's environment variables. A recorded secret that equals one of them is replaced by the variable's name. */
   readonly env: Readonly<Record<string, string>>;
   readonly privateValues: PrivateValues;
   readonly sources: Sources;
   readonly times?: Times | undefined;
 }
 
-/** The client makes up a new one for each request. */
+/** Matches fields for which the client generates a new id on each request. */
 const REQUEST_ID = /idempoten|(?:request|correlation|trace|mutation)[-_]?id$/i;
 const SMALL_ID = /^[1-9]\d{0,5}$/;
 const OBJECT_ID = /^[\da-f]{24}$/;
-/** Of `{{word}}`. */
+/** The default length of a `{{word}}` value. */
 const WORD_LENGTH = 9;
 const WRONG_PASSWORD = "{{like.Aaaaaaa-0000}}";
 const HEADER_VALUES_MAX = 5;
 const FIXED_KEY = /key|secret|application|client/i;
 
 export class StepWriter {
-  /** The recorded value of each variable that the steps name. */
+  /** The recorded value of each environment variable that the steps use. */
   readonly variables = new Map<string, string>();
   private readonly surroundings: Surroundings;
   readonly names: Names;
   private readonly standIns: StandIns;
   private readonly linker: Linker;
-  /** Words that need not be unique, since one kind of write has sent them twice. With a number for each. */
+  /** Words that one route was sent twice, and that therefore need not be unique. Each maps to an index that seeds its replacement. */
   private readonly choices = new Map<string, number>();
   private readonly accounts: (Account | undefined)[];
   private readonly numbers = new Map<string, number>();
   private readonly headerValues = new Map<string, string[]>();
   private readonly slugs = new Set<string>();
-  /** The names of those that responses have set. */
+  /** The names of the cookies that responses have set. */
   private readonly cookies = new Set<string>();
-  /** The words in the labels of earlier writes. */
+  /** The resource nouns in the labels of earlier writes. */
   private readonly written = new Set<string>();
-  /** Those of reads too. */
+  /** The resource nouns in the labels of all earlier requests, including reads. */
   private readonly kinds = new Set<string>();
-  /** Whether the response to a write is missing, which may have given an id or a token. */
+  /** Whether the recording lacks the response to an earlier write, which may have contained an id or a token. */
   private lacksResponse = false;
 
   constructor(exchanges: readonly Attributed[], surroundings: Surroundings) {
@@ -86,7 +86,7 @@ export class StepWriter {
     for (const [at, { request, isRejected }] of exchanges.entries()) {
       const label = isRead(request) || isRejected === true ? undefined : labelOf(request);
       for (const { text, place } of values[at] ?? []) {
-        // A client may ask whether a slug is free before it sends the title.
+        // Compute slugs up front, since a client may check whether a slug is free before it sends the title.
         if (place.part === "body" && /\w \w/.test(text) && !sources.has(text))
           this.slugs.add(text.toLowerCase().replaceAll(/\W+/g, "-").replace(/-$/, ""));
         if (label === undefined || place.part !== "body" || !/^[\p{L}_/-]+$/u.test(text)) continue;
@@ -97,7 +97,7 @@ export class StepWriter {
     }
   }
 
-  /** Call it for each exchange in turn. */
+  /** Converts one exchange to a step. Must be called for each exchange in recorded order. */
   stepOf(exchange: Attributed, name: string): RecordedStep {
     const { request, reply, account, role } = exchange;
     const isSignIn = role === "sign-up" || role === "login";
@@ -117,7 +117,7 @@ export class StepWriter {
       return written;
     };
     const { privateValues } = this.surroundings;
-    // What follows a colon would be taken for a verb of the route, as in `/notes/7:archive`.
+    // Escape a colon that is part of a value, or the rest would be mistaken for a route verb, as in `/notes/7:archive`.
     const path = request.path.replaceAll(/([^/]+):([A-Za-z]+)(?=\/|$)/g, (all, id: string, verb: string) =>
       (privateValues.isIn(all, true) && !privateValues.isIn(id, true)) || !this.names.isRouteWord(verb)
         ? `${id}%3A${verb}`
@@ -142,7 +142,7 @@ export class StepWriter {
       recorded,
     };
     if (exchange.isRejected === true) {
-      // A rejected token or key must not replace the one that works.
+      // Restore the variables, so that a rejected token or key does not replace the working one.
       for (const [variable, value] of variables) this.variables.set(variable, value);
       return { ...step, onlyIfStored: true };
     }
@@ -162,7 +162,7 @@ export class StepWriter {
     return index === 0 ? MAIN_ACCOUNT : `user${index + 1}`;
   }
 
-  /** @param taken the placeholders of the request's other keys: equal ones would become one field */
+  /** @param taken the placeholders already used for other keys. Equal placeholders would collapse into one field */
   private writeKey(key: string, place: Place, request: HttpRequest, taken: Set<string>): string {
     if (this.names.isField(key, place, request)) return key;
     const link = this.linker.linkTo(key, { ...place, name: "id" }, request, true);
@@ -201,7 +201,7 @@ export class StepWriter {
         .join("; ");
     const own = this.ofAccount(text, place, exchange);
     if (own !== undefined) return own;
-    // `{{password}}` is the password of every made-up account, so it would be accepted.
+    // Send a wrong password again. `{{password}}` is every generated account's password, so it would be accepted.
     if (exchange.isRejected === true && part === "body" && PASSWORD.test(name)) return WRONG_PASSWORD;
     const usual = part === "path" ? this.inPath(text, place) : this.standInFor(value, place);
     const isPrivate = privateValues.isIn(text, part === "path");
@@ -211,7 +211,7 @@ export class StepWriter {
       return standIn ?? value;
     if (REQUEST_ID.test(name) && part !== "path") return "{{uuid}}";
     const { request } = exchange;
-    // A constant needs no link to stay equal.
+    // A sample constant is the same in every request, so it does not need to be linked as a private value does.
     const link = this.linker.linkTo(
       value,
       place,
@@ -221,7 +221,7 @@ export class StepWriter {
     if (link !== undefined) return link;
     if (this.isChosenByClient(text, place, request)) return `{{${formLike(text)}}}`;
     if (part === "headers") return this.unlinkedHeader(value, place, request, standIn);
-    // Headers or earlier requests may state the length of a raw body, in bytes.
+    // Preserve a raw body's length in bytes, since headers or earlier requests may state it.
     if (
       request.encoding === "text" &&
       part === "body" &&
@@ -237,7 +237,7 @@ export class StepWriter {
         : this.find(value, place);
   }
 
-  /** JSON-RPC has its route in the body, so a method name stays by the rule for the words of a path. */
+  /** Whether this is a JSON-RPC envelope field that is safe to keep. Method names follow the same rule as path segments. */
   private isRpcEnvelope(text: string, { part, path, name }: Place, { body }: HttpRequest): boolean {
     const isBatch = Array.isArray(body);
     const call = fieldsOf(isBatch ? body[Number(path[0])] : body);
@@ -247,7 +247,7 @@ export class StepWriter {
     return name === "jsonrpc" ? /^[12]\.0$/.test(text) : name === "id" && isSmall(text);
   }
 
-  /** The id of a new resource, which no response has given. */
+  /** Whether the value is a client-generated id for a new resource, rather than one from a response. */
   private isChosenByClient(text: string, { part, name }: Place, request: HttpRequest): boolean {
     if (isRead(request) || request.method === "DELETE" || this.lacksResponse) return false;
     if (!UUID.test(text) && !(/^[\w-]{8,64}$/.test(text) && isRandom(text))) return false;
@@ -291,19 +291,19 @@ export class StepWriter {
     );
   }
 
-  /** @param fitting the names of the service's variables that may stand for it, if it is a plain word */
+  /** Returns an `{{env.NAME}}` placeholder. A common word is matched only to service variables whose names match `fitting`. */
   private variable(suffix: string, value: string, fitting = /key|token|secret|id/i): string {
     const own = Object.entries(this.surroundings.env).filter(
       ([name, each]) => each === value && (fitting.test(name) || !isCommon(value)),
     );
     const [name = `CACHE_SIM_${suffix.toUpperCase().replaceAll(/\W/g, "_")}`] =
       own.find(([each]) => !/^(?:DB|DATABASE|PG|POSTGRES|MYSQL|REDIS|SMTP)/.test(each)) ?? [];
-    // An earlier one may have been mistyped, or have expired.
+    // The latest value wins, since an earlier one may have been mistyped or have expired.
     this.variables.set(name, isUnknown(value) ? "" : value);
     return `{{env.${name}}}`;
   }
 
-  /** Undefined for a word of the route. */
+  /** Returns a replacement for a path segment, or undefined if the segment is a fixed part of the route. */
   private inPath(text: string, place: Place): Id | undefined {
     if (EMAIL.test(text)) return "{{email}}";
     const { sources } = this.surroundings;
@@ -316,7 +316,7 @@ export class StepWriter {
   private find(value: Id, place: Place, mayStay = false): string {
     const text = String(value);
     if (!this.numbers.has(text)) this.numbers.set(text, this.numbers.size + 1);
-    // Such an id may be of the seed data.
+    // A small id may refer to seed data, so keep it as the fallback.
     const { privateValues, sources } = this.surroundings;
     const shown = mayStay || isSmall(text) || sources.has(text) ? text : RECORDED_ID;
     const fallback = (mayStay || SMALL_ID.test(text)) && !privateValues.isIn(text) ? `=${shown}` : "";
@@ -324,7 +324,7 @@ export class StepWriter {
     return `{{find.${(isNamed && place.name.replaceAll(/[^\w-]/g, "")) || "id"}.${this.numbers.get(text)}${fallback}${typeOf(value, place)}}}`;
   }
 
-  /** Whether a response that the recording lacks may have given it. Keys of an API and passwords come from none. */
+  /** Whether the value may have come from a response that the recording lacks. API keys and passwords never do. */
   private isIssued(text: string, { name }: Place, { headers }: HttpRequest): boolean {
     const isFixed = name === "cookie" || FIXED_KEY.test(name) || textOf(headers[name]).startsWith("Basic ");
     return !isFixed && this.accounts[0] !== undefined && (this.lacksResponse || isUnknown(text));
@@ -341,10 +341,10 @@ export class StepWriter {
     )
       return this.find(value, place);
     if (standIn === undefined) return value;
-    // Only what may be a key has to come from a variable, without which the machine file cannot be loaded.
+    // Require a variable only for values that may be keys, since the machine file cannot be loaded without it.
     const isOfService = Object.values(this.surroundings.env).includes(text);
     if (!isOfService && !isRandom(text) && !UUID.test(text)) return standIn;
-    // Such a header may have another value in each request.
+    // Limit the number of variables per header, since its value may differ in every request.
     const values = this.headerValues.get(name) ?? [];
     if (!values.includes(text)) this.headerValues.set(name, [...values, text]);
     const index = values.includes(text) ? values.indexOf(text) : values.length;
@@ -372,24 +372,24 @@ export class StepWriter {
       !EMAIL.test(text) &&
       (ID_NAME.test(name) || (isGenerated(text) && !isSample(standIn)));
     if (namesResource(place) && (SMALL_ID.test(text) || isId)) return this.find(value, place);
-    // `product: 7` names one, if a response that is missing may have given it.
+    // `product: 7` may be a product id, if a missing response could have supplied it.
     const namesKind = this.lacksResponse && this.written.has(stemOf(name));
     if (OBJECT_ID.test(text) || (namesKind && (SMALL_ID.test(text) || UUID.test(text))))
       return this.find(value, place);
     if (this.lacksResponse && this.kinds.has(stemOf(name)) && ODD_WORD.test(text))
       return this.find(value, place, standIn === undefined);
-    // Where the service is to send the browser next.
+    // Keep a redirect target that consists of known route words.
     const [, host, path = ""] = /^(?:https?:\/\/([^/]+))?((?:\/[a-z-]*)*)$/.exec(text) ?? [];
     if (!path.split("/").every(this.names.isKnown)) return standIn ?? value;
     return host === this.surroundings.host ? `{{origin}}${path}` : path === text ? value : (standIn ?? value);
   }
 }
 
-/** The value of each placeholder in a written text. A token is of no use in another session. */
+/** Returns the recorded value of each placeholder in `written`. Tokens become null, since they are useless in another session. */
 function replacedBy(written: string, value: Id, { part, name }: Place): (Id | null)[] {
   const text = String(value);
   return [...written.matchAll(PLACEHOLDER)].map(({ 0: all, index }, _, { length }) => {
-    // A service may trust the port of its web client by default.
+    // Keep a localhost origin, since a service may trust its web client's port by default.
     if (name === "origin" && /^https?:\/\/(?:localhost|127\.0\.0\.1)(?::\d+)?$/.test(text)) return text;
     const isToken = CSRF.test(name) || JWT.test(text) || (part === "headers" && isCredentialName(name));
     const isIssued = isToken && all !== "{{token}}";
@@ -402,7 +402,7 @@ function replacedBy(written: string, value: Id, { part, name }: Place): (Id | nu
   });
 }
 
-/** Bytes that are not UTF-8 were replaced when the body was decoded, so then only the header has the length. */
+/** Decoding replaces invalid UTF-8 bytes, so for such a body only `Content-Length` has the true length. */
 const byteLengthOf = (text: string, { headers }: HttpRequest): number =>
   (text.includes("\uFFFD") && Number(headers["content-length"])) ||
   Buffer.byteLength(text.replaceAll("\uFFFD", "?"));

@@ -1,7 +1,7 @@
-/** YAML reads `01234` as 1234, `1.10` as 1.1 and `0x10` as 16. A request must carry what its author wrote. */
+/** Restores values as their author wrote them, since YAML reads `01234` as 1234, `1.10` as 1.1 and `0x10` as 16. */
 import { fieldsOf, isObject, listOf, LONG_INTEGER, mapFields, textOf } from "../../openapi/json.ts";
 
-/** JSON's own numbers, and `.5`. A zero or a plus in front marks a postcode or a phone number. */
+/** Matches JSON numbers, and `.5`. A leading zero or plus sign indicates a postcode or a phone number instead. */
 const NUMBER = /^-?(?:(?:0|[1-9]\d*)(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?$/i;
 
 type Restore = (value: unknown, texts: unknown) => unknown;
@@ -18,7 +18,7 @@ const inJson: Restore = (value, texts) => {
   return NUMBER.test(text) && isExact ? value : text;
 };
 
-/** On the wire it is text. An array repeats the name, and an object stands for its JSON. */
+/** Restores a query or form field, which is sent as text. An array repeats the name, and an object is sent as JSON. */
 const inField: Restore = (value, texts) => {
   if (Array.isArray(value)) return inItems(value, texts, inField);
   if (isObject(value)) return inJson(value, texts);
@@ -43,8 +43,8 @@ const inEntry: Restore = (entry, texts) =>
       });
 
 /**
- * @param file a file of requests, as YAML reads it
- * @param texts the same, with each scalar as its text
+ * @param file a request file, parsed as normal YAML
+ * @param texts the same file, parsed with every scalar as a string
  */
 export const asWritten = (file: unknown, texts: unknown): unknown =>
   inFields(file, texts, (list, own) => (Array.isArray(list) ? inItems(list, own, inEntry) : list));

@@ -1,4 +1,4 @@
-/** What the few programs print that scripts build a body with. */
+/** Emulates `echo`, `printf`, `cat` and `seq`, which scripts use to build request bodies. */
 import { isOpen, sequence } from "./bash-words.ts";
 import { type ReadFile, UNREAD } from "./options.ts";
 
@@ -10,7 +10,7 @@ const unescaped = (text: string): string =>
     (all, sign: string) => ESCAPES[sign] ?? (/[\dabcefuvx]/.test(sign) ? UNREAD : all),
   );
 
-/** Undefined for any other program, and where a file is missing. */
+/** Returns the command's output, or undefined if the program is not emulated or a file is missing. */
 export function printedBy([name, ...args]: readonly string[], read: ReadFile): string | undefined {
   if (name === "echo") {
     const count = args.concat("").findIndex((each) => !/^-[neE]+$/.test(each));
@@ -38,7 +38,7 @@ function formatted([format = "", ...values]: readonly string[]): string {
     return (kind === "b" ? unescaped(value) : value).padStart(Number(width), zero || " ");
   }
   let [text, count] = ["", Infinity];
-  // The format is used again while it takes values.
+  // Like `printf`, reuse the format for as long as it consumes more values.
   while (count === Infinity || (values.length > 0 && values.length < count)) {
     count = values.length;
     text += format.replaceAll(/%[-+ #\d.]*[^]?|[^%]+/g, convert);

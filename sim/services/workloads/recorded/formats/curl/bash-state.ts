@@ -1,4 +1,4 @@
-/** What the commands of a bash script change: variables, files, and what has been printed. */
+/** The state that a bash script's commands change: variables, files and output. */
 import posix from "node:path/posix";
 import type { Assignment } from "unbash";
 import { isUnknown } from "../recorded-request.ts";
@@ -13,19 +13,19 @@ export class State {
   variables = new Map<string, Variable>();
   readonly tables = new Set<string>();
   args: readonly string[] | undefined;
-  /** What the variables that the current function has declared were before. */
+  /** The previous values of the variables that the current function has declared as local. */
   shadowed: Map<string, Variable | undefined> | undefined;
-  /** What is left of the standard input. Undefined if it is not known. */
+  /** The unread part of standard input, or undefined if it is unknown. */
   input: string | undefined;
   output = "";
   folder = ".";
-  /** While it is set, commands are skipped. */
+  /** A pending `break`, `continue`, `return` or `exit`. Commands are skipped while it is set. */
   jump: Jump | undefined;
-  /** Whether a branch that may have been taken has left the current loop. */
+  /** Whether a branch with an unknown condition may have exited the current loop. */
   mayHaveLeft = false;
-  /** How many of the conditions around the current command are not known. */
+  /** The number of enclosing conditions whose result is unknown. */
   doubtCount = 0;
-  /** Those that the script has written. None is written for real. */
+  /** The files that the script has written. They exist only in memory. */
   private readonly files = new Map<string, string>();
   private readonly readFile: ReadFile;
 
@@ -54,7 +54,7 @@ export class State {
     this.output = bounded(this.output + text);
   }
 
-  /** A folder that is not known is taken for that of the script, as in `cd "$(dirname "$0")"`. */
+  /** An unknown folder is assumed to be the script's own, as in `cd "$(dirname "$0")"`. */
   changeFolder(name: string): void {
     this.folder = isUnknown(name) ? "." : this.pathOf(name);
   }
@@ -79,7 +79,7 @@ export class State {
     this.variables.set(name, items);
   }
 
-  /** Calls `work`, and then undoes what it has done to the variables that it has declared. */
+  /** Calls `work`, then restores the variables that it declared as local. */
   withLocals<T>(work: () => T): T {
     const outer = this.shadowed;
     const own = (this.shadowed = new Map<string, Variable | undefined>());
@@ -104,7 +104,7 @@ export class State {
     return result;
   }
 
-  /** @returns what `work` prints */
+  /** Runs `work` and returns what it prints. */
   captured(work: () => unknown): string {
     const before = this.output;
     this.output = "";
@@ -114,7 +114,7 @@ export class State {
     return output;
   }
 
-  /** Goes through each of the branches, one of which a real run would take. What they disagree on is not known afterwards. */
+  /** Runs every branch, though a real run would take only one. Variables that differ between branches become unknown. */
   inEach(branches: readonly (() => unknown)[]): undefined {
     const { variables: before, args } = this;
     this.doubtCount++;
@@ -138,7 +138,7 @@ export class State {
     return undefined;
   }
 
-  /** The built-in `read`. @returns whether there was a line. Undefined if that is not known */
+  /** Emulates the `read` built-in. Returns whether a line was read, or undefined if that is unknown. */
   readLine(words: readonly string[], unknown: () => string): boolean | undefined {
     const flags = words.filter((each) => each.startsWith("-")).join("");
     const names = words.filter((each) => /^[A-Za-z_]\w*$/.test(each));
@@ -170,5 +170,5 @@ export class State {
 
 const bounded = (text: string): string => (text.length > TEXT_LENGTH_MAX ? UNREAD : text);
 
-/** An id from a response stays one, though another branch has a default for it. */
+/** Merges differing branch values. Prefers an unknown value (such as an id from a response) over another branch's default. */
 const oneOf = (texts: readonly string[]): string => texts.find(isUnknown) ?? UNREAD;

@@ -1,4 +1,4 @@
-/** Decides the conditions of bash, as far as their values are known. */
+/** Evaluates bash conditions, as far as their operands are known. */
 import type { TestExpression } from "unbash";
 import { computed, isOpen, patternOf, type Scope, textOf } from "./bash-words.ts";
 
@@ -19,7 +19,7 @@ const COMPARISONS: Readonly<Record<string, string>> = {
   "-ge": ">=",
 };
 
-/** Of `test` and `[`. What a program prints is taken not to be empty. */
+/** Evaluates `test` and `[`. A program's output is assumed to be non-empty. */
 export function testOf(words: readonly string[]): Status {
   const [first = "", second = "", third = ""] = words;
   for (const joint of words.length > 3 ? ["-o", "-a"] : []) {
@@ -35,7 +35,7 @@ export function testOf(words: readonly string[]): Status {
   return result === undefined ? undefined : result === 1;
 }
 
-/** Of `[[`. */
+/** Evaluates a `[[ ... ]]` expression. */
 export function conditionOf(node: TestExpression, scope: Scope): Status {
   switch (node.type) {
     case "TestUnary":

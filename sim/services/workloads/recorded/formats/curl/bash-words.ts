@@ -1,44 +1,44 @@
-/** Expands the words of bash: variables, arrays, arithmetic and braces. */
+/** Bash word expansion: variables, arrays, arithmetic and braces. */
 import type { ArithmeticExpression, ParameterExpansionPart, ParsedScript, Word, WordPart } from "unbash";
 import { hasUnknown } from "../recorded-request.ts";
 import { UNREAD } from "./options.ts";
 
-/** The items by their keys. A plain variable has only the key `0`. It is replaced, and never changed. */
+/** A variable's items by key. A scalar has only the key `0`. Assignments replace the map instead of mutating it. */
 export type Variable = ReadonlyMap<string, string>;
 
 export interface Scope {
   readonly variables: Map<string, Variable>;
   /** The names of associative arrays. */
   readonly tables: ReadonlySet<string>;
-  /** `$1` and so on. Undefined outside of a function, where the caller of the script gives them. */
+  /** `$1`, `$2` and so on. Undefined outside a function, because the script's own arguments are unknown. */
   readonly args: readonly string[] | undefined;
-  /** What stands for a variable that the script does not set. */
+  /** Returns the placeholder for a variable that the script does not set. */
   unset(name: string): string;
-  /** What stands for a value that follows from an unknown one. */
+  /** Returns a placeholder for a value that is computed from an unknown value. */
   unknown(): string;
   outputOf(script: ParsedScript | undefined): string;
-  /** The name of a file with that output. */
+  /** Returns the name of a virtual file that holds the script's output, for `<(...)`. */
   fileOf(script: ParsedScript | undefined): string;
 }
 
 export const listed = (items: readonly string[]): Variable =>
   new Map(items.map((item, at) => [String(at), item]));
 
-/** Only a real run would know it. */
+/** Whether the text contains a value that only a real run of the script could determine. */
 export const isOpen = (text: string): boolean => hasUnknown(text) || text.includes(UNREAD);
 
-/** Text that stays whole, text that is split at spaces, or the gap between two items of an array. */
+/** A quoted string, unquoted (`loose`) text that is subject to word splitting, or null for the gap between two array items. */
 type Piece = string | { readonly loose: string } | null;
 
 const ITEMS_MAX = 1000;
 
-/** Without splitting, as in an assignment. */
+/** Expands a word without word splitting, as in an assignment. */
 export const textOf = (word: Pick<Word, "value" | "parts">, scope: Scope): string =>
   piecesOf(word, scope, true)
     .map((piece) => (typeof piece === "string" ? piece : (piece?.loose ?? " ")))
     .join("");
 
-/** The arguments that a word becomes. */
+/** Expands a word into arguments, with brace expansion and word splitting. */
 export function fieldsOf(word: Word, scope: Scope): string[] {
   const at = word.parts?.findIndex(({ type }) => type === "BraceExpansion") ?? -1;
   const braces = word.parts?.[at];
@@ -70,7 +70,7 @@ function itemsInBraces(inner: string): string[] {
   );
 }
 
-/** After so many, one more stands for the rest, so that a command with it is named. */
+/** Stops after `ITEMS_MAX` items and appends `UNREAD`, so that a command which needs more is reported as left out. */
 export function sequence(from: number, to: number, step: number): string[] {
   const length = Math.min(Math.floor((to - from) / step) + 1, ITEMS_MAX + 1);
   return Array.from({ length }, (_, at) => (at === ITEMS_MAX ? UNREAD : String(from + at * step)));
@@ -124,7 +124,7 @@ export function keyOf(name: string, index: Word | undefined, scope: Scope): stri
 
 type Expansion = Pick<ParameterExpansionPart, "parameter"> & Partial<ParameterExpansionPart>;
 
-/** Undefined if it is not set. */
+/** Returns the parameter's values, or undefined if it is not set. */
 function itemsOf({ parameter: name, index, prefix }: Expansion, scope: Scope): readonly string[] | undefined {
   const { args, variables } = scope;
   if (name === "@" || name === "*") return args ?? [];
@@ -186,7 +186,7 @@ function sliced(
 
 function changed(text: string, operation: Operation, scope: Scope): string {
   if (isOpen(text)) {
-    // A slash at its end is known, whatever stands before it.
+    // A trailing slash can be removed even if the text before it is unknown.
     if (operation.type === "Remove" && operation.operand.text === "/" && operation.operator.startsWith("%"))
       return text.replace(/\/$/, "");
     return /^\d+$/.test(text) ? scope.unknown() : UNREAD;
@@ -222,7 +222,7 @@ const CLASSES: Readonly<Record<string, string>> = {
   alnum: "A-Za-z\\d",
 };
 
-/** A pattern of bash, as the source of a regular expression. */
+/** Converts a bash glob pattern to regular expression source. */
 export function patternOf(word: Word, scope: Scope): string {
   const sourceOf = (part: WordPart): string => {
     if (part.type !== "Glob") return escaped(textOf({ value: "", parts: [part] }, scope));
@@ -277,7 +277,7 @@ export function computed(operator: string, a: number | undefined, b: number | un
   return Number.isSafeInteger(result) ? result : undefined;
 }
 
-/** Undefined if it is not known. */
+/** Evaluates an arithmetic expression. Returns undefined if its value is unknown. */
 export function numberOf(node: ArithmeticExpression | undefined, scope: Scope): number | undefined {
   const assign = (target: ArithmeticExpression, value: number | undefined): number | undefined => {
     if (target.type === "ArithmeticWord")

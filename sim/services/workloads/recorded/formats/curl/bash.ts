@@ -1,6 +1,6 @@
 /**
- * Goes through a bash script as bash would, and executes nothing. What a program prints is an unknown value. Where a condition
- * depends on one, each branch is read.
+ * Interprets a bash script without running any program. A program's output is treated as an unknown value. If a condition depends
+ * on an unknown value, every branch is interpreted.
  */
 import { plainText } from "@phyxius/text";
 import {
@@ -31,15 +31,14 @@ type Node = PipelineNode | AndOr | CompoundList | ParsedScript;
 
 const PASSES_MAX = 1000;
 const DEPTH_MAX = 50;
-/** Besides one for each character of the script. */
+/** The interpreter's step limit. One more step is allowed for each character of the script. */
 const STEPS_MAX = 200_000;
-/** These run the rest of their words as they are. */
+/** Programs that run their remaining arguments as a command. */
 const WRAPPER = /^(?:command|builtin|exec|env|sudo|doas|timeout|gtimeout|time|nice|nohup|stdbuf)$/;
 const SHELL = /^(?:ba|da|z)?sh$/;
 
-/** @throws WorkloadError */
 export function readBash(source: string, transcript: Transcript, readFile: ReadFile): void {
-  // With a space behind its last word, a here-document would take the rest of the script.
+  // Trim spaces after a here-document's closing delimiter, or the here-document would swallow the rest of the script.
   const ends = new Set([...source.matchAll(/<<-? *['"\\]?(\w+)/g)].map(([, word]) => word));
   const closed = source.replaceAll(/^(\t*(\w+))[^\S\n]+$/gm, (line, kept: string, word: string) =>
     ends.has(word) ? kept : line,
@@ -71,11 +70,11 @@ class Bash {
   private readonly functions = new Map<string, Node>();
   private readonly places = new Map<Command, string>();
   private readonly reached = new Set<Command>();
-  /** Of the commands that have called the current one, the innermost last. */
+  /** The call stack as source locations, such as `line 3`, innermost last. */
   private readonly callers: string[] = [];
   private place = "line 1";
   private stepCount = 0;
-  /** What `trap` has asked for. */
+  /** The command registered with `trap ... EXIT`. */
   private onExit: { readonly text: string; readonly place: string } | undefined;
 
   constructor(transcript: Transcript, state: State, text: string) {
@@ -103,12 +102,12 @@ class Bash {
         );
   }
 
-  /** @returns the offset of a mistake, if it has one */
+  /** Parses the script. Returns the offset of the first syntax error instead, if there is one. */
   private load(text: string, placeAt: (offset: number) => string): ParsedScript | number {
     const script = parse(text);
     const queue: [SyntaxNode, number | undefined][] = [[script, undefined]];
     for (const [node, outer] of queue) {
-      // The offsets in such a script are not those of the text.
+      // A nested script with its own source has its own offsets, so errors use `outer`, its offset in the text.
       const [error] = node.type === "Script" ? (node.errors ?? []) : [];
       if (error !== undefined) return outer ?? error.pos;
       if (node.type === "HereDoc" && node.closing === undefined) return outer ?? node.pos;
@@ -134,7 +133,7 @@ class Bash {
     return [variable, name.text, ...args.map(({ text }) => text)].some((each) => /\bcurl\b/i.test(each));
   }
 
-  /** @param isCondition a variable that the script does not set is empty then */
+  /** @param isCondition if true, variables that the script does not set expand to the empty string */
   private scope(isCondition = false): Scope {
     const { state, transcript } = this;
     const outputOf = (script: ParsedScript | undefined): string => {
@@ -236,7 +235,7 @@ class Bash {
         : onFailure();
   }
 
-  /** A command that may be skipped is read once, so that a long chain does not multiply. */
+  /** Evaluates `&&` and `||`. Each command is interpreted at most once, so a long chain does not take exponential time. */
   private andOr({ commands, operators }: AndOr): Status {
     return commands.reduce<Status>((status, command, at) => {
       const run = (): Status => this.run(command);
@@ -267,7 +266,7 @@ class Bash {
     );
   }
 
-  /** Where its end is not known, as when it waits for an answer, the body is read once. */
+  /** If the loop condition is unknown, as when polling for a response, the body is interpreted once. */
   private loop(goesOn: () => Status, body: Node, isFinite = false): Status {
     const { state } = this;
     const outer = state.mayHaveLeft;
@@ -341,14 +340,14 @@ class Bash {
     let end = -1;
     for (const word of [...(name === undefined ? [] : [name]), ...args]) {
       const fields = word.type === "Word" ? fieldsOf(word, scope) : [word.text];
-      // The parser makes two words of `@<(command)`.
+      // The parser splits `@<(command)` into two words, so rejoin adjacent words.
       if (word.pos === end) words.push((words.pop() ?? "") + (fields.shift() ?? ""));
       for (const field of fields) words.push(field);
       end = word.end;
     }
     if (words.length === 0) {
       for (const assignment of assignments) state.assign(assignment, scope);
-      // `$(<file)`
+      // A lone input redirection, as in `$(<file)`, prints the file.
       const prints = assignments.length === 0 && redirects.some(({ operator }) => operator === "<");
       this.redirected(redirects, () => void (prints && state.print(state.input ?? this.transcript.output())));
       return assignments.some(({ text }) => /\$\(|`/.test(text)) ? undefined : true;
@@ -373,7 +372,7 @@ class Bash {
         each.type === "Word" ? textOf(each, this.scope()).split(/=(.*)/s) : [each.name];
       if (isLocal) state.declare(variable);
       if (flags.includes("A")) state.tables.add(variable);
-      // References, and attributes that change a value.
+      // Name references (`-n`) and case conversion (`-l`, `-u`) are not supported.
       if (/[nlu]/.test(flags)) state.variables.set(variable, listed([UNREAD]));
       else if (each.type === "Assignment") state.assign(each, this.scope());
       else if (value !== undefined || isLocal)
@@ -414,14 +413,14 @@ class Bash {
     return status;
   }
 
-  /** @returns undefined if it is none of those that matter, or if its status is not known */
+  /** Runs a shell built-in. Returns undefined if the command is not an emulated built-in, or if its status is unknown. */
   private builtIn([name = "", ...args]: readonly string[]): Status {
     const { state } = this;
     const [first] = args;
     if (name === "[" || name === "test") return testOf(name === "[" ? args.slice(0, -1) : args);
     if (name === "read") return state.readLine(args, this.transcript.output);
     if (name === "break" || name === "continue" || name === "return") state.jump = name;
-    // A script that gives up lacks a variable, which the replay will ask for.
+    // Ignore a certain `exit` with an error code: it usually means that a variable is missing, which the replay will request.
     else if (name === "exit") state.jump = (first ?? "0") === "0" || state.doubtCount > 0 ? name : undefined;
     else if (name === "trap" && args.includes("EXIT")) this.onExit = { text: first ?? "", place: this.place };
     else if (name === "shift") state.args &&= state.args.slice(Number(first ?? 1));
@@ -471,7 +470,7 @@ class Bash {
         "the command name is a variable without a known value: set it in the script",
       );
     else transcript.other(fullPlace, words);
-    // It may change the files that it is given.
+    // These programs may overwrite their last argument, so that file's content becomes unknown.
     if (/^(?:sed|tee|cp|mv)$/.test(name))
       this.mayWrite(name === "sed" && !args.some((each) => /^-(?:i|-in)/.test(each)) ? [] : args.slice(-1));
     return undefined;
@@ -494,7 +493,7 @@ class Bash {
     this.mayWrite(args.filter((_, at) => /^(?:-[a-zA-Z]*o|--output)$/.test(args[at - 1] ?? "")));
   }
 
-  /** One that a command names or holds. Its commands have the place of that one. */
+  /** Runs a nested script (`eval`, `source`, `sh -c`). Its problems are reported at the line of the calling command. */
   private script(text: string | undefined, args: readonly string[] | undefined): Status {
     const { state, place } = this;
     const script = text === undefined || /^\d+\s*$/.test(text) ? 0 : this.load(plainText(text), () => place);
@@ -504,7 +503,7 @@ class Bash {
   }
 }
 
-/** The command after the options of a wrapper, their values, and its durations and variables. */
+/** Returns the command that a wrapper such as `env` or `timeout` runs, skipping options, durations and assignments. */
 function wrappedIn(args: readonly string[]): readonly string[] {
   const at = args.findIndex(
     (each, index) => isCurl(each) || !(/^[-\d]|^\w+=/.test(each) || /^-[a-z]$/i.test(args[index - 1] ?? "")),

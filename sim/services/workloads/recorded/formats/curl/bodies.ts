@@ -1,11 +1,11 @@
-/** What the options of `curl` put into a body or a query. */
+/** Builds request bodies and query strings from `curl` options. */
 import { type FormField, isUnknown } from "../recorded-request.ts";
 import { contentOf, NotUnderstood, type Option, type ReadFile } from "./options.ts";
 
 export const unknownValueOf = ({ shown }: Option): NotUnderstood =>
   new NotUnderstood(`the value of ${shown} comes from a program or from an unset variable: write it out`);
 
-/** Of `--json` and the options that begin with `--data`. @throws NotUnderstood */
+/** Returns the data of a `--json` or `--data*` option. @throws NotUnderstood */
 export function dataOf(option: Option, read: ReadFile): string {
   const { name, value } = option;
   if (value.split("&").some(isUnknown)) throw unknownValueOf(option);
@@ -15,7 +15,7 @@ export function dataOf(option: Option, read: ReadFile): string {
   return name === "data" || name === "data-ascii" ? text.replaceAll(/[\r\n]/g, "") : text;
 }
 
-/** `name=text`, `name@file`, or either without a name. @throws NotUnderstood */
+/** URL-encodes `name=text` or `name@file`. The name is optional. @throws NotUnderstood */
 export function encodedPair(option: Option, read: ReadFile): string {
   const { value } = option;
   const at = value.includes("=") ? value.indexOf("=") : value.indexOf("@");
@@ -33,7 +33,7 @@ const FILE_NAME = new RegExp(String.raw`;\s*filename=${WORD}`, "s");
 const wordOf = (quoted: string | undefined, bare: string | undefined): string | undefined =>
   quoted?.replaceAll(/\\(["\\])/g, "$1") ?? bare?.trim();
 
-/** Of `--form` and `--form-string`. The content of an upload is made up later, so its file is not read. @throws NotUnderstood */
+/** Parses `--form` and `--form-string`. Uploaded files are not read, since their content is generated later. @throws NotUnderstood */
 export function formFieldOf(option: Option, read: ReadFile): FormField {
   const [name = "", text] = option.value.split(/=(.*)/s);
   if (text === undefined)

@@ -1,9 +1,9 @@
-/** Reads commands of cmd.exe, as "Copy as cURL (cmd)" and batch files have them. */
+/** Parses cmd.exe commands, as found in batch files and in a browser's "Copy as cURL (cmd)". */
 import { type ReadFile, UNREAD } from "./options.ts";
 import { rangesOf, repaired } from "./pasted.ts";
 import { isCurl, placesIn, type Transcript } from "./transcript.ts";
 
-/** A caret takes the meaning from the next character, also from a quote or from the line break after the one that it ends. */
+/** Matches one command. A caret escapes the next character, even a quote. At the end of a line, it escapes a second line break too. */
 const COMMAND = /(?:\^\n\n|\^[^]|"[^"\n]*"?|>&|[^\n&|])+/g;
 const SYNTAX = /\^\n(\n?)|\^(.)|("[^"\n]*"?)|(?:(?<= )\d)?>>?\s*(?:"[^"\n]*"|\S+)/g;
 
@@ -12,7 +12,7 @@ export function readCmd(source: string, transcript: Transcript, readFile: ReadFi
   const placeAt = placesIn(text);
   const variables = new Map<string, string>();
   const read: ReadFile = (path) => (path === "-" ? undefined : readFile(path.replaceAll("\\", "/")));
-  /** `%C3%A9` is a part of a URL, and no variable. */
+  /** Expands a variable. Percent-encoding such as `%C3%A9` is part of a URL and is left as it is. */
   const expand = (all: string, name = "", delayed = ""): string => {
     if (all === "%%") return "%";
     const key = (name || delayed).toUpperCase();
@@ -46,10 +46,10 @@ export function readCmd(source: string, transcript: Transcript, readFile: ReadFi
 
 const IN_BLOCK = "conditions and loops of cmd are not read";
 
-/** A Windows program splits its own command line, at spaces outside of quotes. */
+/** Splits a command line as Windows programs do: at spaces outside quotes. */
 export function programWords(line: string): string[] {
   const words = line.match(/(?:\\[\\"]|"(?:\\[^]|[^"\\])*"?|[^\s"])+/g) ?? [];
-  // Browsers double every backslash, though only those before a quote need it.
+  // Unescape all doubled backslashes. Browsers double every one, though only those before a quote need it.
   return words.map((word) =>
     word.replaceAll(
       /\\(")|"((?:\\[^]|""|[^"\\])*)"?/g,

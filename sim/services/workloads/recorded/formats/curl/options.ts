@@ -1,25 +1,25 @@
-/** Splits the arguments of `curl` into options, as its manual describes them. An option that is not listed here is refused. */
+/** Parses `curl` arguments into options, following the curl manual. Options that are not listed here are rejected. */
 import { isUnknown } from "../recorded-request.ts";
 
-/** The command is left out. The message shows none of its values. */
+/** Thrown to leave out a command that cannot be parsed. The message never quotes the command's values. */
 export class NotUnderstood extends Error {}
 
-/** The text of a file, or of the standard input for `-`. Undefined if it cannot be read. */
+/** Returns the text of a file, or of standard input for `-`. Returns undefined if it cannot be read. */
 export type ReadFile = (path: string) => string | undefined;
 
-/** Stands for a text that the shell's reader could not compute. No argument of a real command has this character. */
+/** Marks text that the shell interpreter could not compute. A real command's arguments never contain NUL. */
 export const UNREAD = "\0";
 
 export interface Option {
-  /** The long name. An argument that is no option is a `url`. */
+  /** The option's long name, or `url` for a positional argument. */
   readonly name: string;
-  /** For a switch, `on` or `off`. */
+  /** The option's argument, or `on` or `off` for a switch. */
   readonly value: string;
-  /** As the command spells it. */
+  /** The option as written in the command, for error messages. */
   readonly shown: string;
 }
 
-/** Each with its letter. The first of each pair of lists shapes the request. The second changes only the connection or the output. */
+/** Options as `name:letter`. Here and in `SWITCHES`, the first list affects the request, and the second does not. */
 const WITH_VALUE = [
   `request:X request-target url url-query header:H user:u oauth2-bearer cookie:b referer:e user-agent:A range:r config:K
   data:d data-raw data-binary data-ascii data-urlencode json form:F form-string upload-file:T`,
@@ -41,7 +41,7 @@ const SWITCHES = [
   tlsv1.0 tlsv1.1 tlsv1.2 tlsv1.3 proxytunnel:p proxy-insecure proxy-basic proxy-ntlm proxy-anyauth suppress-connect-headers`,
 ];
 
-/** By its spelling, such as `-d` and `--data`. */
+/** All supported options by spelling, such as `-d` and `--data`. */
 const KNOWN = new Map(
   [WITH_VALUE, SWITCHES].flatMap((lists) =>
     lists
@@ -56,12 +56,11 @@ const KNOWN = new Map(
 
 const CONFIG_DEPTH_MAX = 5;
 
-/** @throws NotUnderstood */
 export function optionsOf(args: readonly string[], read: ReadFile, depth = 0): Option[] {
   const options: Option[] = [];
   const rest = args.toReversed();
 
-  /** @param attached what follows it in the same word @returns whether it has taken that */
+  /** Adds an option, and returns whether it takes a value. `attached` is the rest of the same word, as in `-XPOST`. */
   function add(shown: string, attached: string | undefined): boolean {
     const negated = KNOWN.get(shown.replace(/^--no-/, "--"));
     const known = KNOWN.get(shown) ?? (negated?.hasValue === false ? negated : undefined);
@@ -92,7 +91,6 @@ export function optionsOf(args: readonly string[], read: ReadFile, depth = 0): O
   return options;
 }
 
-/** @throws NotUnderstood */
 export function contentOf({ shown }: Option, path: string, read: ReadFile): string {
   const text = read(path);
   if (text !== undefined && !isUnknown(text) && !text.includes(UNREAD)) return text;
@@ -105,7 +103,7 @@ export function contentOf({ shown }: Option, path: string, read: ReadFile): stri
 
 const CONFIG_ESCAPES: Readonly<Record<string, string>> = { t: "\t", n: "\n", r: "\r", v: "\v" };
 
-/** Each line has an option, which needs no dashes, and perhaps its value after a space, `=` or `:`. */
+/** Parses a `--config` file. Each line has one option (dashes are optional), and maybe a value after a space, `=` or `:`. */
 function configWords(text: string): string[] {
   return text.split("\n").flatMap((line) => {
     const [, name, quoted, bare] =

@@ -1,11 +1,11 @@
-/** Undoes what web pages, chats and READMEs do to a command. Each repair keeps the length of the text, and so its lines. */
+/** Cleans up commands pasted from web pages, chats and READMEs. Each repair preserves text length and line numbers. */
 
 export type Range = readonly [start: number, end: number];
 
 const blank = (text: string): string => text.replaceAll(/./g, " ");
 const FENCE = /^ *(?:```|~~~).*$/gm;
 
-/** Of Markdown, only the blocks of code that have `curl` or set a variable. Other text stays as it is. */
+/** In Markdown, keeps only the code blocks that contain `curl` or set a variable. Any other text is returned unchanged. */
 export function withoutProse(text: string): string {
   const blocks = text.split(/(^ *(?:```|~~~).*$)/m);
   const isCode = (at: number): boolean => at % 4 === 2;
@@ -20,9 +20,9 @@ export function withoutProse(text: string): string {
 }
 
 /**
- * Removes prompts, fences, no-break spaces, and spaces behind the sign that continues a line.
+ * Removes shell prompts, code fences, no-break spaces, and spaces after a line continuation character.
  *
- * @param quotedIn finds the parts of a text that are data, which stay as they are
+ * @param quotedIn finds the quoted ranges of a text, which are left unchanged
  */
 export function repaired(text: string, continuation: string, quotedIn: (text: string) => Range[]): string {
   const prompt = /^ *\$ /m.test(text) ? /^ *\$ |(?<=\\ *\n)> /gm : /^(?:PS )?[A-Z]:\\[^>\n]*>|^PS ?>/gm;

@@ -1,4 +1,4 @@
-/** Reads commands of PowerShell: strings, variables that hold one, and calls of `curl`. What stands in braces is not followed. */
+/** Parses PowerShell strings, string variables and `curl` calls. Code inside braces is not interpreted. */
 import { programWords } from "./cmd.ts";
 import { type ReadFile, UNREAD } from "./options.ts";
 import { rangesOf, repaired } from "./pasted.ts";
@@ -42,7 +42,7 @@ export function readPowerShell(source: string, transcript: Transcript, readFile:
     );
 
   function valueOf(word: string): string {
-    // A field of an object, or an array that is spread.
+    // Property access and array splatting yield unknown values.
     if (/^\$\w+[.[]|^@\w+$/.test(word)) return transcript.unknown(word);
     return word.replaceAll(PIECE, (piece) => {
       const [, quote, lines = ""] = /^@(['"]) *\n(.*)\n.@$/s.exec(piece) ?? [];
@@ -54,7 +54,7 @@ export function readPowerShell(source: string, transcript: Transcript, readFile:
     });
   }
 
-  /** Before version 7.3, PowerShell passes quotes on unescaped, so people write `\"` for each. */
+  /** Unescapes `\"`, which people write because PowerShell before 7.3 does not escape quotes in arguments. */
   function argumentsOf(word: string): string[] {
     if (word.startsWith("--%")) return programWords(word.slice(3));
     const value = valueOf(word);
@@ -62,7 +62,7 @@ export function readPowerShell(source: string, transcript: Transcript, readFile:
   }
 
   let [depth, input] = [0, undefined as string | undefined];
-  /** @returns its value, if it is a string */
+  /** Interprets a statement, and returns its value if that is a string. */
   function run({ offset, words }: Statement, isPiped: boolean): string | undefined {
     const [, target, operator, first = ""] =
       /^(?:\[\w+\])?\$([\w:]+)\s*(\+?=)\s*(.*)$/s.exec(words.slice(0, 2).join(" ")) ?? [];
@@ -83,7 +83,7 @@ export function readPowerShell(source: string, transcript: Transcript, readFile:
     return value;
   }
 
-  /** The innermost last: parentheses begin a statement within a statement. */
+  /** The stack of unfinished statements, innermost last. Each opening parenthesis starts a nested statement. */
   const open: Statement[] = [{ offset: 0, words: [] }];
   for (const { 0: token, 1: ignored, 3: sign, index } of `${text}\n`.matchAll(TOKEN)) {
     if (ignored !== undefined) continue;

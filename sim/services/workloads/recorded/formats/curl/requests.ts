@@ -1,11 +1,10 @@
-/** The requests that one `curl` command sends. */
+/** Builds the requests that one `curl` command sends. */
 import { parsedJson } from "../../../openapi/json.ts";
 import { basicAuthorization, hasUnknown, isUnknown, type RecordedRequest } from "../recorded-request.ts";
 import { dataOf, encodedPair, fileNameOf, formFieldOf, unknownValueOf } from "./bodies.ts";
 import { contentOf, NotUnderstood, type Option, optionsOf, type ReadFile, UNREAD } from "./options.ts";
 import { addressOf, globbed } from "./urls.ts";
 
-/** @throws NotUnderstood */
 export function requestsOf(args: readonly string[], read: ReadFile): RecordedRequest[] {
   if (args.some((word) => word.includes(UNREAD)))
     throw new NotUnderstood(
@@ -77,20 +76,20 @@ function requestsWith(options: readonly Option[], read: ReadFile): RecordedReque
   );
 }
 
-/** Without `=`, it names a file. The replay keeps the cookies of earlier responses anyway. */
+/** A `--cookie` value without `=` is a file name. It is ignored, since the replay keeps cookies from earlier responses anyway. */
 const cookiesOf = ({ value }: Option): string[] => (value.includes("=") ? [value] : []);
 
 function authorizationOf(token: string | undefined, user: string | undefined): string | undefined {
   if (token !== undefined) return `Bearer ${token}`;
   if (user === undefined) return undefined;
-  // In base64, nothing would show that a part is unknown.
+  // Keep an unknown value's placeholder unencoded, because base64 would hide it.
   const unknown = user.match(/\d+/g)?.findLast(isUnknown);
   return unknown === undefined
     ? basicAuthorization(user.includes(":") ? user : `${user}:`)
     : `Basic ${unknown}`;
 }
 
-/** `-H 'Name: value'` replaces one of curl's own, `-H 'Name:'` removes it, and `-H 'Name;'` is empty. */
+/** `-H 'Name: value'` replaces a default header, `-H 'Name:'` removes it, and `-H 'Name;'` sends it empty. */
 function headersOf(
   options: readonly Option[],
   read: ReadFile,
@@ -110,7 +109,7 @@ function headersOf(
       ]);
     }
   }
-  // As Node.js joins the headers of one name.
+  // Join repeated headers the way Node.js does.
   const joined = (name: string, values: readonly string[]): string =>
     /^(?:content-type|authorization)$/.test(name)
       ? (values[0] ?? "")
@@ -137,14 +136,14 @@ function urlOf(
   return [path, [search, query].filter(Boolean).join("&")].filter(Boolean).join("?");
 }
 
-/** Refuses what the replay would send otherwise than curl does. */
+/** Rejects a request that the replay could not send the way curl does. */
 function checked(request: RecordedRequest): RecordedRequest {
   const { method, headers, body } = request;
   if (!/^(?:GET|HEAD|OPTIONS|POST|PUT|PATCH|DELETE)$/.test(method))
     throw new NotUnderstood("its method is not known, or cannot be replayed");
   if (method === "GET" && body !== undefined && body !== "")
     throw new NotUnderstood("a GET with a body cannot be replayed: -G puts the data into the query");
-  // Other mistakes may be meant, as in a test of the service's parser.
+  // Reject only invalid JSON that looks like a quoting mistake. Other invalid JSON may be deliberate, to test the service.
   const isSuspect = typeof body === "string" && (hasUnknown(body) || /^\s*(?:'|[[{]+\s*[\\\w])/.test(body));
   if (isSuspect && /[/+]json\b/.test(headers["content-type"] ?? "") && parsedJson(body) === undefined)
     throw new NotUnderstood(

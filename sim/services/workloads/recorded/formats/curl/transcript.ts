@@ -1,13 +1,13 @@
-/** What a shell's reader has found: the requests of each `curl` command, and each line that it could not read. */
+/** Collects a shell parser's results: the requests of each `curl` command, and the lines that could not be parsed. */
 import { countWhile } from "../../../../../engine/kernel/collections.ts";
 import { createUnknowns, type RecordedRequest } from "../recorded-request.ts";
 import { NotUnderstood, type ReadFile } from "./options.ts";
 import { requestsOf } from "./requests.ts";
 
 export interface LeftOut {
-  /** Such as `line 3`. */
+  /** The source location, such as `line 3`. */
   readonly place: string;
-  /** It shows no value of the script. */
+  /** The message, which never quotes values from the script. */
   readonly problem: string;
 }
 
@@ -17,13 +17,13 @@ const LOST_CONTINUATION =
 export class Transcript {
   readonly requests: RecordedRequest[] = [];
   readonly leftOut: LeftOut[] = [];
-  /** The same number for the same name. */
+  /** Returns the placeholder number for an unknown variable. The same name always gets the same number. */
   readonly unknown = createUnknowns();
   private outputCount = 0;
-  /** Undefined unless the last command was `curl`. */
+  /** The previous command, if it was `curl`. */
   private last: { readonly place: string; readonly countBefore: number } | undefined;
 
-  /** Stands for what a program prints. */
+  /** Returns a new placeholder for a program's unknown output. */
   readonly output = (): string => this.unknown(`output ${this.outputCount++}`);
 
   curl(place: string, args: readonly string[], read: ReadFile): void {
@@ -40,7 +40,7 @@ export class Transcript {
     this.leftOut.push({ place, problem });
   }
 
-  /** A program other than `curl`. It is named if it may send a request, or if it is the rest of the command before it. */
+  /** Handles a command other than `curl`. Reports it if it may send a request, or looks like the rest of the previous command. */
   other(place: string, [name = "", ...args]: readonly string[]): void {
     if (/^(?:--?|[–—])[a-z]/i.test(name) && this.last !== undefined) {
       this.requests.length = this.last.countBefore;
@@ -55,7 +55,7 @@ export class Transcript {
 
 export const isCurl = (word: string): boolean => /(?:^|[\\/])curl(?:\.exe)?$/i.test(word);
 
-/** @returns the place of an offset, such as `line 3` */
+/** Returns a function that maps an offset to a location such as `line 3`. */
 export function placesIn(text: string): (offset: number) => string {
   const ends = [...text.matchAll(/\n/g)].map(({ index }) => index);
   return (offset) => `line ${countWhile(ends, (end) => end < offset) + 1}`;

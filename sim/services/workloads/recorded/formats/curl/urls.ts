@@ -1,20 +1,20 @@
-/** The URLs that an argument of `curl` stands for. */
+/** Expands a `curl` argument into URLs. */
 import { unescape } from "node:querystring";
 import { absoluteUrl, hasUnknown, isUnknown } from "../recorded-request.ts";
 import { NotUnderstood } from "./options.ts";
 
 export interface Address {
-  /** Absolute, and without a fragment. */
+  /** An absolute URL without a fragment. */
   readonly url: string;
-  /** `user:password`, if it stood before the host. */
+  /** The `user:password` part of the URL, if any. */
   readonly user: string | undefined;
 }
 
 const URLS_MAX = 1000;
-/** Browsers put a backslash before a bracket that is meant as it is. curl refuses other brackets, as in `filter[name]`; here they stay. */
+/** Matches curl's URL globs, and brackets escaped by browsers. Other brackets (`filter[name]`) are kept, though curl rejects them. */
 const GLOB = /\\([[\]{}])|\{([^{}]*)\}|\[(?:(\d+)-(\d+)|([a-z])-([a-z]))(?::([1-9]\d*))?\]/gi;
 
-/** curl's own expansion of `{a,b}` and `[1-3]`. @throws NotUnderstood */
+/** Expands `{a,b}` and `[1-3]` as curl does. @throws NotUnderstood */
 export function globbed(pattern: string): string[] {
   let [urls, end] = [[""], 0];
   for (const match of pattern.matchAll(GLOB)) {
@@ -38,7 +38,7 @@ export function globbed(pattern: string): string[] {
   return urls.map((url) => url + pattern.slice(end));
 }
 
-/** @param isAlone false if there are other URLs. Then a word such as `POST` is a mistake, and no host @throws NotUnderstood */
+/** @param isAlone false if the command has other URLs, in which case a bare word such as `POST` is an error @throws NotUnderstood */
 export function addressOf(word: string, isAlone: boolean): Address {
   const [, scheme = "", user, host = "", rest = ""] =
     /^(\w+:\/\/)?(?:([^/?#]*)@)?([^/?#]*)([^#]*)/s.exec(word) ?? [];
