@@ -9,7 +9,7 @@ import {
   writeEntry,
 } from "../../../engine/files/disk-cache.ts";
 
-/** Source code shorter than this compiles faster than its cached code can be read from disk. */
+/** Source code shorter than this compiles faster than its stored bytecode can be read from disk. */
 const LENGTH_MIN = 6000;
 /** Limits the scripts that a thread keeps in memory if `saveCode` is never called. */
 const UNSAVED_MAX = 20_000;
