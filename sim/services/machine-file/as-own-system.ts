@@ -1,4 +1,4 @@
-/** A system of services as the harness has all systems of a user's own: what clients ask, and what must be true. */
+/** Converts a `ServiceSystem` to an `OwnSystem`, the harness's common form for user-defined systems: operations and invariants. */
 import type { Operation } from "../../engine/contract/history.ts";
 import type { OwnInvariant, OwnViolation } from "../../engine/contract/invariant-file.ts";
 import type { OwnSystem } from "../../engine/registry/custom/own-system.ts";
@@ -7,7 +7,7 @@ import type { ServiceInvariant, ServiceSystem } from "./service-system.ts";
 
 const SUMMARY_LENGTH_MAX = 200;
 
-/** What of it every system has. Its machines are started by a host of their own. */
+/** The result's `start` throws, because the service host starts the machines instead. */
 export function ownSystemFrom(services: ServiceSystem): OwnSystem {
   const {
     machines,
@@ -70,7 +70,7 @@ function refuseCalls(): never {
   throw new Error("this run has no calls: add recordsCalls: true to the system, and leave out --real");
 }
 
-/** The operations that a sentence speaks of, such as `c1#7`. */
+/** Finds the operations whose ids, such as `c1#7`, appear in the text. */
 function namedIn(text: string, history: readonly Operation[]): Operation[] {
   const names = new Set(text.match(/\b[\w-]+#\d+\b/g));
   return history.filter(({ id }) => names.has(id));

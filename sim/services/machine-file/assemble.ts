@@ -1,4 +1,4 @@
-/** Makes a `System` of a deployment and its operations. */
+/** Builds a runnable `System` from a deployment and its operations. */
 import { assertionsHold } from "../../engine/check/invariants/assertions-hold.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
@@ -24,7 +24,6 @@ import { failingChecks } from "../calls/checks/check-levels.ts";
 
 export type Assemble = typeof assemble;
 
-/** What a system was assembled from. */
 export interface Definition {
   readonly services: ServiceSystem;
   readonly deployment: Deployment;
@@ -104,7 +103,7 @@ export function assemble(
       "file-steps",
       "idle-sleep",
       "own-identities",
-      // They refuse requests during each election.
+      // Replicated services reject requests during each leader election, so clients should retry slowly.
       ...(hasQuorums({ replicas }) ? ["patient-clients" as const] : []),
       ...(withoutRecordedTime ? ["recorded-time" as const] : []),
       "seeded-randomness",

@@ -1,4 +1,4 @@
-/** Binds services whose operations are generated. Only such systems load this module. */
+/** Builds a runnable system whose operations are generated from OpenAPI, tests or a recording. Loaded only for such systems. */
 import { existsSync } from "node:fs";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { hasRule } from "../../engine/contract/plan.ts";
@@ -29,12 +29,11 @@ import { contextOf } from "./workload-context.ts";
 import type { ProgramSystem } from "./fit-plan.ts";
 
 export interface BindListeners {
-  /** Gets the runs without faults of a generated workload, with what they have tested. */
+  /** Called with the record of each fault-free run of a generated workload, including what that run tested. */
   readonly onBaseline?: (record: RunRecord) => void;
   readonly onWorkload?: (workload: GeneratedWorkload, context: WorkloadContext) => void;
-  /** See `WorkloadContext`. */
   readonly isNewCheckout?: boolean;
-  /** Wraps each program in the runs without faults, which then wait for late jobs. */
+  /** Wraps each program during the fault-free runs. If set, those runs also wait for delayed background jobs. */
   readonly watchJobs?: ((program: Program, hosts: readonly string[]) => Program) | undefined;
 }
 
@@ -84,7 +83,7 @@ export async function bindGenerated(
         return (perform ??= workload.trials?.start(clientFor(declared)))?.(call as WorkloadCall);
       if (!Object.hasOwn(workload.operations, call.f)) return undefined;
       const { id, atMs } = call as WorkloadCall;
-      // A client that faults have held up must not disturb the final operation. And shrinking must leave the time to recover.
+      // Skip operations that faults delayed into the final phase, and a final operation that shrinking moved too early.
       const isFinal = id === FINAL_ID;
       if (isFinal !== atMs >= plan.phases.settleMs && call.f !== services.audit)
         return Promise.resolve({ skipped: isFinal ? "too early" : "too late" });

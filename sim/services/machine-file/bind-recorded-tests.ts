@@ -1,4 +1,4 @@
-/** Binds services whose requests are those of a recorded test suite. Each needs its own stored state, so only trials can send them. */
+/** Builds a system from a recorded test suite. Each request needs its own database state, so only the searches can send it. */
 import { z } from "zod";
 import type { Data } from "../../engine/contract/history.ts";
 import { RACES } from "../../campaign/trials/trials.ts";
@@ -23,7 +23,7 @@ import type { ServiceSystem } from "./service-system.ts";
 import type { ProgramSystem } from "./fit-plan.ts";
 
 export interface ReplayListener {
-  /** Looks into the first program during the replay. */
+  /** Wraps the first service's program, to observe it during the replay. */
   readonly watch: (program: Program) => Program;
   readonly onSummary: (summary: ReplaySummary, workingWrites: number | undefined) => void;
 }
@@ -34,7 +34,7 @@ const settingsSchema = z.strictObject({
   exclude: z.array(z.string()).default([]),
 });
 
-/** What tests choose by themselves, so that only a start of the program shows it. */
+/** The service's port and startup time. The tests choose these, so we learn them only by starting the program. */
 interface Found {
   port: number | undefined;
   readyMs: number;
@@ -82,7 +82,7 @@ function withSuite(deployment: Deployment, suite: Suite, found: Found): Deployme
   };
 }
 
-/** Fills in `found`. @throws WorkloadError */
+/** Replays the recorded requests, and stores the port and startup time in `found`. @throws WorkloadError */
 async function replay(
   deployment: Deployment,
   systemOf: (deployment: Deployment) => ProgramSystem,

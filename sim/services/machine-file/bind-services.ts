@@ -1,4 +1,4 @@
-/** Binds services, as they run in production, to the simulator. What all systems of a user's own have is bound by `own/`. */
+/** Loads a machine file and builds a runnable system from its services. Code shared by all user-defined systems is in `own/`. */
 import type { System } from "../../engine/contract/system.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
 import { isData } from "../../engine/registry/custom/own-answer.ts";
@@ -24,22 +24,22 @@ import { wallStartOf } from "../nodejs/time/wall-start.ts";
 import { WALL_START_MS } from "../../engine/world/clocks/machine-clock.ts";
 import type { ReplayListener } from "./bind-recorded-tests.ts";
 
-/** Loading programs takes as long as hundreds of runs, and several commands and tests of a process may want the same. */
+/** Loaded systems are memoized, because loading programs takes as long as hundreds of runs, and commands and tests reuse them. */
 const loaded = new Map<string, Promise<System>>();
 
 export const forgetSystems = (): void => loaded.clear();
 
 /**
- * The system of a file that imports `cache-sim/node`, under the file's path as its name.
+ * Loads the system defined by a file that imports `cache-sim/node`. The file's path becomes the system's name.
  *
- * @param isScripted whether a script makes the calls, so that the file needs no operations
- * @param inline takes the place of the file's content
- * @throws SystemFileError when it, or one of its programs, cannot be loaded
+ * @param isScripted whether a script sends the requests, so that the file needs no operations
+ * @param inline a definition to use instead of the file's content
+ * @throws SystemFileError if the file or one of its programs cannot be loaded
  */
 export function loadServices(file: string, isScripted = false, inline?: Definition): Promise<System> {
-  // The path is the name of the system, so another spelling of it is another system.
+  // The path is the system's name, so two spellings of the same path count as different systems.
   const key = JSON.stringify([file, resolve(file), isScripted, inline?.module]);
-  // The key does not show functions, such as invariants.
+  // Functions, such as invariants, are missing from the JSON key, so a definition that has any cannot be reused.
   const isReusable = inline === undefined || isData(inline.module);
   const known = isReusable ? loaded.get(key) : undefined;
   if (known !== undefined) return known;
@@ -51,7 +51,7 @@ export function loadServices(file: string, isScripted = false, inline?: Definiti
   return system;
 }
 
-/** For the last two parameters, see the rules `recorded-time` and `other-addresses`. @throws SystemFileError, ProgramError */
+/** The last two parameters match the plan rules `recorded-time` and `other-addresses`. @throws SystemFileError, ProgramError */
 export async function bindServices(
   file: string,
   listeners: BindListeners & {
@@ -125,13 +125,13 @@ export async function bindServices(
   return withPairFinder(services, deployment, withFirstStart(system, { services, deployment, assemble }));
 }
 
-/** Stands for the requests of a script in a file that has no workload of its own. */
+/** A placeholder operation for a script's requests, used when the machine file defines no workload. */
 export const SCRIPT_FETCH: ServiceOperation = { run() {} };
 
 function withWorkload(file: string, services: ServiceSystem, isScripted = false): ServiceSystem {
   const operations = Object.values(services.operations);
   if (isScripted && operations.every(({ weight }) => weight === 0)) {
-    // A model accepts only its own names of operations.
+    // A consistency model accepts only the operation names that it defines, so use one of those.
     const names = Object.keys(modelOf(file, services)?.names ?? {});
     const name = names.find((each) => !Object.hasOwn(services.operations, each)) ?? "fetch";
     return { ...services, operations: { [name]: SCRIPT_FETCH, ...services.operations } };
@@ -142,7 +142,7 @@ function withWorkload(file: string, services: ServiceSystem, isScripted = false)
   );
 }
 
-/** At the end of a recording, all that was stored during it lies in the past, and its last tokens are still valid. */
+/** Runs start at the end of the recording by default, when all recorded data is in the past and the last tokens are still valid. */
 export const startMsOf = (
   { startsAt }: Pick<ServiceSystem, "startsAt">,
   recording?: { readonly recordedMs?: number | undefined },

@@ -1,4 +1,4 @@
-/** Keeps on disk what runs without faults have found out about a system. */
+/** Stores the results of a system's fault-free runs on disk, for later commands to reuse. */
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { cachedResult, hasCachedResult, type ResultOptions } from "../nodejs/files/cached-result.ts";
 import type { Deployment } from "./deployment.ts";
@@ -16,7 +16,7 @@ export const systemKey = ({ file, machines, variants, backends, startMs }: Deplo
 
 const keyWith = (deployment: Deployment, key: EntryKey): EntryKey => [...key, systemKey(deployment)];
 
-/** @param key what the result depends on, besides the system and the files that have been read for it */
+/** @param key everything that the result depends on, apart from the system and the files read while computing it */
 export async function cachedRuns<T>(
   deployment: Deployment,
   key: EntryKey,

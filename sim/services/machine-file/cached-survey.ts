@@ -1,4 +1,4 @@
-/** Carries out a survey as the command wants it, or takes it from the disk. */
+/** Runs a survey (the fault-free pass that lists the request pairs to search), or loads its result from disk. */
 import type { SurveyOptions } from "../trials/trial-catalog.ts";
 import { type EntryKey, hashOf } from "../../engine/files/disk-cache.ts";
 import { variablesKey } from "../nodejs/files/cached-result.ts";
@@ -9,12 +9,12 @@ import { type Catalogs, hasCatalogs, isFirstStage, type RunSurvey } from "./surv
 
 interface SurveyParts {
   readonly deployment: Deployment;
-  /** What the survey depends on, besides the system and its files. */
+  /** Everything that the result depends on, apart from the system and its files. */
   readonly key: EntryKey;
-  /** The part of it that says what the requests are. */
+  /** The part of `key` that identifies the workload's requests. */
   readonly workloadKey: EntryKey | undefined;
   readonly run: RunSurvey;
-  /** Gives the ids of the code whose results runs begin with. */
+  /** Returns the ids of the code that ran in the service's first start, whose saved state later runs begin from. */
   readonly codeOfFirstStart: () => Promise<readonly string[]>;
 }
 
@@ -36,7 +36,7 @@ export async function surveyed(
   }
 
   const { found, tracked } = await cachedRuns<TrackedSurvey>(deployment, key, survey, {
-    // With a time budget, only a new survey shows whether there is time to repeat it for the other pairs.
+    // Reuse a partial pair list only without a time budget. With one, a new run must decide if there is time for the rest.
     accepts: (kept) => !isFirstStage(kept.found) || (onlyFirstPairs && leftMs === undefined),
     isTemporary: (result) => hasCatalogs(result.found) && result.found.some(({ isCut }) => isCut),
     renew: tracksCode
@@ -49,7 +49,7 @@ export async function surveyed(
   const system = hashOf(JSON.stringify([workloadKey, systemKeys]));
   return found.map((catalog) => ({
     ...catalog,
-    // An edit moves lines.
+    // Drop the list of unreached writes after a source edit, because its line numbers may be stale.
     ...(tracked.isRenewed === true && { unreached: [] }),
     code: { system, shared, byOperation, isRenewed: tracked.isRenewed },
   }));

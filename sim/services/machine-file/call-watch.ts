@@ -1,4 +1,4 @@
-/** Records the calls of one run, and gives them to the built-in checks. Only a run that needs calls loads this. */
+/** Records the network calls of one run and passes them to the built-in checks. Loaded only by runs that need the calls. */
 import { Observer } from "../calls/checks/observer.ts";
 import { runChecks } from "../calls/checks/run-checks.ts";
 import { finishCalls } from "../calls/live-call.ts";
@@ -14,20 +14,19 @@ import { isOfSimulator } from "../nodejs/host/paths.ts";
 import type { CallCheckName } from "../calls/checks/check-levels.ts";
 
 export interface CallWatch {
-  /** Null without checks. */
   readonly observer: Observer | null;
   readonly tap: CallTap;
-  /** Call it before the programs are ended. */
+  /** Stops recording. Must be called before the programs are terminated. */
   stop(): void;
-  /** With their secrets, for invariants. */
+  /** Returns the recorded calls for invariants to check. Secrets are not redacted. */
   calls(): Call[];
   check(record: RunRecord): readonly Violation[];
   tested(record: RunRecord, variant: string): Pick<RunRecord, "tested" | "routes" | "blocked">;
-  /** See `RunCoverage.calls`. */
+  /** Returns the distinct kinds of call seen in the run, for `RunCoverage.calls`. */
   kinds(): string[];
 }
 
-/** What the sources of a system say is the same in all of its runs. */
+/** Memoizes the analysis of a system's source files, which is the same for all of its runs. */
 const read = new WeakMap<Intent, Map<string, unknown>>();
 
 function readOnce<T>(intent: Intent, key: string, reader: () => T, unreadable: T): T {
@@ -36,7 +35,7 @@ function readOnce<T>(intent: Intent, key: string, reader: () => T, unreadable: T
   try {
     if (!known.has(key)) known.set(key, reader());
   } catch {
-    // The loader accepts more than the parser, and has reported what it does not accept.
+    // Ignore parse errors: the loader accepts more syntax than this parser, and has already reported real errors.
     known.set(key, unreadable);
   }
   return known.get(key) as T;

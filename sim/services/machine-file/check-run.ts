@@ -5,15 +5,15 @@ import type { FinalDatabase, RunRecord, Violation } from "../../engine/contract/
 import type { System } from "../../engine/contract/system.ts";
 import { givenSecrets, knownSecrets, Secrets } from "../../engine/text/secrets.ts";
 
-/** What a host knows once its run has ended. A host of real processes knows none of it. */
+/** A host that offers extra results once its run has ended. Hosts that run real processes implement none of these methods. */
 export interface CheckingHost extends Host {
-  /** The secrets in the variables and the calls of the programs. */
+  /** The secrets found in the programs' environment variables and network calls. */
   secrets?(): Secrets;
   /** The findings of the built-in checks. */
   check?(record: RunRecord): readonly Violation[];
   tested?(record: RunRecord): Pick<RunRecord, "tested" | "routes" | "blocked"> | undefined;
   coverage?(): RunCoverage | undefined;
-  /** Invariants can query these until the host closes. */
+  /** The databases in their final state. Invariants can query them until the host closes. */
   databases?(): readonly FinalDatabase[];
 }
 
@@ -24,7 +24,7 @@ export const checkRun: NonNullable<System["checkRun"]> = (
 ) => {
   const secrets = host?.secrets?.() ?? new Secrets();
   noteSecrets(secrets, collected);
-  // Violations leave the library as data, so they must not depend on the secrets that other runs have seen.
+  // Redact with this run's secrets only: violations are returned as data, so they must not depend on other runs.
   const hide = (found: Violation): Violation => ({
     ...secrets.hideIn(found),
     invariant: found.invariant,
@@ -42,7 +42,7 @@ export const checkRun: NonNullable<System["checkRun"]> = (
   };
 };
 
-/** Adds the secrets that the record shows. From now on they are also hidden in all output of this thread. */
+/** Adds the secrets found in the run record to `secrets`, and redacts them from all later output of this thread. */
 function noteSecrets(secrets: Secrets, { history, facts, logs = [], endings, rejections }: RunRecord): void {
   secrets.base = givenSecrets;
   const exchanged = history.map(({ input, output, error }) => [input, output, error]);
@@ -50,7 +50,7 @@ function noteSecrets(secrets: Secrets, { history, facts, logs = [], endings, rej
   try {
     secrets.note(logs.map(({ text }) => text).join("\n"));
   } catch {
-    // The logs were too long to be kept.
+    // Joining the logs fails if they are too long. Skip them.
   }
   for (const value of secrets.values) knownSecrets.add(value);
 }

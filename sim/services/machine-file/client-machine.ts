@@ -1,4 +1,4 @@
-/** The machine of the clients: it runs the system's own file, and each operation calls a function of that. */
+/** The simulated machine that sends client requests. It runs the machine file, and calls the `run` function of each operation. */
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
@@ -6,26 +6,26 @@ import { answerOf, answerOfError, unknownOutcome } from "./service-answer.ts";
 import type { ServiceCall, ServiceSystem } from "./service-system.ts";
 
 export interface ClientMachine {
-  /** @param machine where the client is to go */
+  /** @param machine the machine to send the request to */
   perform(request: OperationRequest, machine: string): Promise<OperationAnswer>;
-  /** Nothing more comes of what is under way. */
+  /** Settles all in-flight operations with an unknown outcome. */
   crashed(): void;
 }
 
-/** Performs a generated operation. Undefined for any other. */
+/** Performs a generated operation. Returns undefined if the operation is hand-written. */
 export type Generated = (
   call: OperationRequest & ServiceCall,
   operations: object,
 ) => Promise<unknown> | undefined;
 
-/** The client has given up just before the harness would miss an answer. */
+/** Clients time out this long before the harness's deadline, so that they report the timeout themselves. */
 const EARLIER_MS = 1;
-/** How soon a client asks again that only looks. */
+/** How long a client waits before it retries a failed `audit` read. */
 const AGAIN_MS = { usual: 50, patient: 400 };
 
 /**
- * Whether clients take their time before they ask again, since requests cost more CPU time than waiting. They do not in the final
- * reads of a whole plan, until these have failed for longer than the plan had time.
+ * Whether clients should retry slowly, which saves CPU time. The final reads of a full plan retry quickly, unless they are still
+ * failing after the plan's end time.
  */
 export function areClientsPatient(plan: Plan, nowMs: number): boolean {
   const { healMs, settleMs, endMs } = plan.phases;
@@ -43,7 +43,7 @@ export function createClientMachine(
 ): ClientMachine {
   const open = new Set<(answer: OperationAnswer) => void>();
   const { timers } = instance.machine;
-  // Clients do not end by having nothing to do.
+  // Keep the client process alive while it is idle.
   instance.hold(1);
 
   const after = (delayMs: number, work: () => void): (() => void) => {

@@ -1,4 +1,4 @@
-/** Counts what one run executes of the user's code, by the places in its source files. Only a run that asks for coverage, or has a `CodeWatch`, loads this. */
+/** Counts how often one run executes each location in the user's source files. Loaded only for coverage or a `CodeWatch`. */
 import { originalPlaces } from "../calls/source-maps.ts";
 import {
   type CodePoint,
@@ -18,7 +18,7 @@ import type { CodeWatch } from "./changes/code-watch.ts";
 import { commandFolder, isOfSimulator, relative } from "../nodejs/host/paths.ts";
 
 interface Source extends Omit<FileCoverage, "counts"> {
-  /** The counter of each point. */
+  /** The counter index of each entry in `points`. */
   readonly counters: readonly number[];
 }
 
@@ -26,7 +26,7 @@ const sourcesByModule = new WeakMap<Instrumented, readonly Source[]>();
 
 let watching: CodeWatch | undefined;
 
-/** Programs send the text of functions to workers and databases. It must be the same as without counters. */
+/** Strips coverage counters from `Function.prototype.toString`, because programs send function source to workers and databases. */
 const plainText = replaceMethod<(this: unknown) => string>(Function.prototype, "toString", (original) => {
   const own: typeof original = new Proxy(original, {
     apply(_, self) {
@@ -40,13 +40,13 @@ const plainText = replaceMethod<(this: unknown) => string>(Function.prototype, "
 });
 
 export interface CodeCounter {
-  /** So far. Empty without `covers`. */
+  /** Returns the coverage so far. Empty unless `covers` is set. */
   coverage(): FileCoverage[];
   end(): void;
 }
 
 export function countCode(machineFile: string, covers: boolean, watch?: CodeWatch): CodeCounter {
-  /** With the counters of each process that has evaluated it. */
+  /** Each instrumented module, with one counter array for every process that loaded it. */
   const modules = new Map<Instrumented, { readonly file: string; readonly all: Float64Array[] }>();
   watching = watch;
   const leftOut = projectFiles.realPath(machineFile);
@@ -81,7 +81,7 @@ export function countCode(machineFile: string, covers: boolean, watch?: CodeWatc
   };
 }
 
-/** A bundle has several sources. What a compiler has added has none. */
+/** Maps a module's counters to its original source files, of which a bundle has several. Compiler-generated code is dropped. */
 function sourcesOf(compiled: string, module: Instrumented): Source[] {
   const placeOf = originalPlaces(compiled, "same line");
   const placed = module.points.flatMap(([kind, row, offset, name], counter) => {

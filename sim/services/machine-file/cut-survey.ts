@@ -1,25 +1,25 @@
-/** Fits a survey into a time budget by leaving out operations. The next command with such a budget takes those that this one left out. */
+/** Fits the survey (which lists request pairs) into a time budget by skipping operations. The next budgeted run picks those up. */
 import { type EntryKey, readEntry, writeEntry } from "../../engine/files/disk-cache.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import type { Surveyor } from "./surveyor.ts";
 
-/** Of the time that is left after the setup. Finding the pairs of these operations takes longer than that, and the search needs time too. */
+/** The share of the time left after setup that is spent trying operations. The rest is needed to list their pairs and search them. */
 const SHARE = 0.3;
-/** The listing of races ends when only this share of the time is left, so that the search can try the pairs that are known by then. */
+/** Stop listing races when only this share of the time budget is left, so that there is time to search the pairs found so far. */
 const SEARCH_SHARE = 0.25;
-/** The first races are searched before the others are listed only if their survey, which is then repeated, took at most this share. */
+/** Searching the first races early means repeating the survey, so do it only if the survey took at most this share of the budget. */
 const REPEATED_SHARE = 0.1;
-/** With so many times the time, the whole survey is tried again. */
+/** If the time budget has grown by this factor, saved progress is discarded and all operations are tried again. */
 const MORE_TIME = 1.5;
 
 interface Progress {
-  /** The writes that earlier commands have surveyed. */
+  /** The write operations that earlier commands have already covered. */
   readonly done: readonly string[];
   readonly share: number;
   readonly limitMs: number;
 }
 
-/** @param leftMs the real time until the survey is given up */
+/** @param leftMs returns the wall-clock time left in the budget */
 export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => number): Surveyor {
   const key = ["cut survey", surveyKey];
   const limitMs = leftMs();
@@ -35,7 +35,7 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
       hasTimeToRepeat: () => leftOut.length === 0 && leftMs() > (1 - REPEATED_SHARE) * limitMs,
       isOutOfTime: () => leftMs() < SEARCH_SHARE * limitMs,
       *choose(operations, survey) {
-        // This stays if the time ends all the same.
+        // Save a halved share up front, so that the next command tries fewer operations if this one runs out of time.
         writeEntry(key, { done, share: share / 2, limitMs } satisfies Progress);
         const reservedMs = (1 - share) * leftMs();
         for (const [source, f] of operations) {
@@ -47,7 +47,7 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
         }
       },
     });
-    // If the listing was cut short, the next command takes fewer operations, so that it can list all of their pairs.
+    // If the listing was cut short, keep the halved share, so that the next command takes fewer operations and can finish.
     if (!catalogs.some(({ isCut }) => isCut))
       writeEntry(
         key,

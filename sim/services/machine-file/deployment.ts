@@ -1,4 +1,4 @@
-/** A machine file as it is loaded before its runs: machines, programs, backends and settings. */
+/** A loaded machine file, ready to run: its machines, programs, backends and settings. */
 import type { Plan } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { System } from "../../engine/contract/system.ts";
@@ -22,13 +22,13 @@ export interface Deployment {
   /** Whether the system was given in the options of `simulate()`, so that `file` is the test file. */
   readonly isInline?: boolean;
   readonly machines: readonly ServiceMachine[];
-  /** By the name of its service. */
+  /** The user's programs, by service name. */
   readonly programs: ReadonlyMap<string, Program>;
-  /** The system's own file. */
+  /** The machine file itself, loaded as the program that the client machine runs. */
   readonly clients: Program;
-  /** Asked when the work of a run without faults is done. */
+  /** Whether a fault-free run should wait for background jobs. Called once the run's requests are done. */
   readonly waitsForJobs?: () => boolean;
-  /** @param memory lasts for the run, whereas the machine of the clients restarts after a power loss */
+  /** @param memory state that lasts for the whole run, even if the client machine restarts after a power loss */
   readonly generated?: (
     clients: StartedInstance,
     plan: Plan,
@@ -37,39 +37,38 @@ export interface Deployment {
     mails: () => readonly Mail[],
     sockets: SocketRun,
   ) => Generated;
-  /** Whether `generated` needs the calls. */
+  /** Whether network calls must be decoded, because `generated` reads them. */
   readonly decodesCalls?: boolean;
-  /** The backends, by the name of their service. */
   readonly backends: ReadonlyMap<string, BackendMachine>;
-  /** For the user: how this deployment differs from the machine file. */
+  /** Notes for the user on how this deployment differs from the machine file. */
   readonly notes?: readonly string[];
-  /** What only a generated workload knows. */
+  /** Overrides for the `Intent` fields (what the system is meant to test) that only a generated workload can supply. */
   readonly generatedIntent?: Partial<Intent>;
-  /** If it is given, a loop of commands that `cache()` refuses does not end the run: its connection gets no more answers. */
+  /** If set, a program that keeps retrying a command that `cache()` rejects does not abort the run. Its connection is paused. */
   readonly onRefusalLoop?: (problem: string) => void;
-  /** For a caller that reads the stores itself. */
+  /** Called when a run begins, for callers that read the data stores directly. */
   readonly onBegin?: (system: WatchedSystem) => void;
   readonly startMs: number;
-  /** See `System`. */
+  /** Loads this system without the recording's start time, for plans that lack the rule `recorded-time`. */
   readonly withoutRecordedTime?: (() => Promise<System>) | undefined;
-  /** Left out in the system that it returns. */
+  /** Loads this system with one fixed client address, for plans that lack the rule `other-addresses`. Unset in that system. */
   readonly withOneAddress?: (() => Promise<System>) | undefined;
   readonly recordsCalls: boolean;
   readonly recordsEffects?: boolean;
   readonly checks: CheckLevels;
   readonly trials: TrialSettings;
-  /** What reports call generated operations, by their names. */
+  /** Maps each generated operation's name to the label that reports show. */
   readonly labels?: ReadonlyMap<string, string> | undefined;
   readonly tests?: Site["tests"];
   readonly audit: string | undefined;
   readonly variants: NonNullable<ServiceSystem["variants"]>;
 }
 
-/** `""` for a subject without one. */
+/** Extracts the variant name from `file#variant`. Returns `""` if there is none. */
 export const variantOf = ({ file }: Pick<Deployment, "file">, subject: string): string =>
   subjectBaseName(subject).slice(file.length + 1);
 
-/** The names of the machines that clients call: those of the first service. */
+/** The names of the first service's machines, which receive the client requests. */
 export const calledMachines = ({ machines }: Pick<Deployment, "machines">): string[] =>
   machines.filter(({ service }) => service === machines[0]?.service).map(({ name }) => name);
 

@@ -1,18 +1,18 @@
-/** Which programs have ended by themselves, and what they said before: most often, why they cannot start. */
+/** Records which programs exited on their own, and their last output, which usually explains why they could not start. */
 import type { ProgramEnding } from "../../engine/contract/invariant.ts";
 import type { Ending } from "../nodejs/process/ending.ts";
 import { lastWordsOf, type Printed } from "./last-words.ts";
 
-/** After an error, a program may print a few lines more while it shuts down. */
+/** How many recent writes to stdout and stderr are kept. A program may print a few more lines after its error while it shuts down. */
 const WRITES_KEPT = 20;
 
 export interface Endings {
   readonly all: readonly ProgramEnding[];
   begins(machine: string): void;
   printed(machine: string, stream: string, text: string): void;
-  /** It was sent a signal, so its next end is not a failure of its own. */
+  /** Notes that the program was sent a signal, so that its next exit is not recorded as a failure. */
   signalled(machine: string): void;
-  /** @param thrown what nobody has caught */
+  /** @param thrown the uncaught error that ended the program, if any */
   ended(machine: string, ending: Ending, thrown: string | undefined): void;
 }
 

@@ -11,16 +11,15 @@ import { installedServerOf } from "./installed-servers.ts";
 import type { Machine, ServiceSystem } from "./service-system.ts";
 
 export interface MissingServer {
-  /** The name of its machine. */
   readonly name: string;
-  /** Why the server cannot run, and what to do. */
+  /** Why the server cannot run, and how to fix that. */
   readonly problem: string;
   readonly fallback: Fallback | undefined;
 }
 
 interface Fallback {
   readonly machine: Machine;
-  /** Completes "it runs on". */
+  /** Describes the fallback to the user, as the end of the sentence "it runs on ...". */
   readonly description: string;
 }
 
@@ -39,7 +38,7 @@ export function findMissingServers(
   return missing;
 }
 
-/** A server without a fallback stays, so that loading it reports the problem. */
+/** Replaces missing servers with their fallbacks. A server without one is left in, so that loading it reports the problem. */
 export function withFallbacks(services: ServiceSystem, missing: readonly MissingServer[]): ServiceSystem {
   const replaced = missing.flatMap(({ name, fallback }) =>
     fallback ? [[name, fallback.machine] as const] : [],

@@ -1,4 +1,4 @@
-/** Lets runs begin from what the first start of a service has stored, if that start is long: see `measure-first-start.ts`. */
+/** Lets runs skip a slow first start (such as migrations) by beginning from its saved state. See `measure-first-start.ts`. */
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { disturbsStartup, type ProgramSystem } from "./fit-plan.ts";
@@ -9,7 +9,7 @@ import { variantOf } from "./deployment.ts";
 import type { SystemParts } from "./without-faults.ts";
 import type { CheckingHost } from "./check-run.ts";
 
-/** @param system what `assemble` has made of the other parts, and timed */
+/** @param system the result of calling `assemble` on `parts`, with `startupMs` added */
 export function withFirstStart(system: ProgramSystem, parts: SystemParts): ProgramSystem {
   const { services, deployment } = parts;
   const canMigrate = Object.entries(services.machines).some(
@@ -37,7 +37,7 @@ export function withFirstStart(system: ProgramSystem, parts: SystemParts): Progr
     ).catch((error: unknown) => {
       if (error instanceof AbortedError) throw error;
       errors.set(subject, error instanceof Error ? error.message : String(error));
-      // It may pass, as a full disk does, so later commands must not reuse what follows from it.
+      // The error may be temporary, such as a full disk, so stop later commands from reusing results that depend on it.
       noteUnknownInput();
       return { found: null, code: undefined };
     });

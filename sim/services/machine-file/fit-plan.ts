@@ -1,30 +1,30 @@
-/** Fits a plan and a system of programs to each other: an old plan gets the system as it was, and a slow start delays the plan. */
+/** Adapts a plan and a system to each other: an old plan gets the system's old behavior, and a slow startup delays the plan. */
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { type Fault, faultKind } from "../../engine/world/faults/index.ts";
 import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import type { FitPlan, System } from "../../engine/contract/system.ts";
 
-/** A first start that runs can leave out, such as one that migrates a database. */
+/** Describes a service's first start, such as one that migrates a database, which runs can skip by using its saved state. */
 export interface FirstStart {
-  /** How many calls to databases a later start makes less. */
+  /** How many fewer database calls a later start makes than the first. */
   readonly savedCalls: number;
-  /** When a later start without faults is over. */
+  /** How long a start from the saved state takes without faults. */
   readonly startupMs: number;
-  /** The ids of the code that it runs, if `tracksCode` has asked for them. */
+  /** The ids of the code that the first start runs. Set only with `tracksCode`. */
   readonly code?: readonly string[];
 }
 
 export interface ProgramSystem extends System {
-  /** When a first start without faults is over, for plans with the rule `await-startup`. It may run a plan of its own. */
+  /** Measures how long a fault-free first start takes, for plans with the rule `await-startup`. May run a simulation to find out. */
   readonly startupMs?: ((subject: string, isAborted?: () => boolean) => Promise<number>) | undefined;
-  /** For plans with the rule `after-first-start`. Null if they must begin with the first start. It may run plans of its own. */
+  /** Measures the first start by simulation, for plans with the rule `after-first-start`. Null if it cannot be skipped. */
   firstStart?(subject: string, isAborted?: () => boolean, tracksCode?: boolean): Promise<FirstStart | null>;
   /** Why `firstStart` returned null, if that was an error. */
   firstStartError?(subject: string): string | undefined;
-  /** Only if it uses the times of a recording: the system for plans that lack the rule `recorded-time`. */
+  /** Loads the system for plans that lack the rule `recorded-time`. Set only if this system takes its start time from a recording. */
   readonly withoutRecordedTime?: (() => Promise<System>) | undefined;
-  /** Only if its run without faults has met a rate limit: the system for plans that lack the rule `other-addresses`. */
+  /** Loads the system for plans that lack the rule `other-addresses`. Set only if the fault-free run hit a rate limit. */
   readonly withOneAddress?: (() => Promise<System>) | undefined;
 }
 
@@ -49,18 +49,18 @@ export const fitPlan: FitPlan = async (given, options) => {
   return { plan: afterStartup(plan, startupMs), system };
 };
 
-/** A shorter start leaves most of a run, so the plan stays as it is. */
+/** A startup shorter than this uses up little of a run, so the plan is not delayed for it. */
 const SLOW_START_MS = 2000;
-/** The start was timed on a steady network, and that of a scenario may be slower. */
+/** A safety factor for the startup time, which was measured on a steady network. A scenario's network may be slower. */
 const MARGIN = 2;
-/** One of so many seeds also has faults during the start. */
+/** One in this many seeds also injects faults during startup. */
 export const DISTURBED_EVERY = 4;
 
 export const disturbsStartup = ({ seed }: Pick<Plan, "seed">): boolean => seed % DISTURBED_EVERY === 0;
 
 /**
- * Clients and faults begin when the system is ready, and the time to recover grows by a start, since a restart may take as long.
- * The result has all times written out, and waits for nothing.
+ * Delays the plan's clients and faults until the system is ready, and adds one startup to the recovery time, since a restart may
+ * take as long. The returned plan has fixed times and no `await-startup` rule.
  *
  * @param startupMs how long the first start takes without faults
  */
@@ -91,7 +91,7 @@ function afterStartup(plan: Plan, startupMs: number): Plan {
   };
 }
 
-/** The same faults, in one stretch of the start. Errors of clocks would add up beyond their budget. */
+/** Copies the plan's faults into a random window of the startup, except clock faults, whose errors would add up too far. */
 function duringStartup({ seed, faults, phases: { healMs } }: Plan, startupMs: number): Fault[] {
   if (healMs === 0) return [];
   const stretch = createDraw(seed).int("startup", 0, Math.ceil(startupMs / healMs) - 1);

@@ -1,4 +1,4 @@
-/** Notes the secrets that programs are given: in their variables, and in the files that they read. */
+/** Collects the secrets in programs' environment variables and in the files that they read, so that output can redact them. */
 import { statSync } from "node:fs";
 import { parse } from "yaml";
 import { readEnvFile, readUserText } from "../../engine/files/env-file.ts";
@@ -17,17 +17,16 @@ import { basename, dirname, isOfSimulator, join, relative, resolve } from "../no
 
 type Named = readonly [name: string, value: string];
 
-/** A larger file is data or a bundle. */
+/** Larger files are not scanned for secrets, since they are data or bundles. */
 const BYTES_MAX = 262_144;
-/** Git ignores these because they can be made again. */
+/** Build output folders. Git ignores them because they are generated, not because they hold secrets. */
 const BUILT = /[\\/](?:dist|build|out|\.next|\.output|generated|public|coverage)[\\/]/;
 
-/** By the path of a file. */
 const ofFiles = new Map<string, readonly Named[]>();
 
 export const forgetFileSecrets = (): void => ofFiles.clear();
 
-/** Notes the secrets of the files that have been read since the last call. It may start git, so not during a run. */
+/** Collects secrets from the files read since the last call. It may spawn git, so do not call it during a run. */
 export function noteFileSecrets(): void {
   if (readFiles.size === ofFiles.size) return;
   const fresh = [...readFiles].filter((path) => !ofFiles.has(path));
@@ -43,7 +42,7 @@ export function noteFileSecrets(): void {
 }
 
 /**
- * Call it before anything of a system can be printed. Plans can refer to the secrets that are known by now.
+ * Collects a system's secrets, and names them so that plans can refer to them. Call it before printing anything about the system.
  *
  * @param file the machine file
  */
@@ -63,14 +62,14 @@ export function noteSystemSecrets(
       ({ envFile = [] }) => envFile,
     ))
       noteRead(resolve(root, name));
-    // Most programs load it by themselves, also as real processes.
+    // Scan `.env` too, since most programs load it themselves, even when they run as real processes.
     if (program !== null) noteRead(join(folder ?? dirname(program), ".env"));
   }
   noteFileSecrets();
   const settings = [
     ...machines.map(({ service, settings: { env } }) => [service, env] as const),
     ...Object.entries(system.variants ?? {}).map(([variant, { env }]) => [variant, env] as const),
-    // A backend has its password among its settings.
+    // Scan the machine definitions too, since a backend's settings include its password.
     ...Object.entries(system.machines).map(
       ([name, own]) =>
         [
@@ -101,7 +100,7 @@ export function noteSystemSecrets(
   planRedactors.set(file, withReferences);
 }
 
-/** From now on, output has pseudonyms in place of the rows of the system's copied databases. */
+/** Makes all later output replace values from the system's database copies with pseudonyms. */
 export async function noteCopiedRows(
   file: string,
   system: ServiceSystem,
@@ -118,7 +117,7 @@ function copiesOf(file: string, machine: object): Copy[] {
       readCopies(file, kind, (Reflect.get(machine, kind) as { data?: Data } | undefined)?.data),
     );
   } catch (error) {
-    // The backend reports an unreadable copy, and loads no rows.
+    // An unreadable database copy is safe to ignore here: the backend reports it and loads no rows.
     if (error instanceof BackendError) return [];
     throw error;
   }
@@ -148,7 +147,7 @@ function secretsIn(path: string, isIgnored: boolean): Named[] {
     const isData = /\.(?:json|ya?ml)$/.test(name);
     if (!isCode && !isData && /(?:^|[._-])env(?:$|[._-])/.test(name))
       return secretsAmong(readEnvFile(path, name), isIgnored);
-    // Code, translations and schemas speak of passwords too.
+    // Keep only random-looking values, since code, translations and schemas also mention passwords.
     const random = foundIn(text).filter(([, value]) => isRandom(value));
     if (!isIgnored) return random;
     if (isData) return secretsAmong({ [name]: parse(text, { logLevel: "silent" }) as unknown }, true);
@@ -159,13 +158,13 @@ function secretsIn(path: string, isIgnored: boolean): Named[] {
       ]);
       return [...random, ...literals.filter(([, value]) => isRandom(value))];
     }
-    // A file with one secret, as Docker and Kubernetes mount them, or one with `name = value` in each line.
+    // The file holds either a single secret, as Docker and Kubernetes mount them, or `name = value` lines.
     return [
       ...random,
       ...secretsAmong({ ...(!text.includes("\n") && { value: text }), ...readEnvFile(path, name) }, true),
     ];
   } catch {
-    // It is no text.
+    // Skip a file that cannot be read as text.
     return [];
   }
 }

@@ -1,4 +1,4 @@
-/** Which machines run a server that is installed on this computer. */
+/** Determines which machines run a database server that is installed on this computer. */
 import type { InstalledServer } from "../backends/installed/installed-server.ts";
 import type { SetupStep } from "../backends/installed/prepare-files.ts";
 import { mongodbServer } from "../backends/installed/servers/mongodb.ts";
@@ -11,8 +11,8 @@ import type { Machine } from "./service-system.ts";
 import { resolve } from "../nodejs/host/paths.ts";
 
 /**
- * @param file of the system
- * @param isReal for a run on real processes, which has no PGlite
+ * @param file the machine file
+ * @param isReal whether the run uses real processes, where PGlite is not available
  */
 export function installedServerOf(
   file: string,
@@ -27,7 +27,7 @@ export function installedServerOf(
   return null;
 }
 
-/** @param machine a database @throws SystemFileError when a program is nowhere */
+/** @param machine a database machine @throws SystemFileError if a setup program cannot be found */
 export function setupStepsOf(file: string, service: string, machine: Machine): readonly SetupStep[] {
   const [{ setup = [] }] = Object.values(machine) as [{ readonly setup?: Setup }];
   return [setup].flat().map((settings) => {

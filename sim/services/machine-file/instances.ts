@@ -6,13 +6,12 @@ import type { BuiltWorld } from "../../engine/world/world.ts";
 import type { Size } from "../trials/site.ts";
 import type { ServiceMachine } from "./service-machines.ts";
 
-/** All instances of each program but its first. */
 function furtherInstances(machines: readonly ServiceMachine[]): ServiceMachine[] {
   const programs = machines.filter(({ file, port }) => file !== null && port === null);
   return [...groupBy(programs, ({ service }) => service).values()].flatMap((group) => group.slice(1));
 }
 
-/** A second instance of the first service. Undefined if the machine file says itself what has several. */
+/** Creates a second instance of the first service. Returns undefined if some program already has several instances. */
 export function addedInstanceOf(machines: readonly ServiceMachine[]): ServiceMachine | undefined {
   const [first] = machines;
   if (first === undefined || furtherInstances(machines).length > 0) return undefined;
@@ -21,7 +20,7 @@ export function addedInstanceOf(machines: readonly ServiceMachine[]): ServiceMac
   return { ...first, name: `${first.service}-${number}` };
 }
 
-/** The name of a service stands for its machines that are in use, unless it is the name of one of them. */
+/** Makes each service name resolve to the service's active machines, unless one of those machines has that exact name. */
 export function nameServices(world: BuiltWorld, machines: readonly ServiceMachine[]): void {
   for (const [service, group] of groupBy(machines, (machine) => machine.service)) {
     const names = group.map(({ name }) => name).filter((name) => world.isInUse(name));

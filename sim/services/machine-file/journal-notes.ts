@@ -1,4 +1,4 @@
-/** What programs print and report, and how they end: as notes of the journal, as sentences, and as steps that faults aim at. */
+/** Turns programs' output, reports and exits into run journal entries, readable sentences, and step names that faults can target. */
 import { inspect, stripVTControlCharacters } from "node:util";
 import type { Assertion, Fact, LogLine } from "../../engine/contract/program-reports.ts";
 import type { SystemEvent } from "../../engine/contract/system.ts";
@@ -13,10 +13,10 @@ export function note(machine: MachineEnv, type: string, data: object, survived?:
   machine.journal({ type, operation: null, edge: null, data, survived });
 }
 
-/** Gives what the program threw, if that has ended it. */
+/** Records a program's exit in the run journal. Returns the text of the uncaught error, if there was one. */
 export function noteEnd(env: MachineEnv, { code, signal, error }: Ending): string | undefined {
   const thrown = error === undefined ? undefined : fromHere(errorText(error));
-  // Dying is the safe response to a failed sync, since the next one may succeed without the data.
+  // Crashing is the safe response to a failed fsync, since a retry may succeed without the data. Do not report it as an error.
   const { code: problem, syscall } = Object(error) as NodeJS.ErrnoException;
   const isFailStop = problem === "EIO" && syscall === "fsync" && env.disk.files.isStrict;
   note(
@@ -28,7 +28,7 @@ export function noteEnd(env: MachineEnv, { code, signal, error }: Ending): strin
   return thrown;
 }
 
-/** The message, and the first place of the program's own: those of Node and of the simulator do not help. */
+/** Formats an error as its message and the first stack frame in the user's code. Node and simulator frames would not help. */
 function errorText(error: unknown): string {
   if (typeof error !== "object" || error === null) return String(error);
   if (!(error instanceof Error)) return inspect(error, { breakLength: Infinity });
@@ -39,9 +39,9 @@ function errorText(error: unknown): string {
   return place === undefined || text.includes(place) ? text : `${text} at ${portablePath(place)}`;
 }
 
-/** What `fetch` says of an error is only that there was one. */
+/** Formats the error's cause, because the message of a `fetch` error says only that the request failed. */
 function causeOf(error: Error): string {
-  // If all addresses of a host refuse, the error has no message of its own.
+  // If every address of a host refuses the connection, Node throws an `AggregateError` with an empty message.
   const cause: unknown = error.cause ?? (error instanceof AggregateError ? error.errors[0] : undefined);
   if (!(cause instanceof Error)) return "";
   const { message, code = cause.name } = cause as NodeJS.ErrnoException;
@@ -67,7 +67,7 @@ export function describeNote({ kind, data }: SystemEvent): string | null {
   return `prints "${stripVTControlCharacters(text).split("\n")[0]}"`;
 }
 
-/** The name by which a fault aims at a fact, an assertion or a log line. */
+/** Returns the step name that a fault uses to target a fact, an assertion or a log line. */
 export function notedStep({ type, data }: JournalNote, secrets: Secrets): string | undefined {
   if (type === "fact") return `fact ${(data as Fact).name}`;
   if (type === "assertion") return `assertion ${(data as Assertion).message}`;

@@ -1,4 +1,4 @@
-/** Finds the reason for a program's end in its output. The last line is often only a stack frame or a closing brace. */
+/** Finds the reason for a program's exit in its output. The last line is often only a stack frame or a closing brace. */
 import { stripVTControlCharacters } from "node:util";
 import { tryJson } from "../../engine/text/try-json.ts";
 
@@ -13,14 +13,14 @@ export interface Printed {
 export const MISSING_ADDON =
   /bindings file|loading it crashes|No native build|NODE_MODULE_VERSION|Cannot find module '[^']*(?:\.node'|\/build\/(?:Release|Debug)\/)/;
 
-/** An error that was printed this long before the last output is another matter. */
+/** An error printed more than this long before the last output is considered unrelated to the exit. */
 const RELATED_US = 1_000_000;
 const STACK_FRAME = /^\s+at /;
 const NAMES_ERROR = /(?:Error|Exception)\b|\b(?:error|fatal)\b|\bERR/;
-/** The level of errors in pino and bunyan. */
+/** The numeric log level that pino and bunyan use for errors. */
 const ERROR_LEVEL = 50;
 
-/** The latest error near the end of the output, else the latest write to stderr, else the last line. */
+/** Returns the latest error near the end of the output, or else the latest write to stderr, or else the last line. */
 export function lastWordsOf(writes: readonly Printed[]): string {
   const lastUs = writes.at(-1)?.atUs ?? 0;
   const recent = writes
@@ -52,7 +52,7 @@ function read(text: string): Entry {
   return { message, isError: errorAt >= 0, hasStack: stackAt > 0 };
 }
 
-/** A line of pino, bunyan or winston. Null for anything else. */
+/** Parses a JSON log line from pino, bunyan or winston. Returns null for anything else. */
 function readJsonLog(text: string): Entry | null {
   if (!text.startsWith("{")) return null;
   const entry = tryJson(text) as Readonly<Record<string, unknown>> | undefined;

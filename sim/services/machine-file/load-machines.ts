@@ -1,4 +1,4 @@
-/** Loads what the machines of a system run: the user's programs, and the backends. */
+/** Loads the user's programs and the backends that a system's machines run. */
 import { z } from "zod";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { BackendError } from "../backends/backend-error.ts";
@@ -29,7 +29,7 @@ import {
 } from "./service-machines.ts";
 import type { Machine, ServiceSystem } from "./service-system.ts";
 
-/** By the name of their service. @throws ProgramError */
+/** Returns the loaded programs by service name. @throws ProgramError */
 export async function loadPrograms(
   file: string,
   machines: readonly ServiceMachine[],
@@ -45,7 +45,7 @@ export async function loadPrograms(
 export const forwardsOf = (machines: readonly Machine[]): Forward[] =>
   machines.map((machine) => ("program" in machine && machine.forward) || {});
 
-/** @param definition the program of the system's own file */
+/** @param definition the machine file, loaded as a program */
 export async function loadBackends(
   file: string,
   { machines }: ServiceSystem,
@@ -86,7 +86,7 @@ export async function loadBackends(
   return backends;
 }
 
-/** With its steps and its folders. @param file of the system @throws ProgramError, SystemFileError */
+/** Loads a program with its startup steps and folders. @param file the machine file @throws ProgramError, SystemFileError */
 async function loadMachineProgram(
   file: string,
   main: string,
@@ -122,7 +122,7 @@ async function loadMachineProgram(
   };
 }
 
-/** @param file of the system @throws SystemFileError */
+/** @param file the machine file @throws SystemFileError */
 function givenFilesOf(file: string, service: string, name: string): GivenFiles {
   const index = resolve(dirname(file), name);
   const problem = (text: string): Error =>

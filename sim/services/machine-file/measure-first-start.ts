@@ -1,6 +1,6 @@
 /**
- * Starts a system on empty databases, saves what it has stored, and starts it again from that. Runs may begin from the same
- * state if the second start works, and makes far fewer calls.
+ * Starts a system on empty databases, saves what it stored, and starts it again from that state. If the second start works and
+ * makes far fewer database calls, runs can begin from the saved state.
  */
 import type { Host } from "../../engine/contract/host.ts";
 import type { System } from "../../engine/contract/system.ts";
@@ -19,49 +19,48 @@ import { calledMachines } from "./deployment.ts";
 import { runWithoutFaults, type SystemParts } from "./without-faults.ts";
 import type { FirstStart } from "./fit-plan.ts";
 
-/** A shorter first start costs little, so all runs may as well test it. */
+/** Skip the first start only if that saves at least this many database calls. Otherwise it is cheap enough for every run to test. */
 const SAVED_CALLS_MIN = 100;
-/** The start is over if the service listens, and for so long has made no new kind of call, and only a few others. */
+/** Startup is over once the service is listening and, for `ms`, has made no new kind of call and at most `callsMax` calls. */
 const QUIET = { ms: 3000, callsMax: 30 };
-/** After so long without a new kind of call, it will not come to rest. */
+/** Give up if the service is still not quiet this long after its last new kind of call. */
 const PATIENCE_MS = 30_000;
 const STEP_MS = 100;
-/** What the first start stores must not be younger than a run, and its leases should be over. */
+/** The first start's clocks are set back this far, so that its data predates every run and its leases have expired. */
 const EARLIER_MS = 2 * STARTUP_MS;
-/** Of no run and no `setup`, or a service could draw the same ids again. */
+/** No run or `setup` uses these seeds. Otherwise a service could generate the same random ids again. */
 const SEEDS = { first: 2 ** 32 + 1, second: 2 ** 32 + 2 };
 
-/** Null stands for something of the project that the program has removed. */
+/** A changed file or folder. Null means that the program deleted a project file or folder. */
 type Change =
   | null
   | { readonly attributes: Attributes; readonly bytes: Uint8Array }
   | { readonly attributes: Attributes; readonly isOpen: boolean; readonly changes: Changes };
 
-/** What a program has done to a folder, by name. */
+/** A program's changes to a folder, by entry name. */
 type Changes = ReadonlyMap<string, Change>;
 
 interface StoredState {
-  /** By the name of the service. */
+  /** The saved files of each database server, by service name. */
   readonly servers: Map<string, ServerFiles>;
-  /** By the name of the machine. */
   readonly disks: Map<string, Changes>;
 }
 
 interface Start {
   readonly listensMs: number;
   readonly serverCalls: number;
-  /** To backends whose state is not saved. */
+  /** The number of calls to backends whose state is not saved. */
   readonly otherCalls: number;
 }
 
 interface Conditions {
   readonly variant: string;
-  /** When the system is ready after a first start. */
+  /** The time at which the system is ready after a first start. */
   readonly readyMs: number;
   readonly isAborted: (() => boolean) | undefined;
 }
 
-/** Null if runs should not begin from it. */
+/** Returns the state that the first start stores, or null if runs should not begin from that state. */
 export async function measureFirstStart(
   parts: SystemParts,
   conditions: Conditions,
@@ -74,12 +73,12 @@ export async function measureFirstStart(
   if (second === null || first.otherCalls > second.otherCalls) return null;
   const savedCalls = first.serverCalls - second.serverCalls;
   if (savedCalls < SAVED_CALLS_MIN) return null;
-  // What a service does after it has begun to listen may take as long as at first.
+  // Assume that the work after the service starts listening takes as long as it did in the first start.
   const startupMs = second.listensMs + Math.max(0, conditions.readyMs - first.listensMs);
   return { ...state, start: { savedCalls, startupMs } };
 }
 
-/** For runs that begin from this state. */
+/** Returns an `assemble` function whose systems begin from the saved databases and disks. */
 export function assembleAfter(
   { servers, disks }: StoredState,
   { deployment, assemble }: SystemParts,
@@ -109,7 +108,7 @@ function withBeginning<S extends System>(system: S, begin: (world: BuiltWorld) =
   };
 }
 
-/** Null if it does not come to rest. @param state gets what a long start has stored */
+/** Measures one start. Returns null if the service never goes quiet. @param state receives the stored data if the start is long */
 async function watchStart(
   { services, deployment, assemble }: SystemParts,
   { variant, readyMs, isAborted }: Conditions,
@@ -173,7 +172,7 @@ async function watchStart(
   return start;
 }
 
-/** @returns when it began to listen, or null */
+/** Waits for the service to go quiet. Returns when it began to listen, or null if it never goes quiet. */
 async function untilQuiet(
   client: Client,
   calls: () => readonly LiveCall[],

@@ -1,8 +1,8 @@
-/** A machine file of `record` names files that git does not get, so a new checkout lacks them. */
+/** Explains a missing recording. A machine file written by `record` refers to git-ignored files, which a new checkout lacks. */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, hostPath, resolve } from "../nodejs/host/paths.ts";
 
-/** @returns what to do, if the machine file names a recording that is not there */
+/** Returns an error message with the remedy if the machine file refers to a recording that does not exist. */
 export function missingRecording(file: string): string | undefined {
   const path = hostPath(resolve(file));
   const text = existsSync(path) ? readFileSync(path, "utf8") : "";

@@ -1,4 +1,4 @@
-/** Lets a system of services find its pairs of requests for the scenarios of trials. */
+/** Adds to a system the ability to list the request pairs that the race, partial-failure and scale-out searches try. */
 import { unreachedWrites } from "../../engine/contract/code-coverage.ts";
 import {
   PARTIAL_FAILURES,
@@ -28,7 +28,7 @@ import type { Inventory } from "./tested/writes.ts";
 import type { ProgramSystem } from "./fit-plan.ts";
 import { suspects, trialJobOf } from "../trials/trial-job.ts";
 
-/** Hand-written inputs that are tried until one is accepted. */
+/** How many inputs are drawn for a hand-written operation, at most, to find one that the service accepts. */
 const DRAWS = 4;
 
 const NOTHING_TO_TRY = {
@@ -37,7 +37,7 @@ const NOTHING_TO_TRY = {
   [SCALE_OUT]: "no operation consists of a single request that the service accepts",
 };
 
-/** @param services with the hand-written operations only @throws SystemFileError */
+/** @param services the system with only its hand-written operations @throws SystemFileError */
 export function withPairFinder(
   services: ServiceSystem,
   deployment: Deployment,
@@ -104,7 +104,7 @@ export function withPairFinder(
     const lacksPairs = latest !== undefined && !options?.onlyFirstPairs && isFirstStage(latest.found);
     if (latest === undefined || lacksPairs || (listsRaces && !latest.listsRaces)) {
       const keyOf = (withRaces: boolean): EntryKey => ["survey", name, withRaces, generated?.key];
-      // The survey for races has the places for faults too.
+      // Reuse a stored result for races if there is one, since it also lists the fault injection points.
       const withRaces = listsRaces || hasCachedRuns(deployment, keyOf(true));
       const found = await surveyed(
         {

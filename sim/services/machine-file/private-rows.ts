@@ -1,4 +1,4 @@
-/** Keeps the rows of a system's copied databases out of all output. This file decides which text is public anyway. */
+/** Keeps rows from a system's database copies out of all output. This file decides which text is already public and may be shown. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { withoutPool } from "../../engine/files/without-pool.ts";
@@ -12,7 +12,7 @@ import { filesIn, readSources } from "../workloads/recorded/script/project-sourc
 import type { ServiceMachine } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
 
-/** It may start git, so not during a run. The rows are indexed when the first text needs them. */
+/** Sets up pseudonyms for the rows, which are indexed on first use. It may spawn git, so do not call it during a run. */
 export function notePrivateRows(
   file: string,
   { operations }: ServiceSystem,
@@ -23,7 +23,7 @@ export function notePrivateRows(
   const root = dirname(path);
   const folders = [...new Set([root, ...machines.flatMap(({ folder }) => folder ?? [])])];
   const sources = readSources({ folders });
-  // A request file is written to be committed. A raw recording, such as a HAR file, has responses with rows.
+  // A YAML request file counts as public, since it is meant to be committed. A raw recording, such as a HAR file, contains rows.
   const { source } = fieldsOf(operations["$recorded"]);
   const files =
     typeof source === "string" && /\.ya?ml$/.test(source) ? [path, resolve(root, source)] : [path];
@@ -50,7 +50,7 @@ export function notePrivateRows(
 const COMMENT = /^[ \t]*(?:\/\/|\/?\*|# ).*/gm;
 let own: Vocabulary | undefined;
 
-/** A row may say "error" or "lost update". Replacing cache-sim's own words would damage its messages and formats. */
+/** Returns cache-sim's own words. They are never replaced, even if a row contains "error", since that would damage its messages. */
 function ownVocabulary(): Vocabulary {
   own ??= vocabularyOf(
     ["dist/bundle/", "dist/bundle/chunks/", "scenarios/"]

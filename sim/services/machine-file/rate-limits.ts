@@ -1,27 +1,27 @@
-/** Gets generated requests past rate limits. A real service has many clients, whereas these are all on one machine. */
+/** Keeps generated requests from being blocked by rate limits. Real traffic has many clients, but ours comes from one machine. */
 import { globalObjectOf } from "../nodejs/global-object.ts";
 import type { Client } from "../workloads/generated-workload.ts";
 
 const TOO_MANY_REQUESTS = 429;
-/** Where undici keeps the pool of connections that `fetch` uses. */
+/** The global key under which undici keeps the connection pool that `fetch` uses. */
 const POOL = Symbol.for("undici.globalDispatcher.1");
-/** Requests that are under way together may use up a new address at once. */
+/** A request may need several attempts, because concurrent requests can exhaust a new address's rate limit immediately. */
 const ATTEMPTS_MAX = 3;
-/** All waits of a run without faults together. */
+/** The limit on the total time that one fault-free run waits for rate limits. */
 const WAIT_MS_MAX = 20 * 60_000;
 const TIMEOUT_MS = 5000;
 
 const canResend = (...[target, init]: Parameters<typeof fetch>): boolean =>
   (typeof target === "string" || target instanceof URL) && !(Symbol.asyncIterator in Object(init?.body));
 
-/** After a 429, the clients take another address, and send that request again. Until then nothing differs. */
+/** Wraps a client so that after a 429 it switches to a new IP address and resends the request. */
 export function withOtherAddresses(client: Client, onLimit?: () => void): Client {
   const { instance } = client;
   let moveCount = 0;
   function move(): void {
     onLimit?.();
     instance.machine.sockets.addAddress?.();
-    // Open connections keep their address.
+    // Replace the connection pool, because open connections keep the old address.
     const own = globalObjectOf(instance) as unknown as Record<symbol, object>;
     own[POOL] = new ((own[POOL] as object).constructor as new () => object)();
     moveCount++;
@@ -34,7 +34,7 @@ export function withOtherAddresses(client: Client, onLimit?: () => void): Client
         const sentAfter = moveCount;
         const response = await client.fetch(...request);
         if (response.status !== TOO_MANY_REQUESTS || !canResend(...request)) return response;
-        // Then the limit does not go by the address.
+        // Give up if a new address did not help, since the rate limit is then not per address.
         if (ownMove === moveCount || attempt === ATTEMPTS_MAX) return response;
         await response.arrayBuffer();
         if (sentAfter !== moveCount) continue;
@@ -45,7 +45,7 @@ export function withOtherAddresses(client: Client, onLimit?: () => void): Client
   };
 }
 
-/** For a run without faults: waits as long as a 429 says, and sends that request once more. */
+/** Wraps a client for fault-free runs: after a 429, it waits for the `Retry-After` time and resends the request once. */
 export function withPatience(client: Client): Client {
   let waitedMs = 0;
   return {

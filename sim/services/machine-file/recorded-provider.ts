@@ -1,7 +1,7 @@
 import type { HttpSettings } from "../backends/http/http-settings.ts";
 import type { RecordedProvider } from "../backends/http/recorded-provider.ts";
 
-/** Only a machine with `recorded` loads the code for it. @param file the machine file, absolute @throws BackendError */
+/** Loads an HTTP provider's recorded responses, if it has any. @param file the machine file's absolute path @throws BackendError */
 export async function loadProvider(
   file: string,
   host: string,

@@ -1,13 +1,13 @@
 /**
- * Notices a program that keeps repeating a command which `cache()` does not have. The worker of a job queue does so without a pause,
- * which takes minutes of CPU time and tests nothing. It only reads what is sent, so other runs stay as they are.
+ * Detects a program that keeps retrying a command that `cache()` does not support. Job queue workers do this without pausing,
+ * which wastes minutes of CPU time. The detector only reads traffic, so it does not affect other runs.
  */
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { Socket } from "../../engine/world/sockets/port.ts";
 import { howToUse } from "../backends/needs.ts";
 import type { WriteListener } from "../nodejs/program-instance.ts";
 
-/** A leaky bucket: it is a loop once so many refusals are explained neither by the time that has passed nor by requests. */
+/** The size of a leaky bucket of rejected commands, drained by time and by client requests. A full bucket means a retry loop. */
 const REFUSALS_MAX = 250;
 const ALLOWED_PER_SECOND = 5;
 const ALLOWED_PER_REQUEST = 20;
@@ -25,20 +25,20 @@ function commandOf([reply, name, script]: RegExpExecArray): string {
 }
 
 export interface RefusalLoops {
-  /** For the machine of the clients. */
+  /** Listens to the client machine's writes. Each request allows some more rejected commands. */
   readonly requested: WriteListener;
-  /** For a machine of `cache()`. */
+  /** Returns a listener that counts the error replies sent by a `cache()` machine. */
   repliesOf(machine: MachineEnv, service: string): WriteListener;
 }
 
-/** @param found gets what to tell the user, and the server's end of the connection */
+/** @param found called with a message for the user, and the server side of the looping connection */
 export function watchRefusals(found: (problem: string, connection: Socket) => void): RefusalLoops {
   let [count, lastUs] = [0, -1];
   return {
     requested: () => void (count = Math.max(0, count - ALLOWED_PER_REQUEST)),
     repliesOf: (machine, service) => (bytes, connection) => {
       const nowUs = machine.trueUs();
-      // The replies to a pipeline count once.
+      // Replies sent at the same instant belong to one pipeline, so count them once.
       if (nowUs === lastUs) return;
       const refusal = REFUSAL.exec(
         Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1"),

@@ -1,13 +1,13 @@
 /**
- * A plan must stay exact, so it cannot lose a secret as reports do. Its file names the secret instead, as in
- * `[hidden api.ADMIN_TOKEN]`, and a run puts the value back.
+ * A plan must replay exactly, so its secrets cannot simply be redacted. The plan file names each secret instead, as in `[hidden
+ * api.ADMIN_TOKEN]`, and the run substitutes the value.
  */
 import type { Plan } from "../../engine/contract/plan.ts";
 import { mapLeaves } from "../../engine/text/secrets.ts";
 
 const REFERENCE = /\[hidden ([^\]]+)\]/g;
 
-/** By the name of a system: the secrets that are known once it is loaded, by their names. */
+/** Maps a system name to the secrets known when it was loaded, as name and value. */
 export const namedSecrets = new Map<string, ReadonlyMap<string, string>>();
 
 export function withReferences(plan: Plan): Plan {
@@ -17,7 +17,7 @@ export function withReferences(plan: Plan): Plan {
   return mapTexts(plan, referring);
 }
 
-/** @throws RangeError if the system lacks one of the secrets */
+/** Replaces each `[hidden NAME]` in the plan with the secret's value. @throws RangeError if the system has no such secret */
 export function withReferencesResolved(plan: Plan, system: string): Plan {
   const named = namedSecrets.get(system);
   if (named === undefined || !JSON.stringify(plan).includes("[hidden ")) return plan;
@@ -32,7 +32,7 @@ export function withReferencesResolved(plan: Plan, system: string): Plan {
   );
 }
 
-/** Only inputs and the steps that faults aim at come from programs. A number stays a number. */
+/** Applies `change` to the strings in operations and faults, the only plan fields that can hold program data. Skips numbers. */
 function mapTexts(plan: Plan, change: (text: string) => string): Plan {
   const { operations, faults } = plan;
   return {

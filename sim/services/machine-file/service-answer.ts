@@ -1,12 +1,12 @@
-/** What an operation of a client has returned, or thrown, as the history has it. */
+/** Converts the value that a client operation returned or threw into a result for the run's history. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
 
-/** From here on a status means a failure of the server, so the outcome of the request is unknown. */
+/** HTTP statuses from this one up are server errors, which leave the request's outcome unknown. */
 const SERVER_ERROR = 500;
 const ERROR_LENGTH_MAX = 200;
 
-/** What of a `Response` counts; each incarnation of a machine has a class of its own. */
+/** The parts of a `Response` that we use. `instanceof` would not work, since each simulated process has its own `Response` class. */
 interface Answered {
   readonly status: number;
   readonly headers: { get(name: string): string | null };
@@ -30,13 +30,13 @@ export function answerOfError(error: unknown): OperationAnswer {
   return unknownOutcome(typeof code === "string" && !text.includes(code) ? `${text}: ${code}` : text);
 }
 
-/** It may have happened, or may yet. */
+/** Builds the result for an operation that may have taken effect, or may still do so. */
 export function unknownOutcome(error: string): OperationAnswer {
   const line = error.replaceAll(/\s+/g, " ").trim();
   return { result: "indeterminate", error: line.slice(0, ERROR_LENGTH_MAX) };
 }
 
-/** Frameworks answer errors with whole pages. */
+/** Strips HTML, because frameworks respond to errors with whole pages. */
 function withoutTags(text: string): string {
   return text.replaceAll(/<(head|style|script)\b.*?<\/\1>|<[^>]*>/gs, " ");
 }
@@ -46,7 +46,7 @@ function isResponse(value: unknown): value is Answered {
   return typeof value.status === "number" && typeof value.text === "function" && "headers" in value;
 }
 
-/** As JSON has it: without functions, with dates as texts. */
+/** Round-trips the value through JSON, which drops functions and turns dates into strings. */
 function toData(value: unknown): Data {
   const text: unknown = JSON.stringify(value);
   return typeof text === "string" ? (JSON.parse(text) as Data) : null;

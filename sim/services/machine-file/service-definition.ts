@@ -1,6 +1,6 @@
 /**
- * Reads the file of a system of services. It is a program like those of the machines: it may import clients from npm, and make one of
- * them when it is loaded. So it is never run by itself, but on a simulated machine, where it reaches nobody.
+ * Loads a machine file. The file may import npm clients and connect them at load time, so it is never run directly. It runs on an
+ * isolated simulated machine instead.
  */
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
@@ -13,16 +13,15 @@ import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { resolve } from "../nodejs/host/paths.ts";
 import { missingRecording } from "./missing-recording.ts";
 
-/** What such a file may import of this package, and where that is built. */
+/** The entry points of this package that a machine file may import, mapped to their bundle names. */
 const GIVEN = { "cache-sim/node": "node", "cache-sim/system": "system" };
 
 export interface Definition {
-  /** What the file exports. */
   readonly module: object;
   readonly program: Program;
 }
 
-/** Long enough for top-level awaits that wait for nobody. */
+/** The simulated time allowed for loading. It is enough for top-level awaits that do not depend on another machine. */
 const LOADING_US = 60_000_000;
 
 /** @throws SystemFileError when the file cannot be run */

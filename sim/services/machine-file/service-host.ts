@@ -1,4 +1,4 @@
-/** One run of a system of services: starts their programs, and those of the clients, and starts again what has ended. */
+/** Hosts one run of a system of services: starts the service and client programs, and restarts any that exit. */
 import type { CallSink } from "../../engine/contract/call.ts";
 import type { Extras } from "../../engine/contract/host.ts";
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
@@ -54,33 +54,33 @@ import type { PairResult } from "../trials/results.ts";
 import { CALL_CHECK_NAMES } from "../calls/checks/check-levels.ts";
 
 export interface ServiceHost extends CheckingHost, DrivingHost {
-  /** Begins to watch effects. Call it between the events of the run, once the system is up. */
+  /** Starts watching side effects, such as database writes. Call it between simulation events, once the system is up. */
   readonly watchEffects: () => Promise<SystemEffects>;
-  /** Undefined while the machine of the clients is down. */
+  /** Returns the client process, or undefined while the client machine is down. */
   readonly clientInstance: () => StartedInstance | undefined;
-  /** Announces a request that is not sent with `through`. */
+  /** Notifies the effect watcher of a new request. Requests sent with `through` do this automatically. */
   readonly operationBegins: () => void;
-  /** Undefined unless the run decodes calls. */
+  /** Returns the recorder of network calls, or undefined if this run does not decode calls. */
   readonly callTap: () => CallTap | undefined;
   readonly roleOf: (machine: string) => Role;
-  /** Sets the only listener for what programs print. @returns a function that removes it */
+  /** Sets the single listener for programs' stdout and stderr. @returns a function that removes it */
   readonly listenToOutput: (listener: (text: string, machine: string, stream: string) => void) => () => void;
-  /** @returns false if the machine is down */
+  /** Sends a signal to the machine's program. Returns false if the machine is down. */
   readonly signal: (machine: string, signal: string) => boolean;
   /** Sets environment variables for all later starts of a machine's program. */
   readonly setVariables: (machine: string, variables: Environment) => void;
 }
 
 export interface ServiceExtras extends Extras {
-  /** Takes the place of the plan's trials. */
+  /** If set, this function runs against the started system instead of the plan's `trials`. */
   readonly survey?: (site: Site) => Promise<void>;
-  /** Whether providers fail at random now. Default: until the faults of the plan end. */
+  /** Whether third-party providers currently fail at random. By default they do until the plan's faults end. */
   readonly isTroubled?: () => boolean;
   /** Whether to decode calls, and to let the listeners of `callTap` lose or delay their messages. */
   readonly tapsCalls?: boolean;
   /** How much longer a restart of a program takes than its first start. Default: 0. */
   readonly restartUs?: number;
-  /** Is told when the program of a machine starts, and when it exits or crashes. */
+  /** Callbacks for when a machine's program starts, and when it exits or crashes. */
   readonly programs?: {
     started(machine: string, instance: StartedInstance): void;
     stopped(machine: string): void;
@@ -130,7 +130,7 @@ export function createServiceHost(
       ((extras.warns === true && !isTrialCheck(name)) || plan.invariants.includes(name)),
   );
   const ofCode = codeWatch.begin?.(plan);
-  // A finding of scale-out names the variables of the code that has run.
+  // Scale-out findings need coverage too, because they name variables in the code that ran.
   const covers = extras.covers === true || (scalesOut && plan.trials?.isSearch !== true);
   let counter: CodeCounter | undefined;
   let code: FileCoverage[] | undefined;
@@ -138,7 +138,7 @@ export function createServiceHost(
   let checksCalls = false;
   let refusals: RefusalLoops | undefined;
   let trials: TrialReport | undefined;
-  // They also change the names of steps, so until the end they must not depend on files, or on other runs.
+  // Redaction changes step names, so until the run ends, the set of secrets must not depend on files or on other runs.
   const secrets = new Secrets(
     [variant?.env, machines.map(({ settings }) => settings.env)],
     [...plan.cluster.machines, ...plan.operations.map(({ id }) => id)],
@@ -146,7 +146,7 @@ export function createServiceHost(
   const { isTroubled = (): boolean => nowUs() < plan.phases.healMs * 1000 } = extras;
 
   let begun: WatchedSystem;
-  /** The providers that are to refuse their next request. */
+  /** The names of the third-party providers that will reject their next request. */
   const refusing = new Set<string>();
   const backendRun: BackendRun = {
     isTroubled,

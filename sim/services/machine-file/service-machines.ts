@@ -1,4 +1,4 @@
-/** Which machines there are, and which program each runs. */
+/** Lists a system's machines, and locates the program that each one runs. */
 import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { readEnvFile } from "../../engine/files/env-file.ts";
@@ -24,20 +24,20 @@ import {
 export interface ServiceMachine {
   readonly name: string;
   readonly service: string;
-  /** Where its program begins; null for a backend. */
+  /** The program's entry file, or null for a backend. */
   readonly file: string | null;
   readonly settings: Omit<ServiceProgram, "program">;
-  /** Where it is started; null for the folder of its program. */
+  /** The working directory, or null to use the program's folder. */
   readonly folder: string | null;
-  /** Where it lets clients in when it is ready; null if any port will do. */
+  /** The port that must be listening for the machine to count as ready, or null if any port will do. */
   readonly port: number | null;
 }
 
 /**
- * As Compose does it: a service on one machine gives it its name, one on several numbers them.
+ * Lists the machines, named as in Docker Compose: a single instance takes the service's name, and several are numbered.
  *
- * @param file of the system
- * @throws SystemFileError when a program is nowhere
+ * @param file the machine file
+ * @throws SystemFileError if a program cannot be found
  */
 export function machinesOf(file: string, { machines }: ServiceSystem): readonly ServiceMachine[] {
   return Object.entries(machines).flatMap(([service, machine]): readonly ServiceMachine[] => {
@@ -55,9 +55,9 @@ export function machinesOf(file: string, { machines }: ServiceSystem): readonly 
 }
 
 /**
- * @param file of the system
- * @param service where the program stands in `machines`
- * @throws SystemFileError when it is nowhere
+ * @param file the machine file
+ * @param service the program's key in `machines`, for error messages
+ * @throws SystemFileError if the program cannot be found
  */
 export function locateProgram(
   file: string,
@@ -107,11 +107,9 @@ export function environmentOf(
   }
 }
 
-/** @param file of the system */
 export const foldersOf = (file: string, { folders = [] }: ServiceMachine["settings"]): string[] =>
   folders.map((each) => resolve(dirname(file), each));
 
-/** Whether it is a machine of `cache()`. */
 export const isCache = ({ settings }: ServiceMachine): boolean =>
   "program" in settings && settings.program === "phyxius-cache";
 
@@ -119,7 +117,7 @@ export function addressingOf({ forward, expose }: ServiceMachine["settings"]): A
   return forward === undefined && expose !== true ? undefined : createAddressing(forward, expose);
 }
 
-/** The variables that tell a program the name of its machine, and the other machines of its service. */
+/** Returns the environment variables that give a program its host name and the names of its service's other machines. */
 export function identityOf(name: string, machines: readonly ServiceMachine[]): Environment {
   const own = machines.find((machine) => machine.name === name);
   const peers = machines.flatMap((other) =>
@@ -132,12 +130,11 @@ export function textsOf(variables: Environment): Record<string, string> {
   return Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, String(value)]));
 }
 
-/** @param file of the system */
 export function loadSettingsOf(file: string, { replace }: ServiceMachine["settings"]): LoadSettings {
   return replace === undefined ? {} : { substitutes: { from: resolve(file), packages: replace } };
 }
 
-/** Null for one that runs no program of its own. */
+/** Returns the machine's program settings, or null for a backend. */
 function settingsOf(service: string, machine: Machine): ServiceProgram | null {
   if ("named" in machine) return machine.named(service);
   return "program" in machine ? machine : null;
@@ -147,7 +144,7 @@ function isPath(program: string): boolean {
   return program.startsWith(".") || isAbsolute(program);
 }
 
-/** @param cwd is searched first for a command: in a workspace, each package has its own */
+/** @param cwd the first folder searched for a command, since each package in a workspace has its own commands */
 function fileOf(program: string, from: string, cwd: string): string | null {
   if (isPath(program)) {
     const path = resolve(dirname(from), program);
@@ -161,7 +158,7 @@ function fileOf(program: string, from: string, cwd: string): string | null {
   );
 }
 
-/** What `npx` would start. */
+/** Finds the file that `npx` would run for the command. */
 function installedCommand(command: string, folder: string): string | null {
   const link = join(folder, "node_modules", ".bin", command);
   if (existsSync(link))
@@ -172,14 +169,14 @@ function installedCommand(command: string, folder: string): string | null {
   return parent === folder ? null : installedCommand(command, parent);
 }
 
-/** pnpm writes shell scripts in place of links, so the packages have to be asked. */
+/** Finds a command through the packages' `bin` fields, because pnpm puts shell scripts in `.bin` instead of symlinks. */
 function declaredCommand(command: string, packages: string): string | null {
   return firstOf(readdirSync(packages), (name) =>
     (name.startsWith("@") ? declaredCommand : commandOf)(command, join(packages, name)),
   );
 }
 
-/** @param folder of a package */
+/** Returns the file that the package in `folder` declares for the command, or null. */
 function commandOf(command: string, folder: string): string | null {
   const manifest = hostPath(join(folder, "package.json"));
   if (!existsSync(manifest)) return null;

@@ -1,4 +1,4 @@
-/** Runs services as processes of this computer, each with the network of its machine. */
+/** Runs services as real processes on this computer, each with the network of the machine that it represents. */
 import { existsSync } from "node:fs";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -15,7 +15,7 @@ import type { Environment } from "./service-system.ts";
 import { resolve } from "../nodejs/host/paths.ts";
 import { parseNodeOptions } from "../nodejs/program/node-options.ts";
 
-/** @param servers those that the machines need */
+/** @param servers the installed database servers that the machines need */
 export function createServicePrograms(
   { file, machines, variants, backends }: Deployment,
   servers: readonly InstalledServer[],
@@ -74,7 +74,7 @@ export function createServicePrograms(
         ],
         env: {
           ...textsOf(variables),
-          // The program's loader follows the options, once the process has the network of its machine.
+          // Pass NODE_OPTIONS this way so that the loader applies them only after the process's network has been set up.
           CACHE_SIM_LOADING: JSON.stringify({
             settings: loadSettingsOf(file, settings),
             env: { NODE_OPTIONS },

@@ -1,4 +1,4 @@
-/** Checks what a machine file exports. */
+/** Validates the `system` that a machine file exports. */
 import { z } from "zod";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
@@ -8,14 +8,14 @@ import { progressShape } from "../../engine/registry/custom/own-system-shape.ts"
 import { EXPECTED_START, wallStartOf } from "../nodejs/time/wall-start.ts";
 import { CHECK_NAMES } from "../calls/checks/check-levels.ts";
 
-/** Names that stand for something else on simulated machines. */
+/** Reserved host names, which already have a meaning in the simulated network. */
 const TAKEN: readonly string[] = [CLIENTS, "cluster", "localhost"];
 const MACHINES_MAX = 100;
-/** A plan has names of up to 64 letters, and a service's machines a number behind theirs. */
+/** Plans allow names of up to 64 characters, and a service's machines need space for a numeric suffix. */
 const HOST_LENGTH_MAX = 60;
 
 const aFunction = z.custom((value) => typeof value === "function", "expected a function");
-/** The last part of a name begins with a letter, or it would be an address. */
+/** The last label of a host name must start with a letter, so that it cannot be mistaken for an IP address. */
 const HOST_NAME = /^(?:[a-z0-9][a-z0-9-]*\.)*[a-z][a-z0-9-]*$/;
 const hostName = z
   .string()
@@ -80,7 +80,7 @@ const setupProgram = programSchema
     "forward does not apply to a real process",
   );
 
-/** What all installed servers take. */
+/** The options that all installed database servers accept. */
 const installed = {
   data: z
     .union([z.string().min(1), z.array(z.string().min(1))], "expected a path, or a list of paths")
@@ -108,7 +108,7 @@ function textOf(value: unknown): string {
 const trouble = z
   .strictObject({ busy: share, broken: share, slow: share, lost: share })
   .superRefine(({ busy = 0, broken = 0, slow = 0, lost = 0 }, context) => {
-    // Binary fractions make a little more than 1 of 0.2 + 0.4 + 0.3 + 0.1.
+    // Round the sum, because in floating point 0.2 + 0.4 + 0.3 + 0.1 is slightly more than 1.
     const sum = Number((busy + broken + slow + lost).toFixed(12));
     if (sum <= 1) return;
     const message = `expected at most 1 for busy, broken, slow and lost together, got ${sum}: a request gets at most one of these faults, so lower the probabilities`;
@@ -128,7 +128,7 @@ const bucket = z
     "expected the name of a bucket: 3 to 63 lowercase letters, digits, '-' and '.'",
   );
 
-/** The backends, by what their functions return. */
+/** The settings schema of each kind of backend, keyed by the property that its helper function returns. */
 const BACKENDS = {
   mysql: z.strictObject({
     schema: z.string().optional(),
@@ -289,7 +289,7 @@ const systemSchema = z.looseObject({
     .optional(),
 });
 
-/** @throws SystemFileError for a module that exports no such system */
+/** Returns the module's validated `system` export. @throws SystemFileError if it is missing or invalid */
 export function servicesOf(file: string, module: object): ServiceSystem {
   if (!("system" in module)) {
     throw new SystemFileError(
@@ -298,7 +298,7 @@ export function servicesOf(file: string, module: object): ServiceSystem {
   }
   const checked = systemSchema.safeParse(module.system);
   if (checked.success) {
-    // Other fields are the user's own. But a slip in one of these would check less, without a word.
+    // Unknown fields are allowed, but reject likely typos of these names, which would silently weaken the checks.
     const missing = [
       "checks",
       "clockDriftPpm",

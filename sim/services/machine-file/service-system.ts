@@ -1,4 +1,4 @@
-/** What a user writes of the services that run in production: which machines there are, what clients do, what must never happen. */
+/** The types of a machine file, in which a user describes their services: machines, client operations and invariants. */
 import type { Model } from "../../engine/check/models/model.ts";
 import type { Call } from "../../engine/contract/call.ts";
 import type { Data } from "../../engine/contract/history.ts";
@@ -17,7 +17,7 @@ import type { ProgramReports } from "../../engine/contract/program-reports.ts";
 import type { PartialFailureSettings, RaceSettings, ScaleOutSettings } from "../trials/settings.ts";
 import type { CheckLevels } from "../calls/checks/check-levels.ts";
 
-/** What stands under a name in `machines`: a program of the user's own, or a backend. */
+/** An entry of `machines`: one of the user's programs, or a backend. */
 export type Machine =
   | ServiceProgram
   | NamedMachine
@@ -29,185 +29,183 @@ export type Machine =
   | MysqlMachine
   | MongodbMachine;
 
-/** A program that has to know the name of its machines. */
+/** A program whose settings depend on its service name. */
 export interface NamedMachine {
   readonly named: (service: string) => ServiceProgram;
-  /** Where it lets clients in when it is ready. */
+  /** The port that the program listens on once it is ready. */
   readonly port?: number;
 }
 
-/** What a machine runs. */
+/** A program that a machine runs, with its settings. */
 export interface ServiceProgram {
-  /**
-   * A file, as `./src/server.ts`, from the folder of the system's own file; or the name of a command that a package brings, as
-   * `npx` would start it.
-   */
+  /** A file path relative to the machine file, such as `./src/server.ts`, or a package's command, as `npx` would run it. */
   readonly program: string;
-  /** How many machines run it, 1 by default. All of them are reached by the service's name. */
+  /** How many machines run the program. The service's name resolves to all of them. Default: 1. */
   readonly count?: number;
   readonly args?: readonly string[];
   readonly env?: Environment;
-  /** Files of variables, such as `.env.example`, from the system's own file. Later files win, and `env` wins over all. */
+  /** Env files such as `.env.example`, relative to the machine file. Later files override earlier ones, and `env` overrides all. */
   readonly envFile?: string | readonly string[];
-  /** Redirects connections to addresses that are fixed in its code: `{ "localhost:5432": "db:5432" }`. The first may be the path of a Unix socket. */
+  /** Redirects hard-coded addresses: `{ "localhost:5432": "db:5432" }`. A key may also be the path of a Unix socket. */
   readonly forward?: Readonly<Record<string, string>>;
   /** Lets other machines reach a program that listens only on localhost, as a reverse proxy would. */
   readonly expose?: boolean;
-  /** The folder in which it is started, as `process.cwd()`, from the system's own file. By default that of the program. */
+  /** The working directory, relative to the machine file. Default: the program's folder. */
   readonly cwd?: string;
   /**
-   * Packages to load in place of others, as `{ bcrypt: "bcryptjs" }`, also where a dependency asks for them. A path starts at the
-   * folder of the system's own file.
+   * Packages to load instead of others, even when a dependency imports them: `{ bcrypt: "bcryptjs" }`. Paths are relative to the
+   * machine file.
    */
   readonly replace?: Readonly<Record<string, string>>;
   /**
-   * Programs that run on the machine before it, in order and at each start, as in `npm run migrate && npm start`. They have its
-   * `env`, `cwd`, `forward` and `replace`, and may have `args`, `env`, `envFile` and `cwd` of their own. If one fails, the start fails.
+   * Programs that run in order before each start, as in `npm run migrate && npm start`. They inherit `env`, `cwd`, `forward` and
+   * `replace`, and may set their own `args`, `env`, `envFile` and `cwd`. If one fails, the start fails.
    */
   readonly before?: readonly ServiceProgram[];
   /**
-   * Like `before`, but once for each disk, as an installation that writes files. What they write survives a crash. Tables and rows
-   * of a database server belong into the `setup` of that.
+   * Like `before`, but these programs run once per disk, like an installer. The files that they write survive a crash. To create
+   * tables and rows, use the database's own `setup` instead.
    */
   readonly setup?: readonly ServiceProgram[];
-  /** Only in `before` or a `setup`: the lines that it reads from `process.stdin`, such as a password. */
+  /** The lines that the program reads from `process.stdin`, such as a password. Allowed only in `before` and `setup`. */
   readonly stdin?: readonly string[];
-  /** Folders that exist on the machine from the start, such as the mount point of a volume. From the system's own file. */
+  /** Folders that exist on the machine from the start, such as a volume's mount point. Relative to the machine file. */
   readonly folders?: readonly string[];
   /**
-   * A JSON file that gives some files of the machine another first content, as `cache-sim record` writes it:
-   * `{ "./data/app.db": "app.db", "./uploads/a.png": null }`. A key starts at the system's own file, a value at the JSON file, and
-   * null is no file.
+   * A JSON file, written by `cache-sim record`, that overrides the initial content of files on the machine: `{ "./data/app.db":
+   * "app.db", "./uploads/a.png": null }`. Keys are relative to the machine file, and values to the JSON file. Null means that the
+   * file does not exist.
    */
   readonly files?: string;
   /**
-   * What commands print that it runs with `child_process`, by their first words: `{ "git rev-parse": "1a2b3c" }`. They succeed,
-   * and do nothing else.
+   * Canned output for commands run with `child_process`, keyed by their first words: `{ "git rev-parse": "1a2b3c" }`. These
+   * commands succeed and do nothing else.
    */
   readonly commands?: Readonly<Record<string, string>>;
-  /** Whether it is started again when it has ended; `always` by default. */
+  /** Whether the program is restarted after it exits. Default: `always`. */
   readonly restart?: Restart;
-  /** Only in the `setup` of a server: runs it as a real process, for a tool that cannot run in the simulator. */
+  /** Runs the program as a real process, for tools that cannot run in the simulator. Allowed only in a database's `setup`. */
   readonly real?: boolean;
 }
 
 export type Environment = Readonly<Record<string, string | number | boolean>>;
 
 export interface ServiceVariant extends OwnVariant {
-  /** For all machines, besides their own. */
+  /** Extra environment variables for all machines. */
   readonly env?: Environment;
 }
 
 export type Restart = "always" | "on-failure" | "no";
 
-/** What the function that does an operation is given. */
+/** The argument of an operation's `run` function. */
 export interface ServiceCall<Input = Data> {
   readonly input: Input;
-  /** Where the client is to go: a machine of the first service. All others are reached by their names. */
+  /** The host to send the request to, which is a machine of the first service. Other machines are reachable by name. */
   readonly machine: string;
-  /** One of the scenario's keys, with `isKeyed`. */
+  /** The key that the operation acts on, chosen from the scenario's keys if `isKeyed` is set. */
   readonly key: string;
-  /** 2 for the second user of the search for races: see `races.users`. */
+  /** Set to 2 when the race search acts as a second user. See `races.users`. */
   readonly user?: number | undefined;
-  /** Aborted when the client has waited long enough. */
+  /** Aborted when the operation times out. */
   readonly signal: AbortSignal;
 }
 
 export interface ServiceOperation<Input = Data> {
-  /** How often clients choose it, in proportion to the others; 1 without it, 0 for never. */
+  /** How often clients choose this operation, relative to the others. 0 means never. Default: 1. */
   readonly weight?: number;
   /**
-   * What it is called with: JSON data, drawn from `draw` alone, each draw with a label of its own; null without it.
+   * Generates the operation's JSON input, which is null by default. Use only `draw` for randomness, with a distinct label per
+   * draw.
    *
-   * @param operation the operation's own name, as `c1#7`: unique in the run
+   * @param operation the operation's id, such as `c1#7`, which is unique in the run
    */
   readonly input?: (draw: Draw, operation: string) => Input;
   /**
-   * Does it, on a machine of the clients, with `fetch` or any client from npm. What it returns is the operation's output: JSON data, or a
-   * `Response`, of which status and body count. Nobody knows what has happened when it throws, or when the answer is a 5xx.
+   * Performs the operation on the client machine, with `fetch` or any npm client. Returns its output: JSON data, or a `Response`,
+   * whose status and body are recorded. If it throws or the status is 5xx, the outcome is unknown.
    */
   readonly run: (call: ServiceCall<Known<Input>>) => unknown;
 }
 
-/** An input whose type is not known may be used as it is: the compiler infers it where the type of `draw` is written down. */
+/** Treats an `unknown` input type as `any`, since the compiler infers the type only if the `draw` parameter is annotated. */
 // oxlint-disable-next-line typescript/no-explicit-any
 type Known<Input> = unknown extends Input ? any : Input;
 
-/** A finished run of services. */
+/** The record of a finished run, as invariants receive it. */
 export type ServiceRun = RunRecord & ProgramReports & { readonly calls: readonly Call[] };
 
-/** Says what is wrong with a run: in a sentence, or with the operations that prove it. Nothing when all is well. */
+/** Checks a finished run. Returns a message or a list of violations, or undefined if the run is correct. */
 export type ServiceInvariant = (run: ServiceRun) => string | readonly (string | OwnViolation)[] | undefined;
 
 export interface ServiceSystem<Inputs extends object = Readonly<Record<string, Data>>> {
-  /** One line for lists. */
+  /** A one-line description, shown in listings. */
   readonly summary?: string;
-  /** What runs on which machines, by the name under which the others reach it. Clients go to the first. */
+  /** The services, keyed by the host name that other machines use to reach them. Clients send requests to the first. */
   readonly machines: Readonly<Record<string, Machine>>;
   readonly operations: { readonly [F in keyof Inputs]: ServiceOperation<Inputs[F]> };
   /**
-   * The operation, without an input, that each machine of the first service is asked at the end, when all must have recovered. It has
-   * to change nothing: a client whose connection broke asks again.
+   * The name of an operation without input that is sent to each machine of the first service after recovery, at the end of the
+   * run. It must be read-only, because clients retry it.
    */
   readonly audit?: string;
-  /** What must be true of each run, by a name that says it. */
+  /** Conditions that must hold in every run, keyed by a descriptive name. */
   readonly invariants?: Readonly<Record<string, ServiceInvariant | OwnInvariant>>;
-  /** The same services with other settings, by name, as for a defect to find; one way without it. */
+  /** Named variants of these services with different settings, such as one with a known bug. Optional. */
   readonly variants?: Readonly<Record<string, ServiceVariant>>;
-  /** How one key behaves when one operation follows the other: see `cache-sim/system`. */
+  /** The model of how one key behaves under sequential operations. See `cache-sim/system`. */
   readonly model?: string | Model;
-  /** For operations that are transactions: the isolation level that they keep; see `cache-sim/system`. */
+  /** The isolation level to check, if the operations are transactions. See `cache-sim/system`. */
   readonly isolation?: string;
-  /** What each key is in the beginning; the model's own without it. */
+  /** The initial value of each key. Default: the model's initial value. */
   readonly initial?: Data;
-  /** Whether each operation is about one of the scenario's keys. By default it is when there is a model. */
+  /** Whether each operation acts on one of the scenario's keys. Default: true if there is a model. */
   readonly isKeyed?: boolean;
   /**
-   * When the faults end, the instances of the first service that it `needs` are healed, and the others keep a fault. A client of each
-   * healed instance then repeats these operations, one after the other, until each has succeeded. By default only the `audit` must.
+   * A liveness check. When the faults end, only the instances that the service `needs` are healed, and the others stay faulty. A
+   * client of each healed instance then retries `operations` in order until each succeeds. By default only `audit` must succeed.
    */
   readonly progress?: { readonly needs: "one" | "majority" | "all"; readonly operations: readonly string[] };
   /**
-   * With `disk-loss`, one machine at a time may restart with an empty disk. A database server never does. Default:
-   * every crash keeps what was synced.
+   * With `disk-loss`, one machine at a time may restart with an empty disk. Database servers never do. By default, synced data
+   * survives every crash.
    */
   readonly survives?: readonly "disk-loss"[];
   /**
-   * By how many millionths one clock may run faster or slower than the others, in the shipped scenarios. 0 for no drift. Default:
-   * 50,000, which is 5 %.
+   * How much faster or slower one clock may run than the others in the built-in scenarios, in parts per million. 0 disables
+   * drift. Default: 50,000, which is 5 %.
    */
   readonly clockDriftPpm?: number;
   /**
-   * The wall time at which each run begins: a text such as `"2026-12-31T09:30:00Z"`, a `Date`, or milliseconds since 1970. Default:
-   * 2026-01-01, or the end of the recording of `recorded()` if that is later.
+   * The wall-clock time at which each run begins: a string such as `"2026-12-31T09:30:00Z"`, a `Date`, or milliseconds since
+   * 1970. Default: 2026-01-01, or the end of the `recorded()` recording if that is later.
    */
   readonly startsAt?: string | number | Date | undefined;
-  /** Whether clients wait while no machine of the first service is up. Otherwise their operations are refused. Default: true. */
+  /** Whether clients wait while no machine of the first service is up. Otherwise their operations are rejected. Default: true. */
   readonly clientsWait?: boolean;
-  /** True if no write is meant to succeed. Otherwise a campaign in which clients write, and always in vain, fails. */
+  /** Set this if no write is meant to succeed. Otherwise a campaign (a batch of runs) fails if all client writes fail. */
   readonly isReadOnly?: boolean;
   /**
-   * How many generated writing operations work without faults, as `init` has counted them. A campaign does not start if fewer do.
-   * Default: any number.
+   * The number of generated write operations that succeed without faults, as counted by `init`. If fewer succeed, no run starts.
+   * By default there is no minimum.
    */
   readonly workingWrites?: number;
-  /** How many writes the searches can try, as `init` or `record` has counted them. No search starts if fewer can be tried. Default: any number. */
+  /** The number of writes that the searches can try, as counted by `init` or `record`. With fewer, no search starts. Default: 0. */
   readonly searchedWrites?: number;
-  /** Makes built-in checks failures or turns them off, as `{ "no-leaks": "fail" }`. By default they warn. */
+  /** Turns built-in checks into failures or disables them, as in `{ "no-leaks": "fail" }`. By default they only warn. */
   readonly checks?: CheckLevels;
-  /** Settings of the search for races, and the findings that are accepted. */
+  /** Settings and accepted findings for the race search. */
   readonly races?: RaceSettings;
-  /** The same for the search for partial failures. */
+  /** Settings and accepted findings for the partial-failure search. */
   readonly partialFailures?: PartialFailureSettings;
-  /** The same for the comparison of one instance with two. */
+  /** Settings and accepted findings for the scale-out search, which compares one instance with two. */
   readonly scaleOut?: ScaleOutSettings;
-  /** Whether invariants get `calls`. It makes every run slower. */
+  /** Whether invariants receive the run's network calls as `calls`. This slows down every run. */
   readonly recordsCalls?: boolean;
-  /** Whether invariants can call `effectsOf`. It makes every run slower. */
+  /** Whether invariants can call `effectsOf`. This slows down every run. */
   readonly recordsEffects?: boolean;
 }
 
-/** Says what a system of services is made of. A file that only `simulate()` runs needs no `operations`. */
+/** Defines a system of services. `operations` may be omitted if the file is run only by `simulate()`. */
 export function defineSystem<Inputs extends Readonly<Record<string, unknown>>>(
   system: Omit<ServiceSystem<Inputs>, "operations"> & {
     readonly operations?: ServiceSystem<Inputs>["operations"];
@@ -216,7 +214,7 @@ export function defineSystem<Inputs extends Readonly<Record<string, unknown>>>(
   return (system.operations === undefined ? { ...system, operations: {} } : system) as ServiceSystem<Inputs>;
 }
 
-/** What a machine runs: a file, or a command from npm, and with which settings. */
+/** Declares a machine that runs a file or an npm package's command, with the given settings. */
 export function program(file: string, settings: Omit<ServiceProgram, "program"> = {}): ServiceProgram {
   return { program: file, ...settings };
 }

@@ -1,7 +1,7 @@
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 
-/** The time between two starts. The minimum ensures that `Date.now()` differs, also if the clocks drift. */
+/** The delay between the starts of two programs. The minimum ensures that `Date.now()` differs, even if the clocks drift. */
 const GAP_US = { min: 2000, max: 6000 };
 
 /**

@@ -1,4 +1,4 @@
-/** Times the first start of a system whose operations are written by hand. Only they know its ports and protocols, so it calls them. */
+/** Measures the startup time of a system with hand-written operations, by calling them. Only they know its ports and protocols. */
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { noteUnknownInput } from "../nodejs/files/inputs.ts";
@@ -11,15 +11,15 @@ import { runWithoutFaults } from "./without-faults.ts";
 import { cachedRuns } from "./cached-runs.ts";
 import type { ProgramSystem } from "./fit-plan.ts";
 
-/** Most systems answer this first attempt, which ends the run. */
+/** When the first request is sent. Most systems are ready by then, which ends the measurement. */
 const FIRST_ATTEMPT_MS = 500;
 const PAUSE_MS = 1000;
 const TIMEOUT_MS = 5000;
-/** Bounds the cost of a busy system that never answers. */
+/** Limits the cost of measuring a system that stays busy and never responds. */
 const EVENTS_MAX = 200_000;
 const STILL_STARTING = /\bECONNREFUSED\b|\b50[23]\b/;
 
-/** One run for each variant, when it is first needed. */
+/** Returns a function that measures a variant's startup time on first use, with one run per variant. */
 export function createStartupTimer(
   services: ServiceSystem,
   deployment: Deployment,
@@ -39,7 +39,7 @@ export function createStartupTimer(
       if (latestMs === 0) noteUnknownInput();
       return latestMs;
     }).catch((error: unknown) => {
-      // Any other error is for the plan's own run to report.
+      // Rethrow only aborts. The plan's own run will report any other error.
       if (error instanceof AbortedError) throw error;
       if (!(error instanceof RunawayError)) noteUnknownInput();
       return latestMs;
@@ -49,7 +49,7 @@ export function createStartupTimer(
   };
 }
 
-/** A health check may answer long before the rest. But an operation that still fails when others have long worked is just broken. */
+/** Retries all operations, since a health check may pass long before the rest. Gives up on any that fail long after others work. */
 async function callUntilAnswered(
   client: Client,
   { audit }: ServiceSystem,

@@ -1,9 +1,9 @@
-/** What a survey is given, and what it finds. */
+/** Types for the survey, the fault-free pass that lists the request pairs to search. */
 import type { FailedSurvey, TrialCatalog } from "../trials/trial-catalog.ts";
 import type { CatalogOptions } from "../trials/catalog.ts";
 import type { Site } from "../trials/site.ts";
 
-/** Or why there are none. */
+/** The request pairs found for each scenario, or the reason why there are none. */
 export type Catalogs = readonly TrialCatalog[] | FailedSurvey | string;
 
 export const hasCatalogs = (found: Catalogs): found is readonly TrialCatalog[] => Array.isArray(found);
@@ -11,8 +11,8 @@ export const hasCatalogs = (found: Catalogs): found is readonly TrialCatalog[] =
 export const isFirstStage = (found: Catalogs): boolean =>
   hasCatalogs(found) && found.some((each) => each.isFirstStage);
 
-/** Does its work on a system that has been started. */
+/** Lists the request pairs of a system that is already running. */
 export type Surveyor = (site: Site, options: CatalogOptions) => Promise<TrialCatalog[]>;
 
-/** Starts the system for a surveyor. */
+/** Starts the system and runs the given `Surveyor` on it. */
 export type RunSurvey = (surveyor: Surveyor) => Promise<Catalogs>;

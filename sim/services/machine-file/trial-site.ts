@@ -1,4 +1,4 @@
-/** Lets trials, or the survey that comes before them, work on a running system of services. */
+/** Builds a `Site`: the interface through which the searches control and observe a running system of services. */
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import { withPendingTimers } from "../calls/pending-timers.ts";
@@ -9,7 +9,7 @@ import { calledMachines, type Deployment } from "./deployment.ts";
 import { scale } from "./instances.ts";
 import { unreachableIn } from "./unreachable.ts";
 
-/** What only the host of the run has. */
+/** The members of `Site` that the run's host must supply. */
 export type OfHost = Pick<
   Site,
   "driver" | "calls" | "coverage" | "roleOf" | "endings" | "listenToOutput" | "watchEffects"

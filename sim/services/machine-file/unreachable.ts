@@ -1,4 +1,4 @@
-/** Says what the programs of a run tried to reach in vain. Most often a setting is wrong, or a machine is missing. */
+/** Reports the hosts and ports that a run's programs failed to reach. Usually a setting is wrong or a machine is missing. */
 import type { Unreachable } from "../../engine/contract/invariant.ts";
 import type { DeadEnd, DeadEnds } from "../../engine/world/sockets/dead-ends.ts";
 import type { ListenAddress } from "../../engine/world/sockets/port.ts";
@@ -9,7 +9,7 @@ const NAMED_MAX = 5;
 /** The longest name that DNS allows. */
 const HOST_LENGTH_MAX = 253;
 
-/** The machines of a service are named together, and each sentence comes once. */
+/** Describes the failed connections, by service rather than by machine, and without duplicates. */
 export function unreachableIn(
   deadEnds: DeadEnds,
   machines: readonly ServiceMachine[],
@@ -40,7 +40,7 @@ export function unreachableIn(
         },
       ];
     }
-    // A standby may listen only when it takes over.
+    // Do not report this if another instance listens, since a standby may listen only after it takes over.
     const isServed = machines.some(
       (other) => other.service === service && deadEnds.listeningOn(other.name).length > 0,
     );

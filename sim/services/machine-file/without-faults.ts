@@ -30,7 +30,7 @@ const BASELINE_MS_MAX = 3_600_000;
 
 const wallUsOf = ({ machine }: ProgramInstance): number => machine.timers.now().wallMs * 1000;
 
-/** Starts the system, and does `work` on the machine of the clients, for at most an hour of virtual time. */
+/** Starts the system and runs `work` on the client machine, for at most an hour of virtual time. */
 export async function runWithoutFaults(
   { machines }: ServiceSystem,
   deployment: Deployment,
@@ -52,7 +52,7 @@ export async function runWithoutFaults(
   });
   let timers: PendingTimers | undefined;
   let begun: WatchedSystem;
-  // Virtual time would not wait for an import within the run.
+  // Import this before the run starts, because virtual time does not wait for a real import.
   const { EffectWatcher } = await import("../effects/watch-effects.ts");
   const system = systemOf(
     { machines, operations: { baseline: { run() {} } } },

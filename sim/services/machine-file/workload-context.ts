@@ -1,4 +1,4 @@
-/** Gives a generated workload its runs without faults, and notes what these show of the system. */
+/** Lets a generated workload run the system without faults, and records what those runs reveal about the system. */
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
@@ -17,18 +17,18 @@ import { runWithoutFaults } from "./without-faults.ts";
 const TIMEOUT_MS = 5000;
 
 interface Learned {
-  /** Gets the time at which each variant is ready. */
+  /** Output: the time at which each variant is ready. */
   readonly startups: Map<string, number>;
-  /** Gets all that the workload depends on, besides the system and its files. */
+  /** Output: everything that the workload depends on, apart from the system and its files. */
   readonly keys: EntryKey[];
-  /** Gets a note for each program that ended during the requests without faults, by the variant. */
+  /** Output: notes about programs that exited during the fault-free requests, by variant. */
   readonly crashes: Map<string, readonly string[]>;
-  /** Whether a request without faults has got a 429. */
+  /** Output: whether any fault-free request received a 429. */
   readonly limits: { areMet: boolean };
   readonly onBaseline: ((record: RunRecord) => void) | undefined;
 }
 
-/** The search may never send the request again that has done it. */
+/** Describes a crash during the fault-free run. It is reported here, since the search may never resend the request that caused it. */
 const crashesIn = ({ endings = [] }: RunRecord, called: string, readyMs: number): string[] =>
   endings
     .filter(({ machine, atUs }) => machine === called && atUs > readyMs * 1000)
@@ -42,7 +42,7 @@ const watched = (deployment: Deployment, watch: Watch): Deployment =>
     return isCalled ? { ...program, start } : program;
   });
 
-/** That of the machine file, unless the program lies elsewhere. */
+/** Returns the machine file's folder, or the program's folder if the program is outside it. */
 function folderOf(file: string, machine: ServiceMachine | undefined): string {
   const program = machine?.file ?? file;
   const isHere = program.startsWith(`${dirname(file)}/`) || program.includes("/node_modules/");
@@ -100,7 +100,7 @@ export function contextOf(
     throw new WorkloadError(problem + programTroubles(record, { callUs: 0, returnUs: Infinity }));
   }
 
-  /** A service may listen at once, and answer 503 until it is ready. Then that is timed, and the work is done again. */
+  /** Runs `work` without faults. If the service returns 503 while it starts, measures when it is ready and runs `work` again. */
   async function withoutFaults<T>(
     name: string,
     work: (client: Client) => Promise<T>,
@@ -127,10 +127,10 @@ export function contextOf(
       watch,
     );
     await attempt.catch((error: unknown) => {
-      // Tests send their own requests, and only their errors are known.
+      // Test files send their own requests, which we do not see, so look for the status in the error message.
       if (/\b50[23]\b/.test(String(error))) refused ??= [`http://${first}:${port}/`];
     });
-    // If all writes fail, their tables may not exist yet.
+    // If all writes fail, the service may still be creating its tables, so treat it as not ready.
     if (!hasWritten) refused ??= failedWrite;
     if (refused === undefined) return attempt;
     const [url, init] = refused;

@@ -1,4 +1,4 @@
-/** Adds what is new in a recording to a file of requests or of providers that people have edited, or that comes from another computer. */
+/** Merges new entries from a recording into a request or provider file that was edited by hand or made on another computer. */
 import { type Document, isMap, isSeq, parseDocument, type YAMLMap } from "yaml";
 import { WorkloadError } from "../workloads/generated-workload.ts";
 import { fieldsOf } from "../workloads/openapi/json.ts";
@@ -14,14 +14,14 @@ import {
 
 export interface Versions {
   readonly own: string;
-  /** What `record` made the last time. Whatever the file lacks of that, somebody has taken out. */
+  /** The text that `record` generated last time. Entries that it has and the file lacks were removed on purpose. */
   readonly last: string | undefined;
   readonly next: string;
 }
 
 export interface Added {
   readonly text: string;
-  /** The keys of the recorded values that it needs now: from that in `next` to its own. */
+  /** For each added entry, maps the key of its recorded values in `next` to its key in the merged file. */
   readonly added: ReadonlyMap<string, string>;
 }
 
@@ -57,7 +57,7 @@ export function withMoreCalls({ own, last = "", next }: Versions): Added {
   };
 }
 
-/** The same for all accounts. JSON-RPC has its route in the body. */
+/** Identifies a request's route, regardless of the account. For JSON-RPC, this includes the method in the body. */
 function routeOf(step: RecordedStep): string {
   const { jsonrpc, method } = fieldsOf(step.body);
   return JSON.stringify([
@@ -76,7 +76,7 @@ export function withMoreRequests({ own, last, next }: Versions): Added {
   const known = new Set([...mine, ...(last === undefined ? [] : parseScript(last))].map(routeOf));
   const isNew = (step: RecordedStep): boolean => !known.has(routeOf(step));
   const wanted = new Set(steps.filter((step) => !step.isSignIn && step.isSignOut !== true && isNew(step)));
-  // Each needs the requests that it links to, and the sign-in of its account.
+  // Also add the requests whose responses each new request uses, and the sign-in for its account.
   for (const step of wanted)
     for (const other of steps) {
       const signsIn =

@@ -1,21 +1,20 @@
-/** What the preload in each process of a recorded command tells `cache-sim record`: lines of JSON, in a file for each thread. */
+/** The events that the preload script in each recorded process sends to `cache-sim record`, as JSON lines in one file per thread. */
 import type { RecordedCall } from "./providers/watch-calls.ts";
 import type { Peer } from "./stores/peer.ts";
 
-/** What a process reports about its Node.js. */
+/** The Node.js version, locale and time zone of a recorded process. */
 export interface Runtime {
   readonly version: string;
   readonly locale: string;
-  /** Undefined if the zone has no name. */
   readonly timeZone: string | undefined;
   /** How far local time was ahead of UTC at `atMs`. */
   readonly offsetMinutes: number;
   readonly atMs: number;
 }
 
-/** How a process was started. Paths are those of this computer. */
+/** Describes how a process was started. Its paths are real paths on the recording computer. */
 export interface Launch {
-  /** The entry and its arguments. A launcher such as ts-node has put its own in their place by now. */
+  /** The entry file and its arguments, as rewritten by any launcher such as ts-node. */
   readonly argv: readonly string[];
   readonly execArgv: readonly string[];
   readonly nodeOptions: string;
@@ -24,33 +23,33 @@ export interface Launch {
   readonly runtime?: Runtime;
 }
 
-/** Only `remove` can be of a whole folder. */
+/** How a process used a file. Only `remove` can apply to a whole folder. */
 export type FileUse = "read" | "write" | "append" | "remove";
 
 export interface TestName {
   readonly file: string | undefined;
-  /** Those of its suites, and its own. */
+  /** The titles of the enclosing suites, followed by the test's own title. */
   readonly titles: readonly string[];
 }
 
-/** The steps of a request in a command that runs tests. Its `id` begins with its thread. */
+/** An event in the handling of one request during a recorded test run. Its `id` starts with the process and thread id. */
 export type TestEvent = { readonly type: "test" } & (
   | {
       readonly step: "begin";
       readonly id: string;
-      /** Equal for requests to the same handler. */
+      /** Identifies the server. Requests to the same handler function have the same value. */
       readonly server: string;
-      /** 0 without a socket. */
+      /** The server's port, or 0 if the request was injected without a socket. */
       readonly port: number;
-      /** Whether another server of its thread has an open request. */
+      /** Whether another server in the same thread has a request in flight. */
       readonly isBesideAnother: boolean;
       readonly test: TestName | undefined;
       readonly atMs: number;
       readonly clockMs: number;
-      /** Only if they have changed. Null stands for the value in the user's shell. */
+      /** The environment variables, if they changed since the last request. Null means the same value as in the user's shell. */
       readonly variables: Readonly<Record<string, string | null>> | undefined;
     }
-  /** A wait follows. */
+  /** Names a database that the request may use. The thread then blocks until the recorder has read it. */
   | {
       readonly step: "store";
       readonly id: string;
@@ -58,14 +57,14 @@ export type TestEvent = { readonly type: "test" } & (
       readonly isUsed: boolean;
       readonly needsRows: boolean;
     }
-  /** What only the process itself can read, or why it cannot. */
+  /** Carries rows that only the process itself can read, or the reason why it could not read them. */
   | {
       readonly step: "rows";
       readonly id: string;
       readonly kind: "postgres" | "sqlite" | "files";
       readonly rows: readonly (readonly [string, string[] | null])[] | string;
     }
-  /** `parameters` are the parts of its path that the router has taken as values. */
+  /** The request has finished. `parameters` holds the path segments that the router matched as route parameters. */
   | {
       readonly step: "end";
       readonly id: string;
@@ -73,7 +72,7 @@ export type TestEvent = { readonly type: "test" } & (
       readonly parameters: readonly string[];
       readonly atMs: number;
     }
-  /** `request` is its method and path, or empty. */
+  /** A test sent a request. `request` is its method and path, or empty if they are unknown. */
   | {
       readonly step: "send";
       readonly pid: number;
@@ -85,7 +84,7 @@ export type TestEvent = { readonly type: "test" } & (
 
 export type Handshake = { readonly port: number } & Pick<RecordedCall, "url" | "headers">;
 
-/** A connection that stays open, or a message on it. */
+/** Reports a new WebSocket or server-sent event stream, or a message on one. */
 export type SocketEvent = { readonly type: "socket"; readonly id: string; readonly atMs: number } & (
   | { readonly method: "WEBSOCKET" | "SSE"; readonly handshake: Handshake }
   | { readonly isOfClient: boolean; readonly text: string }
@@ -97,7 +96,7 @@ export type Event =
   | { readonly type: "start"; readonly ppid: number; readonly atMs: number }
   | { readonly type: "launch"; readonly launch: Launch }
   | { readonly type: "exit"; readonly atMs: number }
-  /** Has no value if the user's shell has the same one, so that unrelated secrets never reach the disk. */
+  /** An environment variable. `value` is omitted if it matches the user's shell, so that unrelated secrets never reach the disk. */
   | { readonly type: "variable"; readonly name: string; readonly value?: string }
   | { readonly type: "listen"; readonly port: number }
   | { readonly type: "peer"; readonly peer: Peer }
@@ -110,40 +109,40 @@ export type Event =
     }
   | { readonly type: "call"; readonly call: RecordedCall }
   | { readonly type: "code"; readonly path: string }
-  /** `isLate` if requests may use it, and not only the start or the exit. */
+  /** A file access. `isLate` is true if it may be part of handling requests, rather than of startup or exit. */
   | { readonly type: "file"; readonly path: string; readonly use: FileUse; readonly isLate: boolean }
   | { readonly type: "command"; readonly line: string; readonly output: string }
-  /** The thread stands still until this name is in `SESSION.waits`. */
+  /** The thread blocks until a file with this name appears in the `SESSION.waits` folder. */
   | { readonly type: "wait"; readonly name: string }
   | { readonly type: "problem"; readonly text: string };
 
-/** What the preload needs to know. */
+/** The settings that `cache-sim record` passes to the preload script. */
 export interface SessionSettings {
-  /** Absolute. */
+  /** The absolute path of the recording session's folder. */
   readonly folder: string;
-  /** Of `cache-sim record`. Nobody waits for it once it has ended. */
+  /** The process id of `cache-sim record`. Recorded threads stop waiting for it once it has exited. */
   readonly pid: number;
-  /** `markOf` each variable of the user's shell. */
+  /** A short hash (`markOf`) of each environment variable in the user's shell. */
   readonly shell: readonly string[];
-  /** The tables whose rows are left out. */
+  /** The tables whose rows are left out of the recording. */
   readonly without: readonly string[];
-  /** The command is recorded as a running service, even if it runs tests. */
+  /** If true, the command is recorded as a running service, even if it runs tests. */
   readonly isService: boolean;
 }
 
-/** In the session's folder. */
+/** The names of the files and folders inside a recording session's folder. */
 export const SESSION = {
   preload: "preload.cjs",
   events: "events",
-  /** Threads wait only while it exists. */
+  /** Recorded threads block for the recorder only while this folder exists. */
   waits: "waits",
-  /** A thread touches it when it begins to wait. */
+  /** A thread touches this file to wake the recorder when it starts waiting. */
   wake: "wake",
-  /** It exists from the first request on. */
+  /** Created when the first request arrives. */
   begun: "begun",
-  /** It exists once a process could not write its events. */
+  /** Created if a process fails to write its events. */
   damaged: "damaged",
-  /** It exists if the command runs tests. */
+  /** Created if the recorded command runs tests. */
   tests: "tests",
   files: "files",
   state: "state",

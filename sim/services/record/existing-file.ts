@@ -1,4 +1,4 @@
-/** What a machine file that is there already says of its recording and its entry point. It is parsed, and not run. */
+/** Reads an existing machine file's recording settings and entry point by parsing the file, without running it. */
 import { readUserText } from "../../engine/files/env-file.ts";
 import { quoted } from "../init/code-text.ts";
 import { isFile } from "../init/draft.ts";
@@ -10,14 +10,13 @@ import { folderOf, TESTS } from "./recording.ts";
 export const textAt = (path: string): string | undefined =>
   isFile(path) ? readUserText(path, path) : undefined;
 
-/** Whether `record` has written it. */
 export const isRecorded = (root: string, file: string): boolean =>
   textAt(join(root, file))?.includes(`${folderOf(file)}/`) === true;
 
 export const isOfTests = (root: string, file: string): boolean =>
   textAt(join(root, file))?.includes(`${folderOf(file)}/${TESTS}`) === true;
 
-/** Where a machine file names the entry point of its first program. */
+/** Finds the syntax node of the first program's entry path in a machine file. */
 function entryNodeIn(file: string, text: string) {
   const code = new Source(file, text);
   const all = code.field("machines");
@@ -27,7 +26,7 @@ function entryNodeIn(file: string, text: string) {
   return entry?.type === "Literal" ? entry : undefined;
 }
 
-/** Absolute. Undefined unless it is a file. */
+/** Returns the absolute path of the first program's entry point, or undefined if that is not a file. */
 export function entryIn(root: string, file: string): string | undefined {
   const path = resolve(root, String(entryNodeIn(file, textAt(join(root, file)) ?? "")?.value));
   return isFile(path) ? path : undefined;
@@ -40,7 +39,7 @@ export function replaceEntry(root: string, file: string, entry: string): void {
     rewrite(join(root, file), text.slice(0, node.start) + quoted(entry) + text.slice(node.end));
 }
 
-/** What the machine file gives to `recorded()`, as far as it is written there. */
+/** Returns the arguments that the machine file passes to `recorded()`, as far as they are literals. */
 export function recordedIn(
   root: string,
   file: string,

@@ -1,27 +1,27 @@
-/** Keeps a file as it is now, unless it has been kept before. The preload and the command both call this, so it takes no lock. */
+/** Saves a copy of a file, unless one already exists. Both the preload script and `record` call this, without a lock. */
 import { createHash } from "node:crypto";
 // oxlint-disable-next-line no-restricted-imports -- A copy must keep its secrets, and is no output.
 import fs from "node:fs";
 import { join } from "node:path";
 import { SESSION } from "./events.ts";
 
-/** Taken before the preload watches them. */
+/** Captured before the preload script wraps these functions. */
 const { chmodSync, copyFileSync, readdirSync, renameSync, statSync, writeFileSync } = fs;
 
 export const FILE_BYTES_MAX = 256_000_000;
-/** Beside a copy: the file with its path, and the one that says that there was no file. */
+/** Suffixes of a copy's companion files: one holds the original path, and the other marks that the file did not exist. */
 export const [PATH_ENDING, ABSENT_ENDING] = [".path", ".absent"];
 
 export const shortHash = (text: string, length: number): string =>
   createHash("sha256").update(text).digest("hex").slice(0, length);
 
-/** Tells whether two processes have a variable with the same value, and is too short to give the value away. */
+/** A hash that shows whether two processes have the same value for a variable, but is too short to reveal the value. */
 export const markOf = (name: string, value: string): string => shortHash(`${name}=${value}`, 6);
 
 /**
- * A path that ends up without a copy and without the mark of absence was too large or unreadable.
+ * Copies a file into the session folder. If neither a copy nor an `.absent` marker results, it was too large or unreadable.
  *
- * @param withContents of a folder, keeps each file
+ * @param withContents if `path` is a folder, copies each file in it
  */
 export function keepFile(session: string, path: string, withContents = false): void {
   const copy = join(session, SESSION.files, shortHash(path, 16));
@@ -38,6 +38,6 @@ export function keepFile(session: string, path: string, withContents = false): v
     chmodSync(`${copy}.tmp`, 0o600);
     renameSync(`${copy}.tmp`, copy);
   } catch {
-    // It has been kept before, or else the command names it.
+    // Either the file was already copied, or `record` will report the missing copy.
   }
 }

@@ -1,4 +1,4 @@
-/** Adds stand-ins for the providers that only a late job calls. A recording ends before that, but its replay can wait. */
+/** Adds stubs for third-party APIs that only delayed jobs call. A recording ends before those calls, but a replay can wait. */
 import { readUserText } from "../../engine/files/env-file.ts";
 import { rewrite } from "../init/existing/rewrite.ts";
 import { type Seen, watchProgram } from "../init/observe/watch-program.ts";
@@ -9,7 +9,7 @@ import { isLoopback } from "../nodejs/net/addressing.ts";
 import type { Recording } from "./recording.ts";
 import { writeFiles } from "./write-files.ts";
 
-/** @param path of the machine file, as the user would name it */
+/** @param path the machine file's path, as the user would write it */
 export async function proveWithLateProviders(
   root: string,
   file: string,

@@ -1,6 +1,7 @@
 /**
- * Shows `look` each call of a method, if there is one, before it runs. What `look` throws is dropped. An inherited method is looked up
- * at each call, since frameworks change prototypes later. Any other keeps its name and properties, such as the one for `promisify`.
+ * Wraps a method, if it exists, so that `look` runs before each call. Errors from `look` are ignored. An inherited method is
+ * looked up on each call, since frameworks patch prototypes later. An own method keeps its name and properties, such as
+ * `promisify.custom`.
  */
 export function lookBefore<Self>(
   owner: object,
@@ -16,7 +17,7 @@ export function lookBefore<Self>(
       try {
         look(self, args);
       } catch {
-        // A fault of the recorder must not reach the service.
+        // A bug in the recorder must not affect the service.
       }
       const method = isOwn
         ? target

@@ -1,4 +1,4 @@
-/** The machine file of a recording. Programs keep their recorded addresses through `forward`, so no setting has to be understood. */
+/** Generates the machine file for a recording. `forward` keeps the recorded addresses working, so we need not parse any config. */
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { isRandom } from "../../engine/text/secret-names.ts";
 import { NEEDS } from "../backends/needs.ts";
@@ -27,25 +27,25 @@ import { usualPort } from "../init/kinds.ts";
 
 export interface Setting {
   readonly root: string;
-  /** The machine file, and the other files for git, from `root`. */
+  /** The paths of the machine file and the other files to commit, relative to `root`. */
   readonly file: string;
   readonly requestsFile: string;
   readonly providersFile: string;
-  /** Those that the file of providers has. */
+  /** The origins that appear in the provider file. */
   readonly origins: readonly string[];
   /** The names of the variables that the requests need. */
   readonly variables: readonly string[];
-  /** Whether git has a text anyway. */
+  /** Whether a string already appears in files tracked by git, so that it is safe to write out. */
   readonly isPublic: (text: string) => boolean;
 }
 
 export interface MachineText {
   readonly text: string;
-  /** The same without all that a new recording may change in a file that exists. */
+  /** The text without the parts that a new recording may update in an existing file. */
   readonly fixedText: string;
-  /** What the text refers to, for `keepSecrets`. */
+  /** The secret values that the text refers to by name, for `keepSecrets` to store. */
   readonly secrets: Variables;
-  /** The variables of each program, by the file that the text names. */
+  /** Each program's environment variables, keyed by the env file path used in the text. */
   readonly envFiles: ReadonlyMap<string, Readonly<Variables>>;
   readonly summary: readonly string[];
   readonly notes: readonly string[];
@@ -55,7 +55,7 @@ interface Backend {
   readonly name: string;
   readonly call: string;
   readonly options: object;
-  /** From each address at which programs have reached it to its own port. */
+  /** Maps each address at which programs reached this backend to its port in the simulator. */
   readonly ports: Map<string, number>;
 }
 
@@ -80,7 +80,7 @@ function backendsOf(
       same.map(({ peer, file }) => ({ peer, file: `${folderOf(setting.file)}/${file}` })),
     );
     const ports = new Map(machine.addresses.map((address) => [address, machine.port]));
-    // Its clock is not set for each state, so it would delete the fixtures of earlier tests.
+    // Disable MongoDB's TTL expiry: its clock is not reset for each restored state, so it would delete earlier tests' fixtures.
     const config = tests && machine.call === "mongodb" && { config: { ttlMonitorEnabled: "false" } };
     add(same[0]?.peer.protocol ?? "", {
       call: machine.call,
@@ -187,14 +187,14 @@ export function machineTextOf(recording: Recording, setting: Setting): MachineTe
       const other = isLoopback(host) ? called.find(({ ports }) => ports.includes(port)) : undefined;
       return other === undefined ? [] : [[`localhost:${port}`, `${other.name}:${port}`]];
     });
-    // A program may reach one in the simulator that it has not needed in the recording.
+    // Forward to all backends, since a program may use one in the simulator that it did not use during the recording.
     const others = backends.flatMap((backend) =>
       [...backend.ports].map(([from, port]) => [from, `${backend.name}:${port}`]),
     );
     return Object.fromEntries([...others, ...own].filter(([from, to]) => from !== to)) as Variables;
   }
 
-  /** @param isFixed leaves out what a new recording may change */
+  /** @param isFixed whether to omit the settings that a new recording may change */
   function settingsOf(program: (typeof named)[number], isFixed: boolean): object {
     const { name, cwd, nodeOptions, ports } = program;
     const args = program.args.map((word, at) =>
@@ -236,7 +236,7 @@ export function machineTextOf(recording: Recording, setting: Setting): MachineTe
     const options = isFixed
       ? {}
       : { port: recording.port, ...(setting.variables.length > 0 && { variables }) };
-    // The stored state is from the second before.
+    // Round up to a whole second, so that the copied data predates the start of the run.
     const startsAt = new Date(Math.ceil(recording.startsAtMs / 1000) * 1000)
       .toISOString()
       .replace(".000", "");

@@ -5,10 +5,10 @@ import type { SeenProcess } from "./processes.ts";
 const BYTES_MAX = { code: 64_000_000, configuration: 256_000 };
 const IN_PACKAGE = /[\\/]node_modules[\\/]/;
 
-/** `env.name`, `env["name"]`, `settings.NAME`, `"NAME"` and `{ NAME } = env`. */
+/** Matches variable names in `env.name`, `env["name"]`, `settings.NAME`, `"NAME"` and `{ NAME } = env`. */
 const NAME =
   /(?<=\benv(?:\??\.|\[["'`]))\w+|(?<=\w\.)[A-Z][A-Z\d_]+\b|(?<=["'])[A-Z]\w+(?=["'])|\b[A-Z][A-Z\d_]+(?= ?[,}:=])/g;
-/** `env["PG" + key]`, and the same as a template. */
+/** Matches the name prefix in `env["PG" + key]`, or in the equivalent template literal. */
 const PREFIX = /(?<=\benv\[["'`])\w+(?=["'] ?\+|\$\{)/g;
 /** The project's own code may also pass `"SHOP_"` to a library, or append `_URL` to a word. */
 const OWN_PREFIX = /(?<=["'`^])[A-Z]\w*_(?=["'`/]|\$\{)/g;
@@ -19,12 +19,12 @@ function textOf(path: string, bytesMax: number): string {
     const stats = statSync(path);
     return stats.isFile() && stats.size <= bytesMax ? readFileSync(path, "latin1") : "";
   } catch {
-    // A temporary file may be gone by now.
+    // A temporary file may have been deleted by now.
     return "";
   }
 }
 
-/** @returns a test for the name of a variable */
+/** Returns a function that checks whether these processes' code or configuration mentions a variable name. */
 export function variablesNamedBy(processes: readonly SeenProcess[]): (name: string) => boolean {
   const names = new Set<string>();
   const prefixes = new Set<string>();

@@ -4,12 +4,12 @@ import { parseNodeOptions } from "../nodejs/program/node-options.ts";
 import { offsetMs, UTC, zoneOf } from "../nodejs/time/zone.ts";
 import type { Launch, Runtime } from "./events.ts";
 
-/** The variables of an env file are recorded like any others, and watching has no effect on a run. */
+/** These flags need no warning: an env file's variables are recorded like any others, and `--watch` does not affect a run. */
 const HANDLED_BY_RECORDING = /^--(?:env-file|watch)/;
 
-/** The zone that gives the simulator the recorded offset from UTC, or undefined if there is none. */
+/** Returns a time zone that gives the simulator the recorded UTC offset, or undefined if there is none. */
 function matchingZone({ timeZone, offsetMinutes, atMs }: Runtime): string | undefined {
-  // A POSIX rule such as `JST-9` has no name. The signs of the `Etc` zones are inverted.
+  // Fall back to a fixed-offset zone, since a POSIX rule such as `JST-9` has no name. `Etc` zones have inverted signs.
   const fixed = `Etc/GMT${offsetMinutes > 0 ? "-" : "+"}${Math.abs(offsetMinutes) / 60}`;
   return [timeZone, fixed].map(zoneOf).find((zone) => offsetMs(zone, atMs) === offsetMinutes * 60_000);
 }
@@ -19,7 +19,7 @@ export function zoneVariableOf({ runtime }: Launch): { TZ?: string } {
   return zone === undefined || zone === UTC ? {} : { TZ: zone };
 }
 
-/** Names flags without their values, which may be paths or credentials. */
+/** Describes how the simulator differs from the recorded process. Flag values are omitted, since they may be paths or credentials. */
 export function processDifferences({ argv, nodeOptions, execArgv, runtime }: Launch): string[] {
   const unknown = new Set<string>();
   parseNodeOptions(nodeOptions, execArgv, (word) => void unknown.add(word.replace(/=.*/s, "")));

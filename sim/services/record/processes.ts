@@ -1,4 +1,4 @@
-/** What each process of a recorded command has done, as its events arrive. */
+/** Collects the events of a recorded command into a summary of what each process has done. */
 import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { memoized } from "../../engine/kernel/collections.ts";
@@ -14,9 +14,9 @@ import { isPolling, type OnPort, SocketRequests } from "./socket-requests.ts";
 export interface Served {
   readonly port: number;
   readonly atMs: number;
-  /** Such as `PUT /notes/{id}`. */
+  /** The request's route, such as `PUT /notes/{id}`. */
   readonly label: string;
-  /** Whether it asked for a change, and was accepted. */
+  /** Whether the request was a write that the service accepted. */
   readonly isWrite: boolean;
   readonly request: RecordedRequest;
 }
@@ -24,11 +24,11 @@ export interface Served {
 export interface SeenProcess {
   readonly pid: number;
   readonly parent: SeenProcess | undefined;
-  /** Undefined unless it has listened or reached a store. */
+  /** Undefined unless the process has listened on a port or connected to a database. */
   launch?: Launch;
   readonly startMs: number;
   endMs?: number;
-  /** Its environment. Undefined stands for the value in the user's shell. */
+  /** The process's environment. Undefined means the same value as in the user's shell. */
   readonly variables: Map<string, string | undefined>;
   readonly ports: Set<number>;
   readonly peers: Peer[];
@@ -39,7 +39,7 @@ export interface SeenProcess {
   readonly commands: Map<string, string>;
 }
 
-/** Of one kind of request, so that a page which polls does not fill the memory. */
+/** At most this many requests are kept per route, so that a page that polls does not fill the memory. */
 const REPEATS_MAX = 50;
 const CHUNK_BYTES = 1_048_576;
 const NEWLINE = 10;
@@ -47,13 +47,12 @@ const NEWLINE = 10;
 export class Processes {
   readonly all: SeenProcess[] = [];
   readonly problems = new Set<string>();
-  /** The names of the files that let waiting threads go on. */
+  /** The names of the files to create in order to unblock waiting threads. */
   readonly waits: string[] = [];
-  /** Those that have not been handled yet. */
   readonly ofTests: (readonly [SeenProcess, TestEvent])[] = [];
   private readonly sockets = new SocketRequests();
   private readonly keepsCall = createCallLimit();
-  /** The requests that were answered before their body had arrived, by id, until it has. */
+  /** Requests that got a response before their body had fully arrived, by id. Each is removed once its body is complete. */
   private readonly incomplete = new Map<string, Served>();
   private readonly counts = new Map<string, number>();
   private readonly logs = new Map<string, { offset: number; rest: Buffer[] }>();
@@ -69,11 +68,10 @@ export class Processes {
     ];
   }
 
-  /** Reads what has been written since the last call. */
   read(folder: string, nowMs: number): void {
-    // A process that has ended by now has written all its events.
+    // Check for exited processes before reading, so that we are sure to read all of their events.
     const ended = this.all.filter(({ pid, endMs }) => endMs === undefined && !isAlive(pid));
-    // A parent's file is older than that of its child.
+    // Read the oldest files first, so that a parent process is known before its children.
     const names = readdirSync(folder).map((name) => ({ name, stats: statSync(join(folder, name)) }));
     for (const { name, stats } of names.sort((a, b) => a.stats.birthtimeMs - b.stats.birthtimeMs))
       for (const line of this.linesOf(join(folder, name), stats.size))
@@ -139,7 +137,7 @@ export class Processes {
         : this.serve(seen, this.sockets.ofPolling(port, exchange));
     const { served } = seen;
     const outdated = early && this.incomplete.get(early.id);
-    // The complete request takes the place of the incomplete one. Its label may differ, as with GraphQL.
+    // Replace the incomplete request with the complete one. Its label may differ, since GraphQL labels depend on the body.
     const later = outdated === undefined ? [] : served.splice(served.indexOf(outdated)).slice(1);
     if (outdated !== undefined) this.count(`${port} ${outdated.label}`, -1);
     const index = served.length;

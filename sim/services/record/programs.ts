@@ -1,4 +1,4 @@
-/** Tells the programs of a service among the processes of its command, by what each has done. */
+/** Decides which of a recorded command's processes are the service's programs, based on what each one did. */
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
@@ -13,13 +13,13 @@ import type { SeenProcess, Served } from "./processes.ts";
 import { distinctPeers, isStore, type Peer, serverKey } from "./stores/peer.ts";
 import { processDifferences, zoneVariableOf } from "./process-settings.ts";
 
-/** Paths are as a machine file has them. */
+/** A recorded program, with paths in the form that a machine file uses. */
 export interface RecordedProgram {
-  /** A path, or the command of a package. */
+  /** The entry file's path, or the name of a package's command. */
   readonly entry: string;
   readonly args: readonly string[];
   readonly cwd: string;
-  /** Its preloads, conditions and the flags that change its behaviour, as `NODE_OPTIONS`. */
+  /** The program's preloads, export conditions and behavior-changing flags, in `NODE_OPTIONS` form. */
   readonly nodeOptions: string;
   readonly variables: Readonly<Variables>;
   readonly ports: readonly number[];
@@ -27,23 +27,23 @@ export interface RecordedProgram {
   readonly commands: Readonly<Variables>;
 }
 
-/** All starts of one program, with the workers of its cluster. */
+/** All processes of one program: each restart, and any cluster workers. */
 export type Starts = readonly [SeenProcess, ...SeenProcess[]];
 
 export interface Project {
   readonly root: string;
   readonly shell: NodeJS.ProcessEnv;
-  /** Whether its sources have a word. */
+  /** Whether the project's source files contain this name. */
   readonly mentions: (name: string) => boolean;
 }
 
-/** They describe this computer, its terminal, or how the process is tied to its parent. A simulated machine has its own. */
+/** Variables that describe this computer, its terminal or the parent process. They are dropped, as a simulated machine has its own. */
 const OF_THIS_COMPUTER =
   /^(?:PATH|PWD|OLDPWD|_|HOSTNAME|TE?MP|TMPDIR|(?:COLOR)?TERM|FORCE_COLOR|(?:https?|all|no)_proxy|NODE_(?:OPTIONS|CHANNEL_\w+|UNIQUE_ID|EXTRA_CA_CERTS|COMPILE_CACHE|V8_COVERAGE)|WATCH_REPORT_DEPENDENCIES)$/i;
-/** Shells and package managers set these for every script. */
+/** Variables that shells and package managers set for every script. */
 const OF_THE_LAUNCHER = /^(?:SHLVL|INIT_CWD|COLOR|EDITOR|NODE)$/;
 const READ_BY_NODE = /^NODE_(?:PATH|TLS_REJECT_UNAUTHORIZED)$/;
-/** The simulator loads TypeScript itself, with the paths of `tsconfig.json`. */
+/** Matches TypeScript loaders, which are dropped because the simulator loads TypeScript itself, honoring `tsconfig.json` paths. */
 const TYPESCRIPT_LOADER =
   /(?:^|\/node_modules\/)(?:tsx|ts-node(?:-dev|-maintained)?|tsconfig-paths|jiti|tsm|esbuild-register|@swc-node\/register|@swc\/register|@esbuild-kit\/[\w-]+|@poppinss\/ts-exec|hot-hook)(?:\/|$)/;
 const ENDINGS = ["", ".js", ".ts", ".mjs", ".cjs", "/index.ts"];
@@ -58,17 +58,17 @@ const calls = (caller: Starts, called: Starts): boolean =>
   caller !== called &&
   peersOf(caller).some(({ host, port }) => isLoopback(host) && portsOf(called).includes(port));
 
-/** The primary of a cluster is the program of its workers, unless it is a process manager that runs another file in them. */
+/** Returns a cluster worker's primary process, unless the primary is pm2, which runs a different file in its workers. */
 function primaryOf(seen: SeenProcess): SeenProcess {
   const { launch, parent } = seen;
   const isManager = /[\\/]node_modules[\\/]pm2[\\/]/.test(parent?.launch?.argv[0] ?? "");
   return launch?.isClusterWorker === true && parent?.launch !== undefined && !isManager ? parent : seen;
 }
 
-/** @returns first the one that clients call, then its workers and the servers that it calls. None if no request was served */
+/** Returns the program that clients call, followed by its workers and the servers that it calls. Empty if no request was served. */
 export function choosePrograms(all: readonly SeenProcess[]): Starts[] {
   const started = all.filter(({ launch }) => launch !== undefined && launch.argv.length > 0);
-  // One file may be the server or a worker, as a variable says.
+  // Group by port or environment too, since a variable may decide whether the same file runs as the server or a worker.
   function keyOf(seen: SeenProcess): string {
     const primary = primaryOf(seen);
     const { argv, cwd } = primary.launch as Launch;
@@ -76,7 +76,7 @@ export function choosePrograms(all: readonly SeenProcess[]): Starts[] {
     return JSON.stringify([argv, cwd, port ?? [...primary.variables].map(String).sort()]);
   }
   const groups = [...groupBy(started, keyOf).values()] as unknown as Starts[];
-  // The server of a front end passes requests on, and stores nothing.
+  // Prefer programs that handle writes and use a database. A front-end server only forwards requests and stores nothing.
   function rankOf(starts: Starts): number[] {
     const writes = new Set(servedBy(starts).flatMap(({ label, isWrite }) => (isWrite ? label : []))).size;
     const isProxy = groups.some((other) => calls(starts, other));
@@ -88,7 +88,7 @@ export function choosePrograms(all: readonly SeenProcess[]): Starts[] {
     .sort((a, b) => b.rank.map((each, at) => each - (a.rank[at] as number)).find(Boolean) ?? 0);
   if (main === undefined) return [];
   const lastMs = (servedBy(main.starts).at(-1) as Served).atMs;
-  // A migration or a script has ended by then.
+  // Keep only programs that were running at the last request. Migrations and scripts have exited by then.
   const lasting = groups.filter((starts) =>
     starts.some(({ startMs, endMs = Infinity }) => startMs <= lastMs && endMs >= lastMs),
   );
@@ -104,7 +104,7 @@ export function choosePrograms(all: readonly SeenProcess[]): Starts[] {
   return [...chosen];
 }
 
-/** `node dist/main` and `node .` name no file, and tsx takes `main.js` for `main.ts`. */
+/** Resolves an entry to its file: `node dist/main` and `node .` omit the file name, and tsx accepts `main.js` for `main.ts`. */
 function fileOf(entry: string): string {
   try {
     return (
@@ -121,7 +121,7 @@ function nodeOptionsOf({ nodeOptions, execArgv, cwd }: Launch): string {
   const words = (["require", "import", "loader", "conditions"] as const).flatMap((name) =>
     options[name].flatMap((given) => {
       const path = simulatedPath(given.startsWith("file:") ? fileURLToPath(given) : given);
-      // A watcher writes its hook into a temporary file.
+      // Drop preloads in the temp folder, where file watchers write their hooks.
       const isOfWatcher =
         isAbsolute(path) && isInside(simulatedPath(tmpdir()), path) && !isInside(simulatedPath(cwd), path);
       if (path.endsWith(`/${SESSION.preload}`) && path.includes("/.cache-sim/")) return [];
@@ -137,12 +137,12 @@ function nodeOptionsOf({ nodeOptions, execArgv, cwd }: Launch): string {
   return [...new Set(words)].join(" ");
 }
 
-/** The variables that the command has set, and those of the user's shell that the program names. */
+/** Returns the variables that the command set, plus those from the user's shell that the program's code mentions. */
 export function variablesOf(starts: readonly SeenProcess[], { shell, mentions }: Project): Variables {
   const isNamed = variablesNamedBy(starts);
   function isRelevant(name: string, isSetByCommand: boolean): boolean {
     if (!/^[\w.-]+$/.test(name) || OF_THIS_COMPUTER.test(name)) return false;
-    // Packages read the settings of npm, with its tokens, to download their addons.
+    // Keep npm and launcher variables only if the project mentions them. Packages read npm's tokens just to download addons.
     if (/^npm_/i.test(name) || OF_THE_LAUNCHER.test(name)) return mentions(name);
     return isSetByCommand || READ_BY_NODE.test(name) || isNamed(name) || mentions(name);
   }
@@ -179,7 +179,7 @@ export function programOf(starts: Starts, project: Project): RecordedProgram {
 const isNextDev = (entry: string): boolean =>
   resolve(entry).endsWith("/next/dist/server/lib/start-server.js");
 
-/** The files of `next dev` in `.next` would hide those of `next build`, and it asks the registry about its own version. */
+/** Drops two artifacts of `next dev`: its `.next` files, which would hide those of `next build`, and its npm version check. */
 export function withoutCompiler(seen: SeenProcess): SeenProcess {
   if (!isNextDev(seen.launch?.argv[0] ?? "")) return seen;
   return {
@@ -189,7 +189,7 @@ export function withoutCompiler(seen: SeenProcess): SeenProcess {
   };
 }
 
-/** The server of `next dev` is a compiler too, and gets its settings from its parent. What it serves is what `next start` serves. */
+/** Replaces `next dev` with `next start`, which serves the same app. The dev server also compiles, and needs its parent's settings. */
 function builtNext(program: RecordedProgram, starts: Starts): RecordedProgram {
   const own = Object.entries(program.variables).filter(
     ([name]) => !/^(?:_*NEXT_(?!PUBLIC)|TURBOPACK|NODE_ENV)/.test(name),

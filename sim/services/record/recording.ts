@@ -1,7 +1,7 @@
 /**
- * What is kept of all sessions of a service, in `.cache-sim/NAME.recorded/`. It has passwords and personal data.
+ * Stores a service's recording sessions in `.cache-sim/NAME.recorded/`, which contains passwords and personal data.
  *
- * A session replaces the whole folder, so it is either all there or not at all.
+ * Each session replaces the whole folder, so it is saved atomically.
  */
 // oxlint-disable-next-line no-restricted-imports -- A recording must keep its secrets, and is no output.
 import { copyFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -34,37 +34,35 @@ export const FILES = "files.json";
 
 export interface Recording {
   readonly version: typeof VERSION;
-  /** As the user has typed it. */
   readonly command: readonly string[];
-  /** Only if the command has run tests. Their requests are in the file `TESTS`. */
+  /** Set only if the command ran tests. Their requests are stored separately, in `tests.json`. */
   readonly tests?: {
-    /** Where the program connects in a replay, and did not under its tests. */
+    /** Addresses that the program connects to in a replay, but did not connect to under its tests. */
     readonly reached?: readonly Target[];
   };
-  /** The providers that only its replay has called. */
+  /** Third-party providers that were called only in the replay, not during the recording. */
   readonly late?: readonly Target[];
-  /** When the stored state was copied. */
+  /** When the databases and files were copied. */
   readonly startsAtMs: number;
-  /** Clients call the first, on `port`. */
+  /** The service's programs. Clients call the first one, on `port`. */
   readonly programs: readonly [RecordedProgram, ...RecordedProgram[]];
   readonly port: number;
   readonly copies: readonly Copy[];
-  /** See `files` of `ServiceProgram`. */
+  /** Maps each state file's path to its saved copy, or to null if it did not exist. See `ServiceProgram.files`. */
   readonly files: Readonly<Record<string, string | null>>;
-  /** The code that the programs have loaded. */
   readonly code: readonly string[];
   readonly requests: readonly RecordedRequest[];
   readonly calls: readonly RecordedCall[];
   readonly notes: readonly string[];
 }
 
-/** As the machine file names it. */
+/** Returns the recording folder's path, as it is written in the machine file. */
 export const folderOf = (file: string): string => `./.cache-sim/${stemOf(file)}.recorded`;
 
-/** Undefined if there is none. @throws InitError */
+/** Returns undefined if there is no recording. @throws InitError if it is damaged */
 export function readRecording(root: string, file: string): Recording | undefined {
   const folder = hostPath(join(root, folderOf(file)));
-  // The command was killed between two renames.
+  // Recover the old folder if `saveRecording` was killed between its two renames.
   if (!existsSync(folder) && existsSync(`${folder}.old`)) renameSync(`${folder}.old`, folder);
   if (!existsSync(`${folder}/${RECORDING}`)) return undefined;
   try {
@@ -74,7 +72,7 @@ export function readRecording(root: string, file: string): Recording | undefined
   throw new InitError(`${folderOf(file)} is damaged, or from a newer cache-sim: delete it, and record again`);
 }
 
-/** Those of its own programs to the service are a part of the service. */
+/** Returns the client requests that the main program served, excluding those sent by the service's own programs. */
 function requestsOf([main, ...others]: readonly Starts[], port: number): RecordedRequest[] {
   const own = [main as Starts, ...others].flatMap((starts) => starts.flatMap(({ calls }) => calls));
   const isOwn = ({ request: { method, url }, atMs }: Served): boolean =>
@@ -93,7 +91,7 @@ function busiestPort(served: readonly Served[]): number {
   return [...new Set(served.map(({ port }) => port))].sort((a, b) => scoreOf(b) - scoreOf(a))[0] as number;
 }
 
-/** @param chosen see `choosePrograms` @throws InitError if a store has no copy */
+/** @param chosen the result of `choosePrograms` @throws InitError if a database has no copy */
 export function recordingOf(
   session: Session,
   chosen: readonly Starts[],
@@ -137,7 +135,7 @@ export function recordingOf(
   };
 }
 
-/** The newer state fits the newer code, and has all that the earlier requests need. The older one fills in what was not used this time. */
+/** Merges in an earlier recording. The newer state wins, since it fits the newer code. The older one fills in what was unused now. */
 export function withEarlier(
   now: Recording,
   earlier: Recording | undefined,
@@ -148,11 +146,11 @@ export function withEarlier(
     const old = earlier.programs.find(
       ({ entry, args }) => entry === program.entry && args.join() === program.args.join(),
     );
-    // A store of the same kind at another address has replaced it.
+    // Drop an old database if the program now uses one of the same kind, possibly at another address.
     const isReplaced = ({ protocol }: RecordedProgram["peers"][number]): boolean =>
       protocol !== "http" && program.peers.some((peer) => peer.protocol === protocol);
     const peers = [...program.peers, ...(old?.peers ?? []).filter((peer) => !isReplaced(peer))];
-    // A recording without TZ was made in UTC.
+    // Do not inherit the old TZ: if the new recording has none, it was made in UTC.
     const { TZ: _, ...oldVariables } = old?.variables ?? {};
     return {
       ...program,
@@ -183,8 +181,8 @@ export function withEarlier(
 }
 
 /**
- * @param state the session's, with the copies
- * @param carried files of the earlier recording that stay, with their new names
+ * @param state the session's state folder, which holds the copies
+ * @param carried maps each file kept from the earlier recording to its new name
  */
 export function saveRecording(
   root: string,

@@ -7,10 +7,10 @@ import { nounsOf, OWN_ID, VERSION } from "../workloads/recorded/script/offers.ts
 import { type Link, linkText } from "../workloads/recorded/script/script.ts";
 import { PASSWORD } from "../workloads/recorded/script/stand-ins.ts";
 
-/** A shorter made-up text may be in somebody else's row by chance. */
+/** A generated string must be this long to identify a row as ours. A shorter one could appear in another row by chance. */
 const UNIQUE_LENGTH_MIN = 8;
 
-/** Whether the slot selects the row that the request changes. Other ids only refer to a row, as an order does to a product. */
+/** Whether this request value selects the row to be changed. Other ids are only references, like the product in an order. */
 const isTarget = ({ place }: Slot, { step }: Template): boolean =>
   place.part === "path" || OWN_ID.test(place.name) || step.method !== "POST";
 
@@ -22,15 +22,15 @@ const startsSession = ({ step, slots, isRead }: Template): boolean =>
   );
 
 export class SendGuard {
-  /** By step name. */
+  /** The requests that the service accepted, by step name. */
   private readonly accepted = new Map<string, Sent>();
-  /** By account: its latest sign-up or login, if that failed. */
+  /** For each account whose latest sign-up or login failed, the name of that step. */
   private readonly failedSignIns = new Map<string, string>();
   /** The steps so far that may create a row, whether they were accepted or not. */
   private readonly creations: Template[] = [];
   private readonly madeUpTexts = new Set<unknown>();
 
-  /** @param sent undefined if the step was skipped */
+  /** Records a step's outcome. @param sent undefined if the step was skipped */
   note(template: Template, sent: Sent | undefined): void {
     const { step, slots, isRead } = template;
     const changesExistingRow = slots.some((slot) => isTarget(slot, template) && this.mayBeForeign(slot));
@@ -49,13 +49,13 @@ export class SendGuard {
     }
   }
 
-  /** The value at exactly this path. Unlike in the simulator, no other item of a list replaces a missing one. */
+  /** Returns the response value at exactly the link's path. Unlike the simulator, it never falls back to another list item. */
   readonly valueOf = (link: Link): string | number | boolean | undefined => {
     const value = this.valuesAlong(link).at(-1);
     return isId(value) || typeof value === "boolean" ? value : undefined;
   };
 
-  /** Undefined if the step may be sent. */
+  /** Returns why the step is unsafe to send, or undefined if it may be sent. */
   reasonToSkip(template: Template): string | undefined {
     const signIn = template.step.isSignIn ? undefined : this.failedSignIns.get(template.step.account);
     if (signIn !== undefined) return `depends on ${signIn}, which did not succeed`;
@@ -75,7 +75,7 @@ export class SendGuard {
     if (template.isRead || !this.mayBeForeign(slot)) return undefined;
     const failed = this.creations.find(({ step }) => !this.accepted.has(step.name));
     if (failed !== undefined) return `may depend on ${failed.step.name}, which did not succeed`;
-    // In the recording, the id may have been that of a row which an earlier step had created.
+    // During the recording, the id may have belonged to a row that an earlier step created. Here it could be someone else's.
     const nouns = new Set(
       template.step.path.split("/").flatMap((segment) => nounsOf({ ...template.step, path: `/${segment}` })),
     );
@@ -85,7 +85,7 @@ export class SendGuard {
     return `${id} may be a row that these requests did not create`;
   }
 
-  /** Whether the slot may identify a row that existed before the first step. */
+  /** Whether this request value may identify a row that existed before the first step. */
   private mayBeForeign(slot: Slot): boolean {
     const { content, place, replaced } = slot;
     const source = content.kind === "link" ? this.accepted.get(content.step)?.template : undefined;
@@ -96,7 +96,7 @@ export class SendGuard {
     const listAt = values.findIndex((value) => Array.isArray(value));
     const row = listAt < 0 ? values.at(-2) : values[values.findLastIndex(Array.isArray) + 1];
     if (leavesOf(row).some(([, value]) => this.madeUpTexts.has(value))) return false;
-    // A request for one row returns that row and its parts.
+    // A read of one row returns only that row and its children, so they are ours if the id in its path is.
     if (source.isRead) {
       const parent = linksOf(source).findLast((each) => each.place.part === "path");
       return parent === undefined || this.mayBeForeign(parent);
@@ -106,7 +106,7 @@ export class SendGuard {
       const isSame = isId(id) && String(id) === String(this.valueOf(content));
       return isSame && isTarget(each, source) && this.mayBeForeign(each);
     });
-    // A write may respond with the whole collection.
+    // A write may respond with the whole collection, including rows that we did not create.
     const isInCollection =
       listAt >= 0 &&
       (values[listAt] as unknown[]).length > 1 &&
@@ -114,7 +114,7 @@ export class SendGuard {
     return echoesForeignId || isInCollection;
   }
 
-  /** One value for each key of the link's path. */
+  /** Walks the link's path through an earlier response, and returns the value at each level. */
   private valuesAlong({ step, path }: Link): unknown[] {
     let value: unknown = this.accepted.get(step)?.reply.parts;
     return path.map(

@@ -28,9 +28,9 @@ import { onOpenConnections } from "../workloads/recorded/replay/subscriptions.ts
 import { SocketClient, withSockets } from "../workloads/sockets/socket-client.ts";
 import { SendGuard } from "./send-guard.ts";
 
-/** The first request waits for the copies. */
+/** The timeout is long because the first request blocks while the databases are copied. */
 const TIMEOUT_MS = 120_000;
-/** For a message that gets no answer. */
+/** How long to wait after sending a socket message that gets no response. */
 const MESSAGE_MS = 250;
 const HOST = "localhost";
 
@@ -38,15 +38,15 @@ export const variablesIn = ({ steps }: Script): string[] => [
   ...new Set(steps.flatMap(placeholdersIn).flatMap((text) => /^env\.(\w+)/.exec(text)?.[1] ?? [])),
 ];
 
-/** One line for each request, with the reason. */
+/** The rejected and skipped requests, one line each, with the reason. */
 export interface SendReport {
   readonly rejected: string[];
   readonly skipped: string[];
 }
 
-/** Fixes the values for which the simulator tries several. A `find` stays open if neither the file nor the recording has its value. */
+/** Picks one value wherever the simulator would try several. A `find` placeholder stays unresolved if no value is known for it. */
 function fixedTemplateOf(step: RecordedStep, origin: string | undefined): Template {
-  // Without the recorded value, `templateOf` would guess 1 for `=?`.
+  // Strip `=?` from `find` placeholders, since `templateOf` would guess the id 1 if the recorded value is missing.
   const template = templateOf(
     withPlaceholders(step, (text) => (text.startsWith("find.") ? text.replace(`=${RECORDED_ID}`, "") : text)),
   );
@@ -69,7 +69,7 @@ async function sendEachOnce(user: User, signal: AbortSignal): Promise<SendReport
   const report: SendReport = { rejected: [], skipped: [] };
   function send(template: Template): Promise<Sent> {
     if (template.step.isSignIn) return user.sendToSignIn(template, caller);
-    // The copy of the database may have the rows of an earlier send, so the seed differs from those of the simulator.
+    // Use a seed that the simulator does not use, since its database copy may contain the rows that this send creates.
     const seed = `send ${template.step.name}`;
     return user.send(
       template,
@@ -88,7 +88,7 @@ async function sendEachOnce(user: User, signal: AbortSignal): Promise<SendReport
   return report;
 }
 
-/** @param port one on which a process of the recorded command listens */
+/** @param port a port that a process of the recorded command listens on */
 export async function sendRequests(
   script: Script,
   port: number,
@@ -111,7 +111,7 @@ export async function sendRequests(
     mails: () => [],
     startCount: () => 0,
   };
-  // The first step of a two-factor login may have an error status.
+  // Keep failing steps that a sign-in depends on, since the first step of a two-factor login may return an error status.
   const neededToSignIn = new Set(script.steps.filter(({ isSignIn }) => isSignIn).flatMap(sourcesOf));
   const steps = script.steps
     .filter((step) => step.isSignOut !== true && (!isMeantToFail(step) || neededToSignIn.has(step.name)))

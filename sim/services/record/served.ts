@@ -1,11 +1,11 @@
-/** A request that a process has served, in the form of all recordings. */
+/** Converts a request that a process served to `RecordedRequest`, the format that all recordings share. */
 import type { RecordedRequest } from "../workloads/recorded/formats/recorded-request.ts";
 import { isRead, labelOf } from "../workloads/recorded/http-request.ts";
 import { decoded } from "../workloads/recorded/script/decode-request.ts";
 import { isCall } from "../workloads/recorded/script/select-requests.ts";
 import type { RecordedCall } from "./providers/watch-calls.ts";
 
-/** The content of an uploaded file, up to the next boundary. A replay makes up its own. */
+/** Removes the content of uploaded files from a multipart body. A replay generates its own content. */
 const withoutUploads = (text: string): string => {
   const [boundary] = /^--\S+/.exec(text) ?? [];
   const emptied = (part: string): string => part.replace(/^(\r\n[^\r]*filename=.*?\r\n\r\n).*/s, "$1\r\n");
@@ -22,12 +22,12 @@ export function requestOf({ atMs, method, url, status, ...exchange }: RecordedCa
     url,
     headers,
     body: body ? (isForm ? withoutUploads(body) : body) : undefined,
-    // A 304 repeats an answer that the browser has kept.
+    // Omit a 304 response, which only refers to an earlier response that the browser has kept.
     response: status === 304 ? undefined : { status, headers: exchange.answerHeaders, text },
   };
 }
 
-/** Undefined for an asset, a preflight or a stream. */
+/** Returns the request's route label and whether it is a successful write. Undefined for assets, CORS preflights and streams. */
 export function kindOf(recorded: RecordedRequest): { label: string; isWrite: boolean } | undefined {
   const url = URL.canParse(recorded.url) ? new URL(recorded.url) : undefined;
   if (url === undefined || !isCall(recorded, url)) return undefined;

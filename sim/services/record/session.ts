@@ -1,4 +1,4 @@
-/** One run of a recorded command: gives it the preload, follows its events, and copies the stored state while it waits. */
+/** Manages one recording session: injects the preload script, reads its events, and copies databases while the processes wait. */
 // oxlint-disable-next-line no-restricted-imports -- The preload is code, and no output.
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, watch, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,26 +14,26 @@ import { isStore, type Peer, storeKey } from "./stores/peer.ts";
 import { copyExtension } from "./stores/store-machine.ts";
 import { Capture } from "./tests/capture.ts";
 
-/** Of one store. Each search loads it, and undoes writes in it. */
+/** The size limit for one database. Every search has to load the copy and roll back writes in it. */
 export const STORE_BYTES_MAX = 256_000_000;
-/** A copy is text, and the size of a store is an estimate. */
+/** A copy may be larger than the database limit, since it is text and the database's size is only an estimate. */
 const COPY_BYTES_MAX = 2 * STORE_BYTES_MAX;
 
 export interface Copy {
   readonly peer: Peer;
-  /** Its name in the folder of the state. */
+  /** The copy's file name in the session's state folder. */
   readonly file: string;
 }
 
 export interface User {
-  /** @returns the tables whose rows are left out, or why there may be no copy */
+  /** Asks the user for permission to copy a database. Returns the tables whose rows to omit, or the reason for declining. */
   allow(peer: Peer, size: StoreSize): Promise<readonly string[] | { readonly refusal: string }>;
   tell(peer: Peer, problem: string): void;
 }
 
 export interface SessionOptions {
   readonly without?: readonly string[] | undefined;
-  /** By default, the command's processes show what it is. */
+  /** Whether to record the command as tests or as a service. By default this is detected from its processes. */
   readonly as?: "tests" | "service" | undefined;
 }
 
@@ -43,9 +43,9 @@ export class Session {
   readonly folder: string;
   readonly processes = new Processes();
   readonly copies = new Map<string, Copy>();
-  /** By the key of a store: why it has no copy. */
+  /** For each database that could not be copied, the reason, by `storeKey`. */
   readonly failures = new Map<string, string>();
-  /** When the stored state was copied. */
+  /** When the databases and files were copied. */
   begunMs: number | undefined;
   private readonly allowed = new Map<string, readonly string[]>();
   private readonly user: User;
@@ -65,13 +65,13 @@ export class Session {
     },
   });
 
-  /** @param home the project's `.cache-sim` @param shell the variables that the command inherits */
+  /** @param home the project's `.cache-sim` folder @param shell the variables that the command inherits */
   constructor(home: string, shell: NodeJS.ProcessEnv, user: User, { without = [], as }: SessionOptions = {}) {
     [this.folder, this.user] = [join(home, PREFIX + process.pid), user];
     mkdirSync(home, { recursive: true, mode: 0o700 });
-    // An empty one would give the earlier copies to git.
+    // Write this atomically, since an empty `.gitignore` would expose earlier database copies to git.
     writeSourceWhole(join(home, ".gitignore"), "*\n");
-    // What a killed command has left.
+    // Remove session folders that killed recordings left behind.
     for (const name of readdirSync(home).filter((each) => each.startsWith(PREFIX)))
       if (name === PREFIX + process.pid || !isAlive(Number(name.slice(PREFIX.length))))
         rmSync(join(home, name), { recursive: true, force: true });
@@ -88,17 +88,16 @@ export class Session {
     };
     if (as === "tests") mkdirSync(join(this.folder, SESSION.tests));
     const bundle = JSON.stringify(fileURLToPath(packageFile("dist/bundle/preload.cjs")));
-    // Each process has this file's name in its NODE_OPTIONS, which is all that tools such as Turborepo pass on.
+    // Embed the settings in the preload file, because tools such as Turborepo pass on NODE_OPTIONS but no other variables.
     const code = `try {\n  require(${bundle}).start(${JSON.stringify(settings)});\n} catch {}\n`;
     writeFileSync(join(this.folder, SESSION.preload), code, { mode: 0o600 });
   }
 
-  /** @param given those of the user */
+  /** Returns NODE_OPTIONS with the preload script added. @param given the user's own NODE_OPTIONS */
   nodeOptions(given = ""): string {
     return `--require ${JSON.stringify(join(this.folder, SESSION.preload))} ${given}`.trim();
   }
 
-  /** Whether a process could not write all its events. */
   get isDamaged(): boolean {
     return existsSync(join(this.folder, SESSION.damaged));
   }
@@ -107,7 +106,7 @@ export class Session {
     return existsSync(join(this.folder, SESSION.tests));
   }
 
-  /** Waits so long, or until a test's process waits for the next step, as it does before each request. */
+  /** Sleeps for `ms`, or until a test process blocks for the recorder, which it does before each request. */
   async pause(ms: number): Promise<void> {
     try {
       if (this.capture.requests.size > 0)
@@ -116,7 +115,7 @@ export class Session {
           this.wake?.();
         }).on("error", () => {});
     } catch {
-      // Polling is only slower.
+      // If file watching fails, we fall back to polling, which is only slower.
     }
     await new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, ms);
@@ -130,7 +129,7 @@ export class Session {
     this.processes.read(join(this.folder, SESSION.events), Date.now());
   }
 
-  /** Reads new events, and does what they call for. */
+  /** Reads new events and handles them, by copying databases and unblocking the waiting processes. */
   async step(signal: AbortSignal): Promise<void> {
     const { all, waits } = this.processes;
     this.read();
@@ -142,7 +141,7 @@ export class Session {
       return this.failures.size > 0 ? this.release() : this.letGo(waiting);
     }
     const running = all.filter(({ endMs }) => endMs === undefined);
-    // A migration that runs before the service may use other stores.
+    // Wait until a process listens, since a migration that runs before the service may use other databases.
     if (!running.some(({ ports }) => ports.size > 0) && waiting.length === 0) return;
     const stores = running.flatMap(({ peers }) => peers.filter(isStore));
     for (const peer of stores) await this.attempt(peer, this.allowed, signal, () => this.ask(peer, signal));
@@ -162,7 +161,7 @@ export class Session {
   private letGo(waiting: readonly string[]): void {
     if (waiting.length === 0 || !existsSync(join(this.folder, SESSION.waits))) return;
     this.begunMs ??= Date.now();
-    // A folder needs no room for data.
+    // Signal with a folder rather than a file, since that needs no disk space for data.
     for (const name of waiting) mkdirSync(join(this.folder, SESSION.waits, name));
   }
 
@@ -199,29 +198,28 @@ export class Session {
     return { peer, file };
   }
 
-  /** The ids of the processes that have not ended. */
   get running(): number[] {
     return this.processes.all.flatMap(({ pid, endMs }) => (endMs === undefined && isAlive(pid) ? pid : []));
   }
 
-  /** No process waits any more. */
+  /** Unblocks all waiting processes, and stops them from waiting again. */
   release(): void {
     rmSync(join(this.folder, SESSION.waits), { recursive: true, force: true });
   }
 
-  /** A process that starts later needs the preload's file, so that stays while one may. */
+  /** Deletes the session folder. While processes are still running, the preload file is kept, since their children will load it. */
   end(isRunning = this.running.length > 0): void {
     this.watcher?.close();
     try {
       const names = isRunning ? readdirSync(this.folder).filter((name) => name !== SESSION.preload) : [""];
       for (const name of names) rmSync(join(this.folder, name), { recursive: true, force: true });
     } catch {
-      // The next recording removes what is left.
+      // Ignore errors: the next recording removes any leftovers.
     }
   }
 }
 
-/** The machine file has it, so it is the same for a test database with another name. */
+/** Names a copy by protocol rather than by database name, since it goes into the machine file and test database names vary. */
 export function copyNameOf(peer: Peer, earlier: readonly Copy[]): string {
   for (let count = 1; ; count++) {
     const name = `${peer.protocol}${count === 1 ? "" : `-${count}`}${copyExtension(peer)}`;

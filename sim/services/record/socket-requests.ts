@@ -1,4 +1,4 @@
-/** Makes requests of what clients have done on sockets: one for each connection, and one for each message. */
+/** Converts clients' socket activity into recorded requests: one for each connection, and one for each message. */
 import { memoized } from "../../engine/kernel/collections.ts";
 import { eventOf } from "../calls/protocols/websocket.ts";
 import { isObject, parsedJson } from "../workloads/openapi/json.ts";
@@ -10,19 +10,19 @@ import type { RecordedCall } from "./providers/watch-calls.ts";
 
 export interface OnPort {
   readonly port: number;
-  /** It gets its answer when that comes. */
+  /** The request's `response` is filled in later, when it arrives. */
   readonly request: RecordedRequest;
 }
 
-/** A client of socket.io, which may begin with polling, and go on with a WebSocket. */
+/** The state of one socket.io client, which may start with HTTP polling and then upgrade to a WebSocket. */
 interface Session {
-  /** By namespace. */
+  /** The client's auth payload, by namespace. */
   readonly auth: Map<string, object>;
-  /** By namespace and id. With polling, either may be seen first. */
+  /** Pairs events with their acknowledgements, by namespace and id. With polling, either may be seen first. */
   readonly exchanges: Map<string, { onAnswer?: (data: unknown) => void; answer?: unknown }>;
 }
 
-/** A message of Engine.IO 4, with a packet of Socket.IO 5: its type, namespace, id and data. */
+/** Matches an Engine.IO 4 message that holds a Socket.IO 5 packet, and captures its type, namespace, id and data. */
 const PACKET = /^4([0234])(?:(\/[^,]*),)?(\d*)(.*)$/s;
 const [CONNECT, EVENT] = ["0", "2"];
 const PACKET_SEPARATOR = "\x1E";
@@ -96,7 +96,7 @@ export class SocketRequests {
   }
 }
 
-/** A number is linked to an earlier response only under the name of an id. */
+/** Names an event's arguments. A numeric first one is called `id`, since only id fields are matched to earlier responses. */
 const namedArguments = (args: readonly unknown[]): object =>
   Object.fromEntries(
     args.map((value, at) => [

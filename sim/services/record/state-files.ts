@@ -1,6 +1,6 @@
 /**
- * Which files are stored state: those that the programs have changed, and those that they have read for a request and that git does not
- * have. Settings and builds stay the project's own, and a log that nobody reads starts anew.
+ * Decides which files count as stored state: those that the programs changed, and git-ignored files that they read for a request.
+ * Config and build output are not copied, and a log that is never read starts empty.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,13 +13,13 @@ import { ABSENT_ENDING, keepFile, PATH_ENDING } from "./keep-file.ts";
 import type { SeenProcess } from "./processes.ts";
 
 export interface StateFiles {
-  /** See `files` of `ServiceProgram`. */
+  /** Maps each state file's path to its saved copy, or to null if it did not exist. See `ServiceProgram.files`. */
   readonly files: Readonly<Record<string, string | null>>;
-  /** Names those of which there is no copy. */
+  /** Notes for the user that list the files which could not be copied. */
   readonly notes: readonly string[];
 }
 
-/** The folders that git ignores, and from which code was loaded. */
+/** Finds build output folders: git-ignored folders from which code was loaded. */
 function buildsOf(processes: readonly SeenProcess[], root: string): string[] {
   const folders = new Set<string>();
   for (const file of processes.flatMap(({ code }) => [...code].map((path) => resolve(path))))
@@ -28,11 +28,11 @@ function buildsOf(processes: readonly SeenProcess[], root: string): string[] {
   return [...ignoredAmong([...folders])];
 }
 
-/** Loaders and test runners keep compiled code among the temporary files. */
+/** Whether the path is a temp file outside the project, where loaders and test runners keep compiled code. */
 export const isScratch = (root: string, path: string): boolean =>
   isInside(resolve(tmpdir()), resolve(path)) && !isInside(root, resolve(path));
 
-/** Moves their copies into the state of the session. @param session its folder */
+/** Moves the copies of all state files into the session's state folder. @param session the session's folder */
 export function takeStateFiles(session: string, processes: readonly SeenProcess[], root: string): StateFiles {
   const all = processes.flatMap(({ files }) => files);
   const late = new Set(all.flatMap(({ path, isLate }) => (isLate ? path : [])));

@@ -1,4 +1,4 @@
-/** Makes the files for git of a recording: the machine file, the requests and the stand-ins. What people have written in them stays. */
+/** Writes a recording's files for git: the machine file, the request file and the provider file. Manual edits are preserved. */
 import { writeSourceWhole } from "../../engine/files/write-file.ts";
 import { SECRETS, secretsFileOf, stemOf } from "../init/code-text.ts";
 import { isFile, type Variables } from "../init/draft.ts";
@@ -22,15 +22,15 @@ import { folderOf, type Recording } from "./recording.ts";
 import { withLinks } from "./write-links.ts";
 
 export interface Written {
-  /** Those for git, from the root. */
+  /** The files to commit, relative to the project root. */
   readonly files: readonly string[];
   readonly machines: readonly string[];
-  /** Of a machine file that was there before. */
+  /** The changes made to the machine file, if it already existed. */
   readonly changes: readonly Change[];
   readonly notes: readonly string[];
 }
 
-/** The one that the machine file has from an earlier recording, or else a new one. */
+/** Returns the request file name that the machine file already uses, or else picks a new one. */
 function requestsNameOf(root: string, file: string): string {
   const { source } = isRecorded(root, file) ? recordedIn(root, file) : {};
   if (source !== undefined) return source;
@@ -40,16 +40,16 @@ function requestsNameOf(root: string, file: string): string {
   }
 }
 
-/** Those that `record` refers to, whose values come from the command. */
+/** Finds the secrets in a machine file that hold the recorded command's arguments and outputs. */
 const secretNamesIn = (text: string): string[] => [
   ...new Set(text.match(new RegExp(`(?<=\\b${SECRETS}\\.)\\w+_(?:ARGUMENT|OUTPUT)_\\d+\\b`, "g"))),
 ];
 
-/** Where the text is kept that `record` has made for a file, so that it can tell whether people have edited that. */
+/** Returns the path that holds the text last generated for a file, which lets `record` detect manual edits. */
 const lastOf = (root: string, file: string, name: string): string =>
   join(root, `${folderOf(file)}-last`, name.replaceAll("/", "-"));
 
-/** Replaces a file that is as `record` has written it, and adds to any other. */
+/** Overwrites a file that has not been edited since `record` wrote it. Otherwise merges the new entries into it. */
 function update(
   root: string,
   file: string,
@@ -80,7 +80,7 @@ function update(
 }
 
 /**
- * @param sent the variables with which `--send` has sent the file of requests, which then stays as it is
+ * @param sent the variables that `--send` used. If given, the request file is left unchanged
  * @throws InitError, WorkloadError, UnreadableError
  */
 export async function writeFiles(
@@ -136,7 +136,7 @@ export async function writeFiles(
   for (const [name, its] of made.envFiles)
     writeSourceWhole(hostPath(join(root, name)), envFileText(its), 0o600);
   const secrets = { ...keptSecrets(root, file), ...made.secrets, ...variables };
-  // Such as an argument of the command on another computer.
+  // The file may refer to secrets that we lack, such as a command argument recorded on another computer.
   const unknown = secretNamesIn(text).filter((name) => secrets[name] === undefined);
   keepSecrets(root, file, { ...secrets, ...Object.fromEntries(unknown.map((name) => [name, ""])) });
   if (text !== own) rewrite(path, text);
@@ -167,7 +167,7 @@ export async function writeFiles(
   };
 }
 
-/** Writes the links that the simulator has learned into the request file. */
+/** Writes the links that the simulator learned (references to values in earlier responses) into the request file. */
 export function noteLinks(
   root: string,
   file: string,
@@ -178,7 +178,7 @@ export function noteLinks(
   const [path, lastPath] = [join(root, name), lastOf(root, file, name)];
   const own = textAt(path);
   if (learned.length === 0 || own === undefined) return;
-  // A key in a response may be personal data, and the file is for git.
+  // Keep only links whose keys are public: a response key may be personal data, and this file is committed.
   const sources = readSources({ folders: [root], loaded: code.map((each) => resolve(root, each)) });
   const isPublic = (key: string): boolean =>
     /^[\w-]+$/.test(key) && (OWN_ID.test(key) || sources.packagesHaveName?.(key) === true);
@@ -190,7 +190,7 @@ export function noteLinks(
   if (textAt(lastPath) === own) rewrite(lastPath, text);
 }
 
-/** Lists the routes that have no request in the file of requests. @param writing all that the service has @returns those */
+/** Notes in the request file which routes have no request, and returns them. @param writing all of the service's write routes */
 export function noteRoutes(root: string, file: string, writing: readonly string[]): string[] {
   const name = requestsNameOf(root, file);
   const uncalled = uncalledAmong(writing, parseScript(textAt(join(root, name)) ?? ""));

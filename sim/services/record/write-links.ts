@@ -1,4 +1,4 @@
-/** Writes the links that the simulator has learned into a request file, so that `record --send` has nothing to try out. */
+/** Writes learned links (references to values in earlier responses) into a request file, so that `record --send` need not guess. */
 import { isMap, isScalar, isSeq, parseDocument, visit } from "yaml";
 import type { LearnedLink } from "../workloads/generated-workload.ts";
 import { templateOf } from "../workloads/recorded/replay/template.ts";
@@ -7,14 +7,14 @@ import { PLACEHOLDER, placeholdersIn, type RecordedValues } from "../workloads/r
 
 interface RequestFile {
   readonly text: string;
-  /** By step name. */
+  /** The private recorded values, by step name. */
   readonly values: ReadonlyMap<string, RecordedValues>;
 }
 
 const placeholderFor = ({ source, path, as }: LearnedLink): string =>
   `{{${[source, ...path].join(".")}${as === undefined ? "" : `|${as}`}}}`;
 
-/** Comments and all other values stay. */
+/** Replaces values with their link placeholders, preserving comments and all other values. */
 export function withLinks(file: RequestFile, links: readonly LearnedLink[]): RequestFile {
   const document = parseDocument(file.text, { stringKeys: true, schema: "failsafe" });
   const entries = ["signIn", "requests", "signOut"]
@@ -34,7 +34,7 @@ export function withLinks(file: RequestFile, links: readonly LearnedLink[]): Req
       const link = bySlot.get(key);
       if (content.kind !== "literal") {
         const text = placeholders.shift() ?? "";
-        // Equal placeholders with different links stay as they are.
+        // Leave a placeholder unchanged if it occurs twice with different links.
         replacements.set(text, replacements.has(text) && replacements.get(text) !== link ? undefined : link);
         position++;
         continue;
@@ -42,7 +42,7 @@ export function withLinks(file: RequestFile, links: readonly LearnedLink[]): Req
       const constant = entry.getIn([step.encoding, ...place.path], true);
       if (link === undefined || !isScalar(constant)) continue;
       Object.assign(constant, { value: link, type: "QUOTE_DOUBLE" });
-      // Recorded values are matched to placeholders by position.
+      // Insert the old constant here, since recorded values are matched to placeholders by position.
       recorded?.splice(position++, 0, content.value);
     }
     visit(entry, {

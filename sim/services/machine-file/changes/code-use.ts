@@ -1,38 +1,39 @@
 /**
- * Finds out which functions of the user's code run for which requests, in one run.
+ * Tracks which functions of the user's code run for which requests, in one run.
  *
- * Requests cut the run into stretches: one begins when a request is sent while none is open. So a stretch has the late work of its
- * requests too. Whatever else happens to run in it counts as theirs, which can only make a later search larger.
+ * The run is divided into stretches. A new stretch begins when a request is sent while no other is in flight, so it includes its
+ * requests' background work. Unrelated code that runs in a stretch is attributed to them too, which can only make a later search
+ * larger.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { SentOperation } from "../../../engine/contract/host.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 
-/** A module in one process. */
+/** One loaded copy of a module in one process, with its function call counters. */
 export interface Evaluation {
-  /** The id of each function, by its counter. */
+  /** Maps a counter index to the id of the function that it counts. */
   readonly functions: ReadonlyMap<number, string>;
   readonly counts: Float64Array;
   isOver(): boolean;
 }
 
 interface Watched extends Evaluation {
-  /** By counter: its count at the last look, and the last stretch in which it has grown. */
+  /** For each counter index: the count when last sampled, and the last stretch of the run in which it grew. */
   readonly seen: Map<number, { readonly count: number; readonly stretch: number }>;
 }
 
 export class CodeUse {
-  /** What everything depends on: the code outside of functions, and what has run at boot and in the setup. */
+  /** Ids of the code that every request depends on: top-level code, and functions that ran during boot or setup. */
   readonly shared = new Set<string>();
-  /** What has run for an operation while no other request was open. */
+  /** For each operation, the ids of the functions that ran while its request was the only one in flight. */
   readonly byOperation = new Map<string, Set<string>>();
   private readonly isOfSetup: (request: PlanOperation) => boolean;
   private modules: Watched[] = [];
-  /** What has run in several stretches of one process. */
+  /** Ids of the functions that one process ran in more than one stretch (a group of overlapping requests). */
   private readonly repeated = new Set<string>();
   private taken = new Set<string>();
   private operationsTaken = new Set<string>();
-  /** Those of the present stretch. None until the setup is over. */
+  /** The current group of overlapping requests. Empty until the setup is over. */
   private requests: { readonly f: string; readonly sent: SentOperation }[] = [];
   private stretch = 0;
 
@@ -55,7 +56,7 @@ export class CodeUse {
     this.operationsTaken.add(request.f);
   }
 
-  /** The operations that were sent since the last call, and the code that has run, without the shared code. */
+  /** Returns the operations sent and the code run since the last call, excluding the code in `shared`. */
   take(): { readonly operations: ReadonlySet<string>; readonly code: ReadonlySet<string> } {
     this.look();
     const taken = { operations: this.operationsTaken, code: this.taken };
@@ -63,7 +64,7 @@ export class CodeUse {
     return taken;
   }
 
-  /** What a process that is still up has run, and none in more than one stretch. It may have set up something for all later requests. */
+  /** Returns the functions that a live process ran for only one group of requests. They may have initialized state for later ones. */
   ranOnce(): string[] {
     return this.modules
       .flatMap(({ seen, functions }) => [...seen.keys()].map((counter) => functions.get(counter) as string))

@@ -1,13 +1,13 @@
-/** Who wants to know which code the runs of this thread use. Nobody does without `--changed`. */
+/** A hook for observing which user code this thread's runs execute. It is set only with `--changed`. */
 import type { Plan } from "../../../engine/contract/plan.ts";
 import type { Instrumented } from "../../nodejs/program/transform/counters.ts";
 import type { Driver } from "../../trials/trial-driver.ts";
 import type { PairResult } from "../../trials/results.ts";
 
-/** Of one run. */
+/** Observes the code that one run executes. */
 export interface CodeWatch {
   evaluated(file: string, module: Instrumented, counts: Float64Array): void;
-  /** A program has asked for the text of a function or a class. @param text with its counters */
+  /** Called when a program reads the source of a function or class. @param text the source, including coverage counters */
   quoted(text: string): void;
   watched(driver: Driver): Driver;
   afterPair?(result: PairResult): void;

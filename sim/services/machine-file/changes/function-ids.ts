@@ -1,8 +1,8 @@
 /**
- * Names the parts of a module by their content, so that a part has changed exactly if its id is no longer among those of its file.
+ * Gives each part of a module a content hash as its id, so a part has changed exactly when its id is no longer found in its file.
  *
- * The parts are the code outside of functions, and the body of each function. A part leaves out the bodies of the functions within it, and
- * its id includes that of the part around it, whose variables it sees. Comments and layout do not count.
+ * The parts are the top-level code and each function body. A part's hash excludes nested function bodies, and includes the hash
+ * of the enclosing part, whose variables it can use. Comments and formatting are ignored.
  */
 import { cached, hashOf } from "../../../engine/files/disk-cache.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
@@ -12,18 +12,17 @@ import { type Node, oxc } from "../../nodejs/program/transform/syntax.ts";
 
 export interface Parts {
   readonly outside: string;
-  /** In the order in which they begin. */
+  /** The hash of each function body, in source order. */
   readonly functions: readonly string[];
 }
 
 export interface ModuleIds extends Parts {
-  /** Changes with any edit of the file. */
+  /** The id of the whole file, which changes with any edit. */
   readonly whole: string;
 }
 
 const HASH_LENGTH = 16;
 
-/** @param text JavaScript */
 export function partsOf(text: string): Parts {
   const parse = (sourceType: "module" | "commonjs") => oxc().parseSync("parts.js", text, { sourceType });
   const asModule = parse("module");
@@ -46,7 +45,7 @@ export function partsOf(text: string): Parts {
   return { outside, functions: found.sort((a, b) => a.start - b.start).map(({ hash }) => hash) };
 }
 
-/** An id begins with the path of its file. @throws if the file is gone, or has a syntax error */
+/** Returns the ids of a file's parts, each as `path#hash`. @throws if the file is missing or has a syntax error */
 export function idsOf(file: string): ModuleIds {
   const { text } = codeOf(projectFiles, file);
   const { outside, functions } = cached(["parts", text], () => partsOf(text));
@@ -60,7 +59,7 @@ export function idsOf(file: string): ModuleIds {
 
 export const fileOf = (id: string): string => id.slice(0, id.lastIndexOf("#"));
 
-/** Tells whether the project no longer has the part with an id. */
+/** Returns a function that reports whether the code with a given id has been edited or removed. */
 export function createChangeTest(): (id: string) => boolean {
   const byFile = new Map<string, ReadonlySet<string>>();
   function presentIn(file: string): ReadonlySet<string> {
@@ -74,7 +73,7 @@ export function createChangeTest(): (id: string) => boolean {
   return (id) => !memoized(byFile, fileOf(id), () => presentIn(fileOf(id))).has(id);
 }
 
-/** Whether all these paths are of modules among whose parts `ids` choose. Of any other file, every byte counts. */
+/** Whether every path is a module that `ids` tracks function by function. In any other file, every change matters. */
 export function areModulesOf(ids: readonly string[], paths: readonly string[]): boolean {
   const modules = new Set(ids.map(fileOf));
   return paths.every((path) => modules.has(path));

@@ -1,6 +1,6 @@
 /**
- * Keeps on disk which pairs have held, each with the code that it ran and the files that had been read. These entries have only paths and
- * hashes. A pair that has failed, has a warning or was not tested gets none, so it is searched again.
+ * Stores on disk which request pairs passed a search, with the code they ran and the files read, as paths and hashes only. A pair
+ * that failed, had a warning or was not tested is not stored, so it is searched again.
  */
 import type { Plan } from "../../../engine/contract/plan.ts";
 import type { TrialPair } from "../../../campaign/trials/trials.ts";
@@ -17,21 +17,21 @@ import type { PairResult } from "../../trials/results.ts";
 import { requestsOfPair } from "../../trials/trial-plan.ts";
 
 interface Held {
-  /** See `settingsOf`. */
+  /** A hash of the search settings, from `settingsOf`. */
   readonly settings: string;
-  /** The hash of its `Basis`. */
+  /** The hash of the `Basis`: the code and input files that this pair shares with other pairs. */
   readonly basis: string;
-  /** The ids of its own code. */
+  /** The ids of the code that this pair depends on, beyond the shared code. */
   readonly code: readonly string[];
 }
 
-/** What many pairs have in common. */
+/** The input files and code that many request pairs depend on, stored once for all of them. */
 interface Basis {
   readonly inputs: readonly (readonly [input: string, shown: string])[];
   readonly code: readonly string[];
 }
 
-/** With requests in place of their ids, which depend on the order of the survey. */
+/** Hashes `data` with each request id replaced by the request itself, because ids depend on the order of discovery. */
 function contentOf({ operations }: TrialCatalog, data: unknown): string {
   const requests = new Map(operations.map(({ id, ...request }) => [id, JSON.stringify(request)]));
   return hashOf(
@@ -44,7 +44,7 @@ function keyOf(subject: string, catalog: TrialCatalog, pair: TrialPair): EntryKe
   return ["pair that held", commandFolder(), subject, contentOf(catalog, fields)];
 }
 
-/** All that the catalog says of every pair. */
+/** Hashes the catalog fields that apply to all request pairs. */
 function settingsOf(catalog: TrialCatalog): string {
   const ofSome = {
     operations: null,
@@ -64,7 +64,7 @@ export function hasHeld(result: PairResult): boolean {
   return orderCount > 0 && !isRemarkable && [...races, ...faults].every((n) => n.warned + n.failed === 0);
 }
 
-/** Keeps the pairs that hold in the searches of `work`. */
+/** Runs `work`, and stores on disk each request pair that passes its searches. */
 export function keepingHeldPairs<T>(
   subject: string,
   catalog: TrialCatalog,
@@ -87,14 +87,14 @@ export function keepingHeldPairs<T>(
         const pair = trials.pairs[doneCount++] as TrialPair;
         const ran = use.take();
         if (!hasHeld(result)) return forget(keyOf(subject, catalog, pair));
-        // It may rely on what its requests have shown for another pair, or in the survey.
+        // The result may rely on earlier runs of the same requests, so include the code that those runs executed.
         const named = requestsOfPair(pair).map((id) => operationOf.get(id) ?? "");
         const ofOperations = [...named, ...ran.operations].flatMap((f) => [
           ...(use.byOperation.get(f) ?? []),
           ...(surveyed.byOperation.get(f) ?? []),
         ]);
         const shared = watch.shared();
-        // Both only grow.
+        // Both collections only grow, so their sizes are enough as a memoization key.
         const basis = memoized(bases, `${shared.length} ${inputsSoFar().size}`, () =>
           keepBasis([...surveyed.shared, ...shared]),
         );
@@ -106,7 +106,6 @@ export function keepingHeldPairs<T>(
   return withCodeWatch(begin, work);
 }
 
-/** @returns its hash */
 function keepBasis(ids: readonly string[]): string {
   const code = [...new Set(ids)].sort();
   const basis: Basis = { code, inputs: [...withoutContentsOf(new Set(code.map(fileOf)), inputsSoFar())] };
@@ -119,7 +118,7 @@ function forget(key: EntryKey): void {
   if (readEntry(key)) writeEntry(key, null);
 }
 
-/** For pairs in which any search has found something. */
+/** Deletes the stored passing results of these pairs. Used when any search has a finding for them. */
 export function forgetPairs(subject: string, catalog: TrialCatalog, seeds: readonly number[]): void {
   for (const { pair } of seeds.flatMap((seed) => catalog.pairs[seed - 1] ?? []))
     forget(keyOf(subject, catalog, pair));
@@ -127,11 +126,11 @@ export function forgetPairs(subject: string, catalog: TrialCatalog, seeds: reado
 
 export interface Unchanged {
   readonly seeds: readonly number[];
-  /** Why a pair that has held is not among them, for the first of these. */
+  /** The reason why the first previously passing pair must be searched again, or null if none must. */
   readonly why: string | null;
 }
 
-/** The pairs that have held with the code, the files and the settings that they would have now. */
+/** Finds the request pairs that passed earlier and whose code, input files and settings have not changed since. */
 export function unchangedPairs(subject: string, catalog: TrialCatalog): Unchanged {
   const settings = settingsOf(catalog);
   const hasChanged = createChangeTest();

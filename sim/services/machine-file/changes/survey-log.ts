@@ -1,4 +1,4 @@
-/** Notes the trials of a survey with what each has shown, and sends some of them again to see whether they still show that. */
+/** Logs the results of a survey's trials (its fault-free test requests), and replays some later to see if the results still match. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { hashOf } from "../../../engine/files/disk-cache.ts";
@@ -14,19 +14,19 @@ interface LoggedTrial {
   readonly trial: Trial;
   readonly setupSettleMs: number;
   readonly recording: TrialRunner["recording"];
-  /** Whether the programs restarted since the trial before. */
+  /** Whether the programs were restarted since the previous log entry. */
   readonly restarts: boolean;
   readonly shown: string;
   readonly waits: readonly string[];
 }
 
 export interface SurveyLog {
-  /** Requests, and times without one. */
+  /** The setup steps in order: a request, or an idle time in milliseconds. */
   readonly setup: (PlanOperation | number)[];
   readonly trials: (LoggedTrial & { readonly refusals: ReadonlyMap<string, number> })[];
 }
 
-/** From now on, the log gets what is done with this runner. */
+/** Patches the runner so that its setup steps and trials are appended to the log. */
 export function logSurvey(runner: TrialRunner, { setup, trials }: SurveyLog): void {
   const keep = runner.keep.bind(runner);
   const idle = runner.idle.bind(runner);
@@ -47,7 +47,7 @@ export function logSurvey(runner: TrialRunner, { setup, trials }: SurveyLog): vo
   };
 }
 
-/** Whether the trials with these operations show what they did. False if one of them is in no trial. */
+/** Replays the logged trials that use these operations, and returns whether the results match. False if an operation has no trial. */
 export async function showsTheSame(
   runner: TrialRunner,
   { setup, trials }: SurveyLog,
@@ -64,7 +64,7 @@ export async function showsTheSame(
     const { before, trial, refusals } = each;
     if (each.restarts && hasSentSinceStart) runner.requireRestart();
     hasSentSinceStart &&= !each.restarts;
-    // Reads after a trial show what it has left in memory.
+    // Also replay the read-only entries that follow a replayed one, since they reveal state that it left in memory.
     wasSent = (wasSent && trial.requests.length === 0) || sentIn(each).some((f) => operations.has(f));
     if (!wasSent) continue;
     hasSentSinceStart = true;
@@ -75,7 +75,7 @@ export async function showsTheSame(
     await runner.enter(before);
     let seen = await runner.observe(trial);
     if (shownBy(trial, seen, runner.site.calls.all) !== each.shown) return false;
-    // A pool may have had to open a connection.
+    // Retry once, since the extra wait may just be a pool opening a connection.
     if (waitsMore(seen, each)) seen = await runner.observe(trial);
     if (waitsMore(seen, each)) return false;
   }
@@ -84,7 +84,7 @@ export async function showsTheSame(
 
 const waitsIn = ({ waits = [] }: Observation): string[] => waits.map(({ kind }) => kind);
 
-/** Fewer waits give no new pair. */
+/** Whether any kind of wait occurs more often than in the log. Fewer waits are ignored, since they cannot add a request pair. */
 function waitsMore(seen: Observation, { waits }: LoggedTrial): boolean {
   const before = groupBy(waits, (kind) => kind);
   return [...groupBy(waitsIn(seen), (kind) => kind)].some(
@@ -92,10 +92,10 @@ function waitsMore(seen: Observation, { waits }: LoggedTrial): boolean {
   );
 }
 
-/** Polls and heartbeats repeat more or less often. */
+/** Repeats of a background call are counted only up to this limit, because the number of polls and heartbeats varies. */
 const LATE_REPEATS_MAX = 2;
 
-/** A hash of what a survey goes by. It leaves out ids, times and order, which depend on the trials before. */
+/** Hashes the observed responses, calls and effects. Ids, times and order are left out, since they depend on earlier requests. */
 function shownBy({ requests, settleMs }: Trial, seen: Observation, all: readonly LiveCall[]): string {
   const { answers, reads, calls, effects, crash } = seen;
   const kindsOf = (some: readonly LiveCall[]): string[] =>
@@ -121,7 +121,7 @@ function shownBy({ requests, settleMs }: Trial, seen: Observation, all: readonly
   return hashOf(JSON.stringify(shown));
 }
 
-/** Sequences begin at 100,000. */
+/** Larger numbers are treated as ids, not counts, and are clamped. Database sequences start at 100,000. */
 const COUNT_MAX = 1000;
 
 function withoutIds(_field: string, value: unknown): unknown {

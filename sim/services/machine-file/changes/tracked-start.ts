@@ -1,10 +1,10 @@
-/** Notes the code that the first start runs, so that an edit of other code does not repeat it. */
+/** Records which code a service's first start runs, so that editing other code does not force that start to be repeated. */
 import { CodeUse } from "./code-use.ts";
 import { withCodeWatch } from "./code-watch.ts";
 import { areModulesOf, createChangeTest } from "./function-ids.ts";
 import { type UseWatch, watchCode } from "./watch-code.ts";
 
-/** @returns its result, and the ids of the code that its runs have used */
+/** Runs `work`, and returns its result with the ids of the code that its runs executed. */
 export async function withItsCode<T>(work: () => Promise<T>): Promise<{ found: T; code: string[] }> {
   const runs: (readonly [CodeUse, UseWatch])[] = [];
   function begin(): UseWatch {
@@ -17,6 +17,6 @@ export async function withItsCode<T>(work: () => Promise<T>): Promise<{ found: T
   return { found, code: [...new Set(runs.flatMap(([use, watch]) => (use.take(), watch.shared())))] };
 }
 
-/** Whether changes of these files have left this code alone. */
+/** Whether the edits to `changedPaths` leave all of the code with these ids unchanged. */
 export const isUntouched = (code: readonly string[], changedPaths: readonly string[]): boolean =>
   areModulesOf(code, changedPaths) && !code.some(createChangeTest());

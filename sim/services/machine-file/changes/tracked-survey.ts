@@ -1,6 +1,6 @@
 /**
- * The survey of `--changed`. It notes the code of each operation. After an edit of function bodies, it repeats only the trials of the
- * operations that ran them, and keeps its catalogs if these show what they did before.
+ * The survey (the fault-free pass that lists request pairs) for `--changed`. It records the code that each operation runs. After
+ * function bodies are edited, it replays only the affected operations, and keeps the stored pairs if the results match.
  */
 import type { TrialCatalog } from "../../trials/trial-catalog.ts";
 import type { CatalogOptions } from "../../trials/catalog.ts";
@@ -12,11 +12,11 @@ import { areModulesOf, createChangeTest } from "./function-ids.ts";
 import { logSurvey, showsTheSame, type SurveyLog } from "./survey-log.ts";
 import { watchCode } from "./watch-code.ts";
 
-/** Ids of code. */
+/** The ids of the code that ran while the request pairs were being listed. */
 interface SurveyCode {
-  /** That of the first start, the boot and the setup. */
+  /** Code that ran during the first start, boot or setup. */
   readonly shared: readonly string[];
-  /** What cannot be put down to some operations alone. */
+  /** Code that cannot be attributed to specific operations. */
   readonly unassigned: readonly string[];
   readonly byOperation: ReadonlyMap<string, readonly string[]>;
 }
@@ -24,7 +24,7 @@ interface SurveyCode {
 export interface Tracked {
   readonly code: SurveyCode;
   readonly log: SurveyLog;
-  /** What the survey was given. */
+  /** The survey's inputs as JSON, to detect when they change. */
   readonly given: string;
   readonly isRenewed?: boolean;
 }
@@ -38,7 +38,7 @@ const givenIn = ({ sources, readyMs }: CatalogOptions): string =>
   JSON.stringify([readyMs, sources.map(({ operations, styleCount }) => [operations, styleCount])]);
 
 async function withCode(run: RunSurvey, surveyor: Surveyor): Promise<[Catalogs, SurveyCode]> {
-  // The requests that lead to a checkpoint matter only to the pairs that name them.
+  // Requests that are replayed to reach a checkpoint do not count as shared setup, since only some pairs depend on them.
   let replayed: readonly string[] = [];
   const begin = () => {
     const use = new CodeUse(({ client, f }) => client === "setup" && !replayed.includes(f));
@@ -65,7 +65,7 @@ async function withCode(run: RunSurvey, surveyor: Surveyor): Promise<[Catalogs, 
   return [found, { shared: watch.shared(), unassigned: [...ran, ...ranOnce], byOperation }];
 }
 
-/** @param ofFirstStart the code whose results the runs begin with */
+/** @param ofFirstStart ids of the code that ran in the service's first start, whose saved state runs begin from */
 export async function trackSurvey(
   run: RunSurvey,
   surveyor: Surveyor,
@@ -80,7 +80,7 @@ export async function trackSurvey(
   return { found, tracked: { log, given, code: { ...code, shared: union(code.shared, ofFirstStart) } } };
 }
 
-/** Undefined if the survey must be repeated. */
+/** Revalidates a stored survey result after source edits. Returns undefined if the whole survey must be repeated. */
 export async function renewSurvey(
   run: RunSurvey,
   { found, tracked }: TrackedSurvey,
@@ -100,7 +100,7 @@ export async function renewSurvey(
     return [];
   });
   if (!isSame) return undefined;
-  // Here much has run only once, since most trials were left out.
+  // In this partial replay, much code ran only once and looks unassigned. Ignore it if an operation already owns it.
   const known = new Set([...byOperation.values()].flat());
   const code: SurveyCode = {
     shared: union(shared, now.shared),

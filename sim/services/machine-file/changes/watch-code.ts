@@ -1,4 +1,4 @@
-/** Tells a `CodeUse` what the programs of a run load, and what is sent to them. */
+/** Reports to a `CodeUse` which modules a run's programs load and which requests they receive. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { dataFiles } from "../../nodejs/files/project-files.ts";
 import type { Instrumented } from "../../nodejs/program/transform/counters.ts";
@@ -25,7 +25,7 @@ function knownOf(file: string, module: Instrumented): Known {
 }
 
 export interface UseWatch extends CodeWatch {
-  /** `shared` of the `CodeUse` as it is now, with the modules of which more than the functions matters. */
+  /** Returns the current ids in `CodeUse.shared`, plus whole-file ids for modules that were also read as data. */
   shared(): string[];
 }
 
@@ -39,16 +39,16 @@ export function watchCode(use: CodeUse): UseWatch {
       modules.set(module, known);
       const instance = runningInstance();
       use.shared.add(known.outside);
-      // What the machine file imports also runs outside of runs.
+      // Modules that the machine file imports also run outside the simulation, so any edit to them counts.
       if (instance === null || instance.machine.id === CLIENTS) use.shared.add(known.whole);
       use.evaluated({ functions: known.functions, counts, isOver: () => instance?.isOver === true });
     },
-    // It may run elsewhere, as in a database.
+    // A function whose source was read may run where we cannot count it, such as in a database, so treat it as shared code.
     quoted(text) {
       if (quotes.has(text)) return;
       quotes.add(text);
       const counters = [...text.matchAll(/\.counts\[(\d+)\]\+\+/g)].map(([, at]) => Number(at));
-      // The text of an ES module is changed further after it has got its counters.
+      // ES modules are transformed again after instrumentation, so the text may match none. In that case, use all modules.
       const exact = counters.length === 0 ? [] : [...modules].filter(([{ code }]) => code.includes(text));
       for (const [, { functions }] of exact.length > 0 ? exact : modules)
         for (const id of counters.flatMap((at) => functions.get(at) ?? [])) use.shared.add(id);

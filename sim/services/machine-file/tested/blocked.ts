@@ -1,4 +1,4 @@
-/** Says why the clients of a run got no work done, and what to do about it. */
+/** Explains why a run's clients got no work done, and how to fix that. */
 import { counted } from "../../../engine/check/wording.ts";
 import type { Blocked } from "../../../engine/contract/tested.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
@@ -16,7 +16,7 @@ import {
 
 export interface Requests {
   readonly ofClients: readonly ClientRequest[];
-  /** What the user's programs asked of other machines. */
+  /** The calls that the user's programs made to other machines. */
   readonly ofPrograms: readonly LiveCall[];
   readonly serviceOf: (machine: string) => string;
   readonly usesGraphql: () => boolean;
@@ -30,7 +30,7 @@ const statusOf = ({ call }: ClientRequest): number => Number(call.answer?.status
 const isUnauthorized = (request: ClientRequest): boolean =>
   [401, 403].includes(statusOf(request)) || isSentToLogin(request.call);
 
-/** The first rule that fits the most frequent refusal. */
+/** Advice for the user. The first rule that matches the most frequent rejection is shown. */
 const ADVICE: readonly (readonly [fits: (request: ClientRequest) => boolean, advice: string])[] = [
   [
     isUnauthorized,
@@ -46,7 +46,7 @@ const ADVICE: readonly (readonly [fits: (request: ClientRequest) => boolean, adv
   [() => true, "Replay a run with --log all to see what the service prints"],
 ];
 
-/** Null if they did. */
+/** Explains why the clients got no work done. Returns null if they did get work done. */
 export function blockedIn(requests: Requests): Blocked | null {
   const { ofClients, ofPrograms, usesGraphql } = requests;
   const having = (...purposes: string[]) => ofClients.filter(({ purpose }) => purposes.includes(purpose));
@@ -65,7 +65,7 @@ export function blockedIn(requests: Requests): Blocked | null {
   if (having("read", "sign-in").some(({ hasSucceeded }) => hasSucceeded)) return null;
   const isHealthy = ofClients.some(({ hasSucceeded }) => hasSucceeded);
   const title = isHealthy ? "Only health checks succeeded" : "No request succeeded";
-  // A service that only reads may well answer 404 to every id that was drawn.
+  // Ignore 404s if health checks pass: a working read-only service may return 404 for every random id.
   const refused = isHealthy
     ? having("read", "sign-in").filter((each) => each.isGraphql || isUnauthorized(each))
     : ofClients.filter(({ call }) => call.answer !== null);
@@ -80,7 +80,7 @@ function causeOf(refused: readonly ClientRequest[], { ofPrograms, serviceOf, hid
   const kinds = [
     ...groupBy(answered.length > 0 ? answered : refused, ({ call }) => call.request.kind).values(),
   ].sort((a, b) => b.length - a.length);
-  // Faults cause other answers now and then.
+  // Use each route's most common status, since faults occasionally cause others.
   const usual = kinds.map(
     (all) => [...groupBy(all, statusOf).values()].reduce((a, b) => (b.length > a.length ? b : a))[0],
   );

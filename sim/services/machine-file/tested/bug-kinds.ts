@@ -1,8 +1,8 @@
-/** The kinds of bugs that the simulator can look for in services. Verdicts list those that a campaign did look for, and the others. */
+/** The kinds of bugs that the simulator can look for in services. Reports list which kinds were checked and which were not. */
 import { isolationLevels } from "../../../engine/check/transactions/isolation-levels.ts";
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "../../../campaign/trials/trials.ts";
 
-/** What may have happened in a run. A check that needs it has nothing to judge otherwise. */
+/** An event that must have occurred in a run for certain checks to be meaningful. */
 export type Circumstance =
   | "write"
   | "final-check"
@@ -14,14 +14,14 @@ export type Circumstance =
 
 interface BugKind {
   readonly name: string;
-  /** Invariants or built-in checks, of which one must have run. */
+  /** The invariants or built-in checks that detect this kind of bug. At least one must have run. */
   readonly checks: readonly string[];
   readonly needs: readonly Circumstance[];
-  /** Both, as a sentence. */
+  /** Describes `checks` and `needs` for the user, in one sentence. */
   readonly requires: string;
 }
 
-/** `operations-end`, if it had an operation of the user's own to judge after the faults. */
+/** A pseudo-check that counts as run if `operations-end` checked one of the user's operations after the faults ended. */
 export const AUDIT = "audit";
 
 export const BUG_KINDS: readonly BugKind[] = [

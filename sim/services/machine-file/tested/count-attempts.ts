@@ -1,4 +1,4 @@
-/** Counts what has worked in a run, out of all that the service can be asked. */
+/** Counts how many of the service's operations worked in a run. */
 import { mergeRoutes, type Route, sortedNames, type Tested } from "../../../engine/contract/tested.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
@@ -8,17 +8,17 @@ import type { Inventory } from "./writes.ts";
 export interface Attempt {
   readonly name: string;
   readonly isWrite: boolean;
-  /** Whether the history calls it a success. */
+  /** Whether the run's history records the operation as successful. */
   readonly hasResult: boolean;
   readonly hasWorked: boolean;
-  /** Its last request that was refused, or else its own error. */
+  /** The operation's last rejected request, or else its error message. */
   readonly refused: LiveCall | string | null;
 }
 
 interface Known {
-  /** What reports call generated operations, by their names. */
+  /** Maps each generated operation's name to the label that reports show. */
   readonly labels: ReadonlyMap<string, string> | undefined;
-  /** It says which of those write. For any other operation, its requests do. */
+  /** Lists which generated operations are writes. Other operations are classified by the requests that they send. */
   readonly inventory: Inventory | undefined;
   readonly hide: (text: string) => string;
 }
@@ -37,10 +37,10 @@ export function countAttempts(
   const unlisted = attempts.filter(({ name }) => inventory === undefined || labels?.has(name) !== true);
   const accepted = namesOf(attempts.filter(({ hasWorked }) => hasWorked));
   const worked = new Set(accepted.map(labelOf).filter((label) => !withoutEffect.includes(label)));
-  // A generated operation is sent only after the sign-in has succeeded.
+  // Count the sign-in requests as working, since generated operations are sent only after the sign-in has succeeded.
   if (accepted.some((name) => labels?.has(name))) for (const label of sentAtSignIn) worked.add(label);
   const byLabel = groupBy(planned, labelOf);
-  /** A route counts once. It goes by the name of its operation, if it has one alone and works whenever that does. */
+  /** Names a route so that it counts once: by its operation if it has exactly one and has an effect, and otherwise by its label. */
   function nameOf(label: string): string {
     const [only = label, other] = byLabel.get(label) ?? [];
     return other === undefined && !withoutEffect.includes(label) ? only : label;

@@ -1,4 +1,4 @@
-/** Finds invariants that look for an operation by a name that none has. They match nothing, and so can never fail. */
+/** Finds invariants that refer to an operation name that does not exist. They match nothing, so they can never fail. */
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { alternatives, editDistance } from "../../../engine/text/suggest.ts";
@@ -8,7 +8,7 @@ import { commandFolder, relative, resolve } from "../../nodejs/host/paths.ts";
 
 const NEAR_MAX = 3;
 
-/** @param file a machine file or an invariant file. Those that it imports are read too */
+/** @param file a machine file or an invariant file. The files that it imports are checked too */
 export function unknownOperations(file: string, operations: readonly string[]): Violation[] {
   const sources = ownSources(resolve(file));
   const unknown = new Map<string, string>();
@@ -29,7 +29,7 @@ export function unknownOperations(file: string, operations: readonly string[]): 
   return [{ invariant: "unknown-operation", key: null, summary: texts.join(" "), operations: [], notes }];
 }
 
-/** Generated names are long, such as `post-coupons-id-redeem`, so shared words count before spelling. */
+/** Suggests similar names. Shared words rank above edit distance, since generated names are long, like `post-coupons-id-redeem`. */
 function nearNames(name: string, operations: readonly string[]): string {
   const wordsOf = (text: string): string[] => text.toLowerCase().match(/[a-z]{3,}/g) ?? [];
   const words = wordsOf(name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, " "));
@@ -51,7 +51,7 @@ interface Compared {
   readonly start: number;
 }
 
-/** The texts that code compares with the field `f`: directly, through a constant, or as the argument of a helper that does. */
+/** Finds the strings that the code compares with an operation's name field `f`, even via constants or helper arguments. */
 function comparedNames(sources: readonly OwnSource[]): Compared[] {
   const nodes = sources.flatMap((source) => {
     const all: { node: Node; source: OwnSource }[] = [];
@@ -75,7 +75,7 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
   const isNamed = (node: Node | null | undefined, name: string): boolean =>
     node?.type === "Identifier" && node.name === name;
 
-  /** The innermost function around a use that has a parameter of this name. */
+  /** Finds the innermost function around `use` that has a parameter called `name`. */
   function ownerOf(use: Node, name: string, source: OwnSource) {
     return (functions.get(source.path) ?? [])
       .flatMap(({ node }) =>
@@ -91,7 +91,7 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
       );
   }
 
-  /** The value of the only variable of this name. */
+  /** Returns the declaration of the variable with this name, if there is exactly one. */
   function constantOf(name: string) {
     const all = variables.get(name) ?? [];
     return all.length === 1 ? all[0] : undefined;
@@ -107,7 +107,8 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
       return parameter.properties.some(
         (each) => "key" in each && isNamed(each.key, "f") && isNamed(each.value, node.name),
       );
-    // A parameter named `f` is more often a file. Any other `f` was taken out of an object.
+    // A parameter named `f` is usually a file, not an operation name. Any other `f` is assumed to be destructured from an
+    // operation.
     if (parameter !== undefined) return false;
     const value = constantOf(node.name)?.node;
     return node.name === "f" || (value?.type === "MemberExpression" && isField(value, source));

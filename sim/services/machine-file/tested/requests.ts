@@ -1,11 +1,11 @@
-/** What a request of a client is for, and whether the service did it. Read from the wire, so it holds for any client library. */
+/** Classifies a client request by purpose and success. It reads the network traffic, so it works with any client library. */
 import { isErrorBody } from "../../calls/error-body.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { graphqlAccess, graphqlStatus, isPostedRead, WRITING_GET } from "../../calls/procedure-calls.ts";
 import { parsedJson } from "../../workloads/openapi/json.ts";
 import { isSignInKind, isSignUpKind, LOGIN_PAGE } from "../../workloads/request-names.ts";
 
-/** `unknown` is a protocol that does not tell. */
+/** `unknown` means that the protocol does not show whether a request reads or writes. */
 export type Purpose = "health" | "sign-in" | "read" | "write" | "unknown";
 
 export interface ClientRequest {
@@ -30,7 +30,7 @@ export function clientRequestOf(call: LiveCall): ClientRequest {
 
 const hasPassword = (body: string): boolean => /"password":|(?:^|&)password=/.test(body);
 
-/** Whether only its path says that it signs in or reads. Creating an account stays apart, since it would hide that all other writes fail. */
+/** Whether a POST is classified only by its path. Those with a password are excluded, so sign-ups cannot mask failing writes. */
 export const isJudgedByPath = ({ call: { request }, isGraphql }: ClientRequest): boolean =>
   request.kind.startsWith("POST ") && !isGraphql && !hasPassword(request.body ?? "");
 
@@ -45,21 +45,21 @@ function purposeOf({ request: { protocol, kind, body = "", access } }: LiveCall)
   return isPostedRead(kind, body) ? "read" : "write";
 }
 
-/** It is a write only in a service that has no other, since it would hide that all others are refused. */
+/** A sign-up counts as a write only if the service has no other writes. Otherwise its success would hide that they all fail. */
 export const isSignUp = ({ purpose, call }: ClientRequest): boolean =>
   purpose === "sign-in" && isSignUpKind(call.request.kind);
 
-/** A new user is often sent to the login. */
+/** A redirect to the login page counts as a successful sign-up, since services often send new users there. */
 export const hasSignedUp = (request: ClientRequest): boolean =>
   isSignUp(request) && (request.hasSucceeded || isSentToLogin(request.call));
 
-/** Undefined for what is no GraphQL document. */
+/** Returns the purpose of a GraphQL request, or undefined if the request is not GraphQL. */
 export function graphqlOf({ request: { body } }: LiveCall): Purpose | undefined {
   const access = graphqlAccess(body);
   return access === "write" && /"password":|\bpassword: *"/.test(body ?? "") ? "sign-in" : access;
 }
 
-/** An answer counts even if it was lost, since the work was done. */
+/** Whether the service accepted the call. A successful response counts even if it was lost, since the work was done. */
 export function isAccepted(call: LiveCall): boolean {
   const { answer, receivedAt, request } = call;
   if (answer === null) return request.access === undefined && receivedAt !== null;

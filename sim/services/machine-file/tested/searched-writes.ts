@@ -1,13 +1,13 @@
-/** Which writes the searches try, out of all that are known, and the guard `searchedWrites`. */
+/** Counts how many of the known writes the searches can try, and enforces the `searchedWrites` minimum. */
 import { counted } from "../../../engine/check/wording.ts";
 import { sortedNames } from "../../../engine/contract/tested.ts";
 import type { SurveyedRequests, TrialCatalog } from "../../trials/trial-catalog.ts";
 import type { Inventory } from "./writes.ts";
 
 /**
- * Adds what the run without faults has shown, so that a write which the survey dropped still counts in the total.
+ * Merges in the writes seen in the fault-free run, so that writes which cannot be searched still count in the total.
  *
- * @param labels of the generated operations, by name
+ * @param labels the label of each generated operation, by name
  */
 export function withInventory(
   surveyed: SurveyedRequests,
@@ -24,7 +24,7 @@ export function withInventory(
     ...surveyed.worked,
     ...[...labels].flatMap(([f, label]) => (working.includes(label) ? f : [])),
   ];
-  // The survey can undo a write, so it also sees an effect that occurs only once.
+  // Trust `surveyed.effective` too: that pass rolls back each write, so it also sees effects that occur only once.
   const routes = names
     .map((f) => labels.get(f) ?? f)
     .filter((label) => !withoutEffect.includes(label) || surveyed.effective?.includes(label) === true);
@@ -35,7 +35,7 @@ export function withInventory(
   };
 }
 
-/** Undefined if enough writes can be searched, or if the time budget has cut the survey short. */
+/** Returns an error message if too few writes can be searched, unless the time budget cut the listing short. */
 export function searchShortfallOf(
   { requests, skipped = [], isCut }: Pick<TrialCatalog, "requests" | "skipped" | "isCut">,
   expected: number,

@@ -1,4 +1,4 @@
-/** Finds out from the calls of a run what it has tested. */
+/** Works out from a run's network calls what the run actually tested. */
 import { hasSucceeded } from "../../../engine/check/untested.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
@@ -18,20 +18,20 @@ import { LOG_IN } from "../../workloads/request-source.ts";
 import type { Inventory } from "./writes.ts";
 import { HANDSHAKE } from "../../workloads/sockets/methods.ts";
 
-/** What the machine file means to test. */
+/** Describes what the machine file is meant to test. */
 export interface Intent {
-  /** The names of all operations, also of those that clients never choose. */
+  /** The names of all operations, including those that clients never choose. */
   readonly declared: readonly string[];
-  /** Null if one operation sends all kinds of requests, as a test file does. These count in its place. */
+  /** The operations that count toward coverage. Null if request kinds are counted instead, as when one operation runs a test file. */
   readonly operations: readonly string[] | null;
-  /** Of generated operations, by the variant. */
+  /** The known routes of the generated workload, by variant name. */
   readonly inventories?: ReadonlyMap<string, Inventory | undefined>;
   readonly invariants: readonly string[];
   readonly isReadOnly: boolean;
   readonly offChecks: readonly string[];
-  /** The kinds of bugs that its backends cannot show. */
+  /** The kinds of bugs that the system's backends cannot exhibit. */
   readonly hiddenKinds: readonly string[];
-  /** The checks of a generated workload that have nothing to judge. */
+  /** Returns the generated workload's checks that have nothing to check in this variant. */
   readonly idleChecks: (variant: string) => readonly string[];
 }
 
@@ -40,9 +40,8 @@ interface Seen
     Pick<CheckedRun, "record" | "calls" | "lost" | "programs" | "serviceOf">,
     Pick<Requests, "usesGraphql" | "hide"> {
   readonly variant: string;
-  /** What reports call generated operations, by their names. */
+  /** Maps each generated operation's name to the label that reports show. */
   readonly labels: ReadonlyMap<string, string> | undefined;
-  /** The built-in ones that ran. */
   readonly checks: readonly string[];
   readonly hasShutdown: boolean;
 }
@@ -53,7 +52,7 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
   const calls = seen.calls.filter(
     (call) => call.request.isHousekeeping !== true && call.end?.fate !== "refused",
   );
-  // Only a recording knows that a 200 or a redirect is not the answer of a success.
+  // A 200 or a redirect can still be a failure. Recorded workloads mark a response as `unexpected` in that case.
   const unexpected = new Set(
     history.flatMap(({ id, output }) =>
       "unexpected" in Object(output) && seen.labels !== undefined ? id : [],
@@ -129,7 +128,7 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
   };
 }
 
-/** A write of the inventory is one even if it looks like a login or a search on the wire. It is the last request of its operation. */
+/** Marks the last request of each known write operation as a write, even if it looks like a login or a search. */
 function withKnownWrites(
   requests: readonly ClientRequest[],
   { record, labels }: Seen,
@@ -155,7 +154,7 @@ function attemptsByKind(requests: readonly ClientRequest[], hide: Requests["hide
   }));
 }
 
-/** An operation may return a result without looking at the status, so the answer to its main request decides too. */
+/** An operation may return without checking the HTTP status, so it counts as working only if its main request also succeeded. */
 function attemptsByOperation(history: readonly Operation[], requests: readonly ClientRequest[]): Attempt[] {
   const byOperation = groupBy(requests, ({ call }) => call.activity);
   return history

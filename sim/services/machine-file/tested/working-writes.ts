@@ -1,4 +1,4 @@
-/** Fewer writes may work than on the day when the machine file was written, as in a checkout that lacks a file. */
+/** Enforces the `workingWrites` minimum. Writes that once worked may stop working, for example in a checkout that lacks a file. */
 import { counted } from "../../../engine/check/wording.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { listed } from "../../workloads/generated-workload.ts";
@@ -6,7 +6,7 @@ import type { Writes } from "./writes.ts";
 
 const ANSWER_LENGTH_MAX = 400;
 
-/** The writes that fail, with the service's responses. A rejected body has its own error; other causes show one example. */
+/** Lists the failing writes with the service's responses: one for each rejected body, and one example for each other cause. */
 const failedWrites = ({ causes }: Writes): string =>
   causes
     .map(({ cause, summary, operations }) => {
@@ -20,10 +20,10 @@ const failedWrites = ({ causes }: Writes): string =>
     .join("; ");
 
 /**
- * Undefined if enough of them work.
+ * Returns an error message if fewer than `expected` writes work.
  *
- * @param missing private files that the operations would use
- * @param requestFile where the requests are written
+ * @param missing git-ignored files that the operations need and this checkout lacks
+ * @param requestFile the file that defines the requests
  */
 export function shortfallOf(
   writes: Writes,

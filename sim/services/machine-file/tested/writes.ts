@@ -1,9 +1,9 @@
-/** How many of a service's writing operations work, and why the others do not. `init`, `record` and verdicts all count with it. Signing in is not counted. */
+/** Counts a service's working writes (excluding sign-ins), and explains the failing ones. Used by `init`, `record` and reports. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { Outcome } from "../../workloads/generated-workload.ts";
 import { isSignUpKind, isWriteKind } from "../../workloads/request-names.ts";
 
-/** The first that fits a status. */
+/** The reasons why a write can fail. The first entry that matches the HTTP status applies. */
 const CAUSES = [
   ["login", "the login is missing or not enough", (status) => status === 401 || status === 419],
   ["rights", "forbidden to this account", (status) => status === 403],
@@ -24,7 +24,7 @@ export const CAUSE_NAMES = CAUSES.map(([name]) => name);
 export interface Writes {
   readonly count: number;
   readonly workedCount: number;
-  /** The most frequent first. */
+  /** The failing writes, grouped by cause, with the most frequent cause first. */
   readonly causes: {
     readonly cause: Cause;
     readonly summary: string;
@@ -42,26 +42,26 @@ function causeOf({ refusal, isExcluded, isWithoutEffect, hasNoRequest }: Outcome
 const isSent = ({ isExcluded, hasNoRequest }: Outcome): boolean =>
   isExcluded !== true && hasNoRequest !== true;
 
-/** One for each route. Of several, the first: sources list what they send before what they leave out. */
+/** Returns the first outcome of each writing route. Workloads list the requests that they send before those that they skip. */
 function writesAmong(outcomes: readonly Outcome[]): Outcome[] {
   const isWrite = (each: Outcome): boolean => each.isWrite ?? isWriteKind(each.label);
   const usual = outcomes.filter(isWrite);
-  // Where all others are left out, the sign-up hides no refusal, and is what a search can try.
+  // If all other writes are excluded, count the sign-up as a write: it masks no failure, and gives the searches something to try.
   const isLeftOut = usual.length > 0 && usual.every(({ isExcluded }) => isExcluded === true);
   const writes = outcomes.filter((each) => isWrite(each) || (isLeftOut && isSignUpKind(each.label)));
   return [...groupBy(writes, ({ label }) => label).values()].map(([first]) => first);
 }
 
-/** What a run is measured against, by labels such as `POST /notes`. */
+/** The known routes that a run's coverage is measured against, as labels such as `POST /notes`. */
 export interface Inventory {
   readonly writes: readonly string[];
-  /** The reads and writes that succeeded in the run without faults. */
+  /** The reads and writes that succeeded in the fault-free run. */
   readonly working?: readonly string[];
-  /** The working writes that are no operations of runs with random faults, since the sign-in sends them. */
+  /** Working writes that are sent as part of the sign-in, and so are not separate operations in runs with random faults. */
   readonly sentAtSignIn?: readonly string[];
-  /** Reads too. */
+  /** The reads and writes that are never sent. */
   readonly unsent: readonly string[];
-  /** The writes whose answers look like a success, though they have done nothing in the run without faults. */
+  /** The writes whose responses looked successful, but that had no effect in the fault-free run. */
   readonly withoutEffect: readonly string[];
 }
 
@@ -99,6 +99,6 @@ export function writesOf(outcomes: readonly Outcome[]): Writes {
   };
 }
 
-/** Without the routes that have no request: these say nothing about whether the machine file works. */
+/** Like `writesOf`, but ignores routes without a request, since they say nothing about whether the machine file works. */
 export const triedWritesOf = (outcomes: readonly Outcome[]): Writes =>
   writesOf(outcomes.filter(({ hasNoRequest }) => hasNoRequest !== true));

@@ -1,4 +1,4 @@
-/** Writes the events of one thread. Most processes of a command are package managers, watchers or compilers, and write next to nothing. */
+/** Writes one thread's events to a file. Most processes are package managers, watchers or compilers, and write almost none. */
 import cluster from "node:cluster";
 // oxlint-disable-next-line no-restricted-imports -- Events must keep their secrets, and are no output.
 import fs from "node:fs";
@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { isMainThread, threadId } from "node:worker_threads";
 import { type Event, isAlive, type Launch, type Runtime, SESSION, type SessionSettings } from "../events.ts";
 
-/** Taken before they are watched, or replaced by the program. */
+/** Captured before the recorder wraps them or the program replaces them. */
 const { existsSync, mkdirSync, openSync, utimesSync, writeFileSync } = fs;
 const { stringify } = JSON;
 const { DateTimeFormat } = Intl;
@@ -15,14 +15,14 @@ const RealDate = Date;
 const POLL_MS = { first: 0.2, max: 5 };
 
 export interface EventLog {
-  /** Is held back until `open`. */
+  /** Logs an event. Events are buffered in memory until `open` is called. */
   readonly note: (event: Event) => void;
-  /** The process has listened or reached a server, so it may be a part of the service. */
+  /** Starts writing events. Called once the process listens or connects to a server, since it may then be part of the service. */
   readonly open: () => void;
   readonly isOpen: () => boolean;
-  /** Whether any process has got a request. */
+  /** Whether any recorded process has received a request. */
   readonly hasBegun: () => boolean;
-  /** Stands still until the command has copied the stored state that is known by now. False if it has given up. */
+  /** Blocks until `record` has copied the databases and files known so far. Returns false if `record` has stopped. */
   readonly waitForCopies: () => boolean;
 }
 
@@ -50,7 +50,7 @@ export function createEventLog({ folder, pid }: SessionSettings): EventLog {
     try {
       if (file !== undefined) writeFileSync(file, `${stringify(event)}\n`);
     } catch {
-      // The disk is full. A folder needs no room for data.
+      // The disk is full. Mark the recording as damaged with a folder, which needs no space for data.
       file = undefined;
       try {
         mkdirSync(join(folder, SESSION.damaged));
@@ -97,7 +97,7 @@ export function createEventLog({ folder, pid }: SessionSettings): EventLog {
       try {
         utimesSync(join(folder, SESSION.wake), waitCount, waitCount);
       } catch {
-        // The command also polls.
+        // Failing to wake the recorder is harmless, since it also polls.
       }
       for (let ms = POLL_MS.first; !existsSync(join(waits, answer)); ms = Math.min(POLL_MS.max, 1.1 * ms)) {
         if (!isAwaited()) return false;

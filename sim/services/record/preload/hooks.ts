@@ -1,4 +1,4 @@
-/** Looks at calls in a real process. Whatever goes wrong in a look, the call goes on as it would have. */
+/** Hooks that observe function calls in a real process. An error in a hook never affects the observed call. */
 import { lookBefore } from "../look-before.ts";
 import type { EventLog } from "./event-log.ts";
 
@@ -11,7 +11,7 @@ export interface Hooks {
 export function createHooks(log: EventLog): Hooks {
   let isLooking = false;
   function safely(work: () => void): void {
-    // What a look does itself is not the program's doing.
+    // Ignore calls that a hook itself makes, since they are not the program's.
     if (isLooking) return;
     isLooking = true;
     try {

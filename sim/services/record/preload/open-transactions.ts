@@ -1,6 +1,6 @@
 /**
- * Fixtures in an open transaction of PostgreSQL are visible only on its connection. So they are read there, between two statements of the
- * test, and within a savepoint. Its statements could not be repeated instead: they would draw other ids and times.
+ * Reads test fixtures inside an open PostgreSQL transaction. They are visible only on its connection, so we query there, in a
+ * savepoint, between the test's statements. Replaying those statements instead would generate different ids and timestamps.
  */
 // oxlint-disable-next-line no-restricted-imports -- It writes to a socket.
 import fs from "node:fs";
@@ -14,7 +14,7 @@ const { readSync, writeSync } = fs;
 const POLL_MS = 0.1;
 const POLLS_MAX = 300_000;
 
-/** The socket does not block, and the event loop must not run. */
+/** Retries a read or write until it succeeds. The socket is non-blocking, and we must not yield to the event loop. */
 function blocking(transfer: () => number): number {
   for (let count = 0; ; count++)
     try {
@@ -43,7 +43,7 @@ function select(descriptor: number, sql: string): string[][] {
   return rowsOf(answer) as string[][];
 }
 
-/** Follows a connection after its login. */
+/** Tracks the protocol state of a PostgreSQL connection after its login. */
 export class PostgresSession {
   private readonly inputs = { client: new Input(), server: new Input() };
   private readonly socket: net.Socket;

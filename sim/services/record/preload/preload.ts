@@ -1,4 +1,4 @@
-/** Runs first in each Node.js process and thread of a recorded command. It is bundled alone, as CommonJS. */
+/** The preload script: a standalone CommonJS bundle that runs first in each Node.js process and thread of a recorded command. */
 import cluster from "node:cluster";
 import { syncBuiltinESMExports } from "node:module";
 import type { SessionSettings } from "../events.ts";
@@ -27,7 +27,7 @@ export function start(settings: SessionSettings): void {
     if (isStore(peer)) log.open();
     noteTlsUrls();
     log.note({ type: "peer", peer });
-    // A client that connects only when it is needed.
+    // A client that connects lazily reveals its database only now, so wait for the recorder to copy it.
     if (isStore(peer) && tests === undefined && log.hasBegun()) log.waitForCopies();
   }
 

@@ -1,4 +1,4 @@
-/** SQLite and Prisma's engine are native code, and use neither `node:fs` nor `node:net`. Their constructors tell what they open. */
+/** Hooks the constructors of SQLite and Prisma's engine to see what they open, since native code bypasses `node:fs` and `node:net`. */
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
 import { type Peer, peerOfUrl } from "../stores/peer.ts";
@@ -7,7 +7,7 @@ import type { Hooks } from "./hooks.ts";
 import type { UseFile } from "./watch-files.ts";
 import type { SqliteConnection } from "./watch-states.ts";
 
-/** What Prisma Client 4 to 6 gives to its `QueryEngine`. */
+/** The options that Prisma Client 4 to 6 passes to its `QueryEngine`. */
 interface EngineOptions {
   readonly datamodel: string;
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -22,7 +22,7 @@ function urlOf({ datamodel, env, datasourceOverrides = {} }: EngineOptions): str
   return Object.values(datasourceOverrides)[0] ?? (isVariable === undefined ? text : env[text ?? ""]);
 }
 
-/** Undefined before Node.js 22.13. Loading it prints a warning that the program may not have caused. */
+/** Loads `node:sqlite` with its warning suppressed, since the program may not use it. Returns undefined before Node.js 22.13. */
 function ownSqlite(): object | undefined {
   // oxlint-disable-next-line typescript/unbound-method -- It is only put back.
   const { emitWarning } = process;
@@ -73,7 +73,7 @@ export function watchAddons(
 
   hooks.after(process, "dlopen", ([module]) => {
     const { exports } = module as { readonly exports: object };
-    // The bindings of better-sqlite3 and sqlite3.
+    // An addon that exports `Statement` is the binding of better-sqlite3 or sqlite3.
     if ("Statement" in exports) onConstruct(exports, "Database", noteSqlite);
     onConstruct(exports, "QueryEngine", noteEngine);
   });

@@ -1,4 +1,4 @@
-/** Notes what commands print that a process runs at its start, such as `git rev-parse HEAD`. Later ones do work that nothing can stand in for. */
+/** Records the output of commands run at startup, such as `git rev-parse HEAD`. Later commands do real work that cannot be stubbed. */
 import childProcess from "node:child_process";
 import type { EventLog } from "./event-log.ts";
 import type { Hooks } from "./hooks.ts";
@@ -17,7 +17,7 @@ export function watchCommands(log: EventLog, hooks: Hooks): void {
     const { status, stdout } = result as childProcess.SpawnSyncReturns<unknown>;
     if (status === 0) note(args, stdout);
   });
-  // `exec` calls it.
+  // This also covers `exec`, which calls `execFile`.
   hooks.before(childProcess, "execFile", (args) => {
     const callback = args.at(-1);
     if (typeof callback !== "function") return;

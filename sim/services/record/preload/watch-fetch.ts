@@ -1,4 +1,4 @@
-/** Requests and answers of the Fetch API that never reach a socket. */
+/** Records Fetch API requests and responses that never reach a socket. */
 import { types } from "node:util";
 import type { RecordedCall } from "../providers/watch-calls.ts";
 import type { Realm } from "./watch-runner.ts";
@@ -14,7 +14,7 @@ export async function exchangeOf(
   response: Response,
 ): Promise<RecordedCall> {
   const { method, url } = request;
-  // Another answer may be a stream without an end.
+  // Read only JSON bodies, since any other response may be an endless stream.
   const answer = /json/.test(response.headers.get("content-type") ?? "") ? await base64Of(response) : "";
   const headers = [...new Map([["host", new URL(url).host], ...request.headers])];
   return {
@@ -31,7 +31,7 @@ export async function exchangeOf(
 
 function copyOf(...[target, init]: Parameters<typeof fetch>): Request | undefined {
   try {
-    // A stream can be read only once.
+    // Leave out a streamed body, since it can be read only once.
     const body = Symbol.asyncIterator in Object(init?.body) && { body: null };
     return new Request(target instanceof Request ? target.clone() : target, { ...init, ...body });
   } catch {
@@ -39,7 +39,7 @@ function copyOf(...[target, init]: Parameters<typeof fetch>): Request | undefine
   }
 }
 
-/** Notes what a test's replacement of `fetch` answers, so that a stand-in can answer the same. @returns what ends that */
+/** Records the responses of a test's `fetch` mock, so that a stub can replay them. @returns a function that stops recording */
 export function watchMockedFetch(realm: Realm, note: (call: RecordedCall) => void): () => void {
   const { fetch: mock } = realm;
   if (mock === realFetch || typeof mock !== "function") return () => {};
@@ -48,7 +48,7 @@ export function watchMockedFetch(realm: Realm, note: (call: RecordedCall) => voi
     apply(_, self, args: Parameters<typeof fetch>) {
       const request = copyOf(...args);
       const answer = Reflect.apply(mock, self, args);
-      // A mock may answer with anything. Wrapping a promise of Jest's realm would let the service read the body first.
+      // A mock may return any value. Do not wrap Jest's promises, since the delay would let the service read the body first.
       if (request !== undefined)
         (types.isPromise(answer) ? answer : Promise.resolve<Response>(answer))
           .then((response) =>

@@ -1,4 +1,4 @@
-/** Notes the files that a process uses. After the first request, each is kept before its first change. */
+/** Records the files that a process uses. After the first request, each file is copied before it is first changed. */
 // oxlint-disable-next-line no-restricted-imports -- It is only watched.
 import fs from "node:fs";
 import { resolve } from "node:path";
@@ -8,7 +8,7 @@ import { keepFile } from "../keep-file.ts";
 import type { EventLog } from "./event-log.ts";
 import type { Hooks } from "./hooks.ts";
 
-/** What each function of `node:fs` does with its first arguments. Streams and `cp` call these. */
+/** How each `node:fs` function uses its leading path arguments. Streams and `cp` call these functions internally. */
 const USES: Readonly<Record<string, readonly FileUse[]>> = {
   readFile: ["read"],
   writeFile: ["write"],
@@ -34,10 +34,10 @@ function useOf(flags: unknown): FileUse {
       : "write";
 }
 
-/** @param isForRequests by default from the first request until the process exits */
+/** @param isForRequests whether requests may use the file. By default, true from the first request until the process exits */
 export type UseFile = (given: unknown, use: FileUse, isForRequests?: boolean) => void;
 
-/** @param session its folder @returns what tells of a file that an addon uses */
+/** @param session the recording session's folder @returns a function for reporting files that a native addon uses */
 export function watchFiles(
   log: EventLog,
   hooks: Hooks,
@@ -53,7 +53,7 @@ export function watchFiles(
   const useFile: UseFile = (given, use, isForRequests) => {
     if (given instanceof URL && given.protocol !== "file:") return;
     const name = given instanceof URL ? fileURLToPath(given) : Buffer.isBuffer(given) ? String(given) : given;
-    // An empty name would resolve to the working folder.
+    // An empty name would resolve to the working directory.
     if (typeof name !== "string" || name === "") return;
     const path = resolve(name);
     if (CODE.test(path) && use === "read") {
@@ -65,7 +65,7 @@ export function watchFiles(
       on.change(path);
     const isLate = isForRequests ?? (log.hasBegun() && !isExiting);
     if (!isNew(`${use} ${isLate} ${log.hasBegun()} ${path}`)) return;
-    // A compiler that watches the sources writes files too.
+    // Copy only for processes that belong to the service, since a compiler in watch mode writes files too.
     if (log.hasBegun() && log.isOpen() && use !== "read") keepFile(session, path, use === "remove");
     log.note({ type: "file", path, use, isLate });
   };

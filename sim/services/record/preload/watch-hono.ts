@@ -1,4 +1,4 @@
-/** Hono's `app.request` and `testClient` call the app's `fetch`, and use nothing of Node.js. Its constructor shows the app to `Object.assign`. */
+/** Records Hono's `app.request` and `testClient`, which bypass Node.js. Apps are found as their constructor calls `Object.assign`. */
 import { base64Of, exchangeOf } from "./watch-fetch.ts";
 import type { Hooks } from "./hooks.ts";
 import type { BeginRequest } from "./watch-requests.ts";
@@ -26,14 +26,14 @@ export function watchHono(realm: Realm, hooks: Hooks, begin: BeginRequest): void
     app.fetch = (request, ...rest) => {
       let finish: ((response: Response) => Promise<void>) | undefined;
       hooks.safely(() => {
-        // It has come through a socket, and has been seen there.
+        // Skip a request that came through a socket, since it was already recorded there.
         if ("incoming" in Object(rest[0])) return;
         const [body, begun] = [base64Of(request).catch(() => ""), begin(app, 0)];
         finish = async (response) =>
           begun.end(await exchangeOf(request, body, response), parametersOf(app, request));
       });
       const response = fetch(request, ...rest);
-      // The test may be the last, and its process may end at once.
+      // Record before returning the response, since the process may exit right after its last test.
       const noted = async (answer: Response): Promise<Response> => (
         await finish?.(answer).catch(() => {}),
         answer

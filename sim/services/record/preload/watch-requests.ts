@@ -1,4 +1,4 @@
-/** Notes where a process listens, and the HTTP requests that it serves, with their answers. */
+/** Records the ports that a process listens on, and the HTTP requests that it serves, with their responses. */
 import { subscribe } from "node:diagnostics_channel";
 import { type IncomingMessage, type Server, ServerResponse } from "node:http";
 import net from "node:net";
@@ -8,27 +8,27 @@ import type { EventLog } from "./event-log.ts";
 import type { Hooks } from "./hooks.ts";
 import type { RecordedCall } from "../providers/watch-calls.ts";
 
-/** A longer answer is no source of links. Of a longer request, an upload keeps its fields. */
+/** Size limits for bodies. Later requests cannot use values from a larger response, and a larger upload keeps only its fields. */
 const BODY_BYTES_MAX = 2_000_000;
 const UPLOAD_BYTES_MAX = 50_000_000;
-/** Nothing in them is replayed or linked. */
+/** Matches media and asset responses. Their bodies are not recorded, since replays never use them. */
 const MEDIA = /^content-type: *(?:(?:image|font|audio|video)\/|\S*(?:script|css|wasm))/im;
 const CONTENT_LENGTH = /^content-length: *(\d+)/im;
 
-/** Unlike `getHeaders()`, this includes the headers that were given to `writeHead`. */
+/** Returns the raw response head. Unlike `getHeaders()`, it includes the headers that were passed to `writeHead`. */
 const headOf = (response: ServerResponse): string => String(Reflect.get(response, "_header"));
 
-/** Called before the service sees a request of a test. @param port 0 without a socket */
+/** Called before the service receives a test's request. @param port 0 if the request has no socket */
 export type BeginRequest = (
   handler: object,
   port: number,
 ) => {
-  /** The service must not see it earlier. */
+  /** If set, the request must be held back from the service until this promise resolves. */
   readonly ready: Promise<void> | undefined;
   readonly end: (exchange?: RecordedCall, parameters?: readonly string[]) => void;
 };
 
-/** A wildcard has no name, and stands for the routes of a library as often as for a value. */
+/** Returns the values of named route parameters. Wildcards are skipped, since they often match a library's sub-routes, not values. */
 const textsIn = (parameters: unknown): string[] =>
   Object.entries(parameters ?? {}).flatMap(([name, value]) =>
     typeof value === "string" && !/^[\d*]/.test(name) ? value : [],
@@ -42,7 +42,7 @@ function watchParameters(request: IncomingMessage, found: Set<string>): void {
   Object.defineProperty(request, "params", { get: () => params, set, enumerable: true, configurable: true });
 }
 
-/** Delays the event that the server is about to emit. */
+/** Delays the server's next event until `ready` resolves. */
 function hold(server: Server, ready: Promise<void>): void {
   // oxlint-disable-next-line typescript/unbound-method -- It is only put back.
   const { emit } = server;
@@ -65,7 +65,7 @@ function beforeLastByte(response: ServerResponse, written: Body, hooks: Hooks, r
     record();
   }
   hooks.before(response, "end", () => (isEnding = true));
-  // Node.js passes all bytes to the socket through this method, after it has fixed the headers.
+  // Node.js passes all bytes to the socket through `_send`, after it has finalized the headers.
   hooks.before(response, "_send", () => {
     const isLast = isEnding || written.length >= Number(CONTENT_LENGTH.exec(headOf(response))?.[1]);
     if (isLast && !response.destroyed) recordOnce();
@@ -77,12 +77,12 @@ const isBodyComplete = ({ complete, headers }: IncomingMessage, received: Body):
   complete ||
   (!("transfer-encoding" in headers) && received.length >= Number(headers["content-length"] ?? 0));
 
-/** @param ofTests undefined unless the command runs tests */
+/** @param ofTests returns the callback for test requests, or undefined if the command does not run tests */
 export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginRequest | undefined): void {
   const now = Date.now;
   let hasWaited = false;
   let earlyCount = 0;
-  /** The parameters of each request's route, as Fastify has them. */
+  /** Each request's route parameters, as Fastify reports them. */
   const routed = new WeakMap<object, unknown>();
 
   function watch(request: IncomingMessage, response: ServerResponse, server?: Server): void {
@@ -94,7 +94,7 @@ export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginR
     hasWaited = true;
     routed.set(request, undefined);
     const parameters = new Set<string>();
-    // Express sets them anew in each router, and puts them back after an error.
+    // Collect every value of `params`, because Express resets it in each router and restores it after an error.
     if (ofTest) watchParameters(request, parameters);
     const given = Object.entries(request.headers).map(([name, value]): [string, string] => [
       name,
@@ -143,7 +143,7 @@ export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginR
     };
     hooks.safely(() => watch(request, response, server));
   });
-  // `inject` of Fastify and hapi gives its response a socket that leads nowhere.
+  // This catches requests made with `inject` in Fastify and hapi, which assigns a dummy socket to the response.
   hooks.before(ServerResponse.prototype, "assignSocket", (_, response: ServerResponse) => {
     if (!routed.has(response.req) && ofTests() !== undefined) watch(response.req, response);
   });

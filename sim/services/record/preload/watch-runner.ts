@@ -1,4 +1,4 @@
-/** Sees whether the command runs tests, and which test is running. Only the names need facts about runners. */
+/** Detects whether the command runs tests, and which test is running. Only finding the test's name needs runner-specific code. */
 import { AsyncResource, executionAsyncResource } from "node:async_hooks";
 import { subscribe } from "node:diagnostics_channel";
 import { EventEmitter } from "node:events";
@@ -18,14 +18,14 @@ const RUNNER =
 export type Realm = typeof globalThis;
 
 export interface Runner {
-  /** The global object of the tests. Jest makes one for each file. */
+  /** Returns the global object that the tests see. Jest creates one for each file. */
   readonly realm: () => Realm;
   readonly test: () => TestName | undefined;
-  /** Keeps the time of a pause from counting against the test, where the runner allows that. */
+  /** Extends the test's timeout by the length of a recorder pause, if the runner allows that. */
   readonly excuse: (ms: number) => void;
 }
 
-/** Calls `begin` once, as soon as it is known that the command runs tests. @returns what looks again, perhaps at code that is loaded */
+/** Calls `begin` once the command is known to run tests. Returns a function that checks again, optionally for a newly loaded file. */
 export function whenTesting(
   { folder, shell, isService }: SessionSettings,
   begin: () => void,
@@ -85,7 +85,8 @@ function ofJest(realm: Realm): TestName | undefined {
 
 function ofVitest(realm: Realm): TestName | undefined {
   const worker = Reflect.get(realm, "__vitest_worker__") as
-    { filepath?: string; current?: Nested } | undefined;
+    | { filepath?: string; current?: Nested }
+    | undefined;
   return worker && { file: worker.filepath, titles: titlesOf(worker.current) };
 }
 
@@ -96,12 +97,12 @@ function ofPlaywright(fromProject: NodeJS.Require): TestName | undefined {
     ).test.info();
     return { file, titles: titlePath.slice(1) };
   } catch {
-    // No test is running.
+    // `test.info()` throws if no test is running.
     return undefined;
   }
 }
 
-/** @param onRealm gets each global object in which tests may run */
+/** @param onRealm called with each global object in which tests may run */
 export function watchRunner(hooks: Hooks, onRealm: (realm: Realm) => void): Runner {
   const fromProject = createRequire(join(process.cwd(), "any"));
   const isPlaywright = /[\\/]node_modules[\\/]playwright[\\/]/.test(process.argv[1] ?? "");
@@ -115,17 +116,17 @@ export function watchRunner(hooks: Hooks, onRealm: (realm: Realm) => void): Runn
     realms = [...realms.filter((each) => each.deref()), new WeakRef(made)];
     onRealm(made);
   });
-  // Mocha's runner is one of the few emitters with this event.
+  // Identify Mocha's runner by its "test end" event, which few other emitters have.
   hooks.before(EventEmitter.prototype, "on", ([name], runner: object) => {
     if (name === "test end") mochaRunner = runner;
   });
   function seeResource(resource: object): void {
     if ("subtests" in resource && resource.constructor.name === "Test") node = resource as object as Nested;
   }
-  // Later versions of Node.js have the channel, and do not call the method.
+  // Find the running `node:test` test. Newer Node.js versions use the tracing channel instead of `runInAsyncScope`.
   hooks.before(AsyncResource.prototype, "runInAsyncScope", (_, resource) => seeResource(resource));
   subscribe("tracing:node.test:start", () => seeResource(executionAsyncResource()));
-  // Japa's runner listens for this while its tests run, so it has been loaded.
+  // Japa's runner adds this listener while its tests run, so at that point it is loaded and safe to import.
   hooks.before(process, "on", ([name]) => {
     if (name === "unhandledRejection" && new Error("caller").stack?.includes("@japa/runner") === true)
       void import(pathToFileURL(fromProject.resolve("@japa/runner")).href).then(
@@ -133,7 +134,7 @@ export function watchRunner(hooks: Hooks, onRealm: (realm: Realm) => void): Runn
         () => {},
       );
   });
-  // Version 2, of AdonisJS 5, is CommonJS and does not tell its test.
+  // Japa 2, used by AdonisJS 5, is CommonJS and does not expose the active test, so hook `Test.exec`.
   hooks.after(Module.prototype, "load", ([file]) => {
     if (!/[\\/]@japa[\\/]core[\\/]build[\\/]index\.js$/.test(String(file))) return;
     const { Test } = fromProject(String(file)) as { readonly Test: { readonly prototype: object } };

@@ -1,4 +1,4 @@
-/** Notes the WebSockets and the streams of events that a process serves. It reads the bytes, so the server's library does not matter. */
+/** Records the WebSockets and server-sent event streams that a process serves. It parses raw bytes, so any server library works. */
 import { type IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { threadId } from "node:worker_threads";
@@ -8,21 +8,21 @@ import type { Handshake } from "../events.ts";
 import type { EventLog } from "./event-log.ts";
 import type { Hooks } from "./hooks.ts";
 
-/** After a larger message, that side of its connection is no longer read. */
+/** After a message larger than this, that direction of the connection is no longer recorded. */
 const MESSAGE_BYTES_MAX = 2_000_000;
-/** Of all that a server sends, only these packets of socket.io matter: an acknowledgement, and a refused connection. */
+/** Matches the only server messages that we record: socket.io's acknowledgement and connection error packets. */
 const ANSWER = /^4[34]/;
-/** The sockets by which Next.js, webpack and Vite reload a page. */
+/** Matches the hot-reload sockets of Next.js, webpack and Vite. */
 const OF_DEV_SERVER = /^\/(?:_next\/|__webpack_hmr)| vite-\w+$/;
 
-/** @param isOn false while the command runs tests */
+/** @param isOn returns false if the command runs tests */
 export function watchSockets(log: EventLog, hooks: Hooks, isOn: () => boolean): void {
   const [now, later] = [Date.now, queueMicrotask];
   let count = 0;
   const isWanted = ({ url, headers }: IncomingMessage): boolean =>
     isOn() && !OF_DEV_SERVER.test(`${url} ${headers["sec-websocket-protocol"]}`);
 
-  /** Copies the bytes, since a server unmasks them in place. */
+  /** Feeds one direction of a socket to a parser. Copies the bytes, since servers unmask WebSocket frames in place. */
   function tap(
     socket: Socket,
     method: "push" | "write",
@@ -86,7 +86,7 @@ export function watchSockets(log: EventLog, hooks: Hooks, isOn: () => boolean): 
   });
 }
 
-/** A router of Express has cut `url` by the time of the answer. */
+/** Prefers `originalUrl`, because an Express router has stripped its prefix from `url` by the time of the response. */
 function handshakeOf({
   socket,
   headers,

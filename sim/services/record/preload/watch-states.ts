@@ -1,4 +1,4 @@
-/** Has the stored state read before each request of a test. Of each kind of store, that is the database which the request uses. */
+/** Snapshots the stored state before each test request. For each kind of store, it reads the database that the request uses. */
 import type net from "node:net";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { SessionSettings } from "../events.ts";
@@ -10,7 +10,7 @@ import { PostgresSession } from "./open-transactions.ts";
 import { leftOutBy } from "../stores/source.ts";
 import { WrittenFiles } from "./written-files.ts";
 
-/** Of better-sqlite3's addon, of `node:sqlite`, or of sqlite3, which alone has `all`. */
+/** A connection from better-sqlite3's addon, `node:sqlite` or sqlite3. Only sqlite3 has `all`. */
 export interface SqliteConnection {
   readonly open?: unknown;
   readonly isOpen?: boolean;
@@ -23,7 +23,7 @@ interface Link {
   readonly session?: PostgresSession | undefined;
 }
 
-/** By the protocol: the key of the store that was read for a request, or null once it has used one. */
+/** For each protocol, the key of the database that was read for a request, or null once the request has used one. */
 type Read = Map<string, string | null>;
 
 const cellsOf = (rows: readonly object[]): string[][] => rows.map((row) => Object.values(row).map(String));
@@ -31,7 +31,7 @@ const cellsOf = (rows: readonly object[]): string[][] => rows.map((row) => Objec
 export class StateWatcher {
   readonly sqlite: WeakRef<SqliteConnection>[] = [];
   readonly files: WrittenFiles;
-  /** The one that was used last comes last. Prisma's engine has no socket. */
+  /** The database connections, least recently used first. Prisma's engine has no socket, so its key is "engine". */
   private readonly links = new Map<net.Socket | "engine", Link>();
   private readonly open = new Map<string, Read>();
   private readonly used = new Set<string>();
@@ -40,7 +40,7 @@ export class StateWatcher {
   private readonly without: readonly string[];
   private readonly wait: () => boolean;
 
-  /** @param wait see `EventLog.waitForCopies` */
+  /** @param wait blocks until the recorder has copied the stored state */
   constructor(log: EventLog, { folder, without }: SessionSettings, wait: () => boolean) {
     [this.log, this.without, this.wait] = [log, without, wait];
     this.files = new WrittenFiles(folder);
@@ -55,7 +55,7 @@ export class StateWatcher {
     link.session?.see(side, bytes());
   };
 
-  /** Before anything is sent to it. */
+  /** Notes that a connection is about to be used, and has its database read first if an open request needs that. */
   use(by: net.Socket | "engine", link: Link): void {
     const { peer } = link;
     this.links.delete(by);
@@ -70,11 +70,11 @@ export class StateWatcher {
     }
   }
 
-  /** @param mayHold whether the request can wait for the result @returns a promise if it has to */
+  /** Snapshots the state for a new request. @param mayHold whether it can be delayed @returns a promise if it must be delayed */
   begin(id: string, mayHold: boolean): Promise<void> | undefined {
     for (const by of this.links.keys()) if (by !== "engine" && !by.writable) this.links.delete(by);
     const links = [...this.links.values()];
-    // That of another request is no fixture.
+    // While another request is in flight, an open transaction may be that request's, so do not treat it as a test fixture.
     const inTransaction =
       this.open.size > 0 ? undefined : links.findLast(({ session }) => session?.isIdleInTransaction);
     const latest = new Map(

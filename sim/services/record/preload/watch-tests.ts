@@ -1,4 +1,4 @@
-/** In a command that runs tests: notes each request with its test, its time, its variables and its stored state. */
+/** Records each request of a test run, with its test name, time, environment variables and stored state. */
 import { subscribe } from "node:diagnostics_channel";
 import { ClientRequest } from "node:http";
 import { threadId } from "node:worker_threads";
@@ -12,12 +12,12 @@ import { type Runner, watchRunner } from "./watch-runner.ts";
 import { StateWatcher } from "./watch-states.ts";
 import { watchMockedFetch } from "./watch-fetch.ts";
 
-/** Taken before a test fakes or the recorder watches them. */
+/** Captured before a test can mock them or the recorder wraps them. */
 const [now, env] = [Date.now.bind(Date), process.env];
-/** A shorter pause makes no test time out. */
+/** Recorder pauses shorter than this will not make a test time out, so its timeout is not extended. */
 const PAUSE_MS = 100;
 
-/** A service in another process does not know the test. Of a browser's request, only the time tells it. */
+/** Logs which test sends each request, since a service in another process cannot know. Browser requests are matched by time only. */
 function watchSending(log: EventLog, hooks: Hooks, runner: Runner): void {
   function note(sent?: { readonly method: string; readonly path: string }): void {
     const test = runner.test();
@@ -30,7 +30,7 @@ function watchSending(log: EventLog, hooks: Hooks, runner: Runner): void {
   subscribe("undici:request:create", (message) =>
     hooks.safely(() => note((message as { request: ClientRequest }).request)),
   );
-  // A worker of Playwright reports each step.
+  // A Playwright worker sends a message for each step, which shows when each test is running.
   hooks.before(process, "send", () => env["TEST_WORKER_INDEX"] !== undefined && note());
 }
 
@@ -41,7 +41,7 @@ export function watchTests(
 ): { begin: BeginRequest; states: StateWatcher } {
   const thread = `${process.pid}-${threadId}`;
   const servers = new WeakMap<object, string>();
-  /** The server of each request that has no answer yet. */
+  /** Maps the id of each in-flight request to its server. */
   const open = new Map<string, string>();
   let [count, lastVariables] = [0, ""];
   let unwatchFetch: (() => void) | undefined;
@@ -54,7 +54,7 @@ export function watchTests(
   });
   watchSending(log, hooks, runner);
 
-  /** Tests set them in their configuration and their setup files, which the simulator does not run. */
+  /** Returns the environment if it has changed. Tests set variables in config and setup files, which the simulator does not run. */
   function changedVariables(): Record<string, string | null> | undefined {
     const all = Object.entries(runner.realm().process.env).map(
       ([name, value]) => [name, String(value)] as const,
@@ -79,7 +79,7 @@ export function watchTests(
       runner.test(),
       changedVariables(),
       now(),
-      // A mock may return a date.
+      // A mocked `Date.now` may return a `Date` object.
       runner.realm().Date.now()?.valueOf(),
     ];
     log.open();

@@ -1,5 +1,5 @@
 /**
- * Notes the environment that a process starts with. Reads are not observed: that would need a proxy in place of `process.env`,
+ * Records the environment that a process starts with. Reads are not observed: that would need a proxy in place of `process.env`,
  * which `structuredClone`, `postMessage` and `v8.serialize` reject.
  */
 import { isMainThread } from "node:worker_threads";
@@ -8,8 +8,9 @@ import { withoutTls } from "../stores/without-tls.ts";
 import type { EventLog } from "./event-log.ts";
 
 /**
- * @param shell see `SessionSettings`
- * @returns a function that notes the TLS URLs which the process has set since, as from a `.env` file. The simulator overrides them
+ * @param shell hashes of the variables in the user's shell
+ * @returns a function that records TLS URLs set since the start, such as from a `.env` file, so that the simulator can override
+ * them
  */
 export function watchVariables(log: EventLog, shell: readonly string[]): () => void {
   const { env } = process;

@@ -1,19 +1,19 @@
-/** The files of the project that tests or their requests have written, such as uploads. They are a part of each later state. */
+/** Tracks the project files that tests or their requests write, such as uploads. They are included in every later state snapshot. */
 import { readFileSync, statSync } from "node:fs";
 import { dirname, relative, sep } from "node:path";
 import type { IsLeftOut } from "../stores/source.ts";
 import type { Rows } from "../tests/read-rows.ts";
 
 const FILE_BYTES_MAX = 1_000_000;
-/** A test suite may never clean up. */
+/** Only the most recent files are tracked, since a test suite may never clean up. */
 const FILES_MAX = 200;
 
 export class WrittenFiles {
-  /** Whether each may have changed since it was read, the latest last. */
+  /** Maps each path to whether it may have changed since it was last read. The most recently changed path is last. */
   private readonly files = new Map<string, boolean>();
   private readonly root: string;
 
-  /** @param session its folder */
+  /** @param session the recording session's folder */
   constructor(session: string) {
     this.root = dirname(dirname(session));
   }
@@ -22,7 +22,7 @@ export class WrittenFiles {
     return this.files.size === 0;
   }
 
-  /** @param path of a file or a folder */
+  /** Marks a file, or all tracked files in a folder, as changed. */
   changes(path: string): void {
     if (!path.startsWith(this.root + sep)) return;
     for (const inner of this.files.keys()) if (inner.startsWith(path + sep)) this.files.set(inner, true);
@@ -31,7 +31,7 @@ export class WrittenFiles {
     if (this.files.size > FILES_MAX) this.files.delete(this.files.keys().next().value as string);
   }
 
-  /** Each is a table, with its path from the project's folder, and its bytes in base64 as the only row. */
+  /** Returns each file as a table, named by its project-relative path, whose only row is the content in base64. */
   read(isLeftOut: IsLeftOut): Rows {
     const rows: Rows = new Map();
     for (const [path, hasChanged] of this.files) {

@@ -1,4 +1,4 @@
-/** Turns the answer of one recorded call into a template: with links to what was sent, and with the values that the provider makes anew. */
+/** Turns a recorded third-party response into a template, with placeholders for echoed request values and freshly generated ones. */
 import { isSecret } from "../../../engine/text/secret-names.ts";
 import { type Id, isObject, plainName, textOf } from "../../workloads/openapi/json.ts";
 import { isIdName, looksLikeId, type Played } from "../../workloads/recorded/providers/history.ts";
@@ -20,38 +20,38 @@ export type ProviderResponse = Pick<Entry, "headers" | "json" | "form" | "text">
 export interface Surroundings {
   readonly privacy: Privacy;
   readonly atMs: number;
-  /** It makes a new object, whose times equal those of others only by chance. */
+  /** Whether the call creates an object. If so, timestamps that match those of earlier calls are a coincidence. */
   readonly isCreation: boolean;
-  /** What the call has sent, and then the earlier calls whose values it may repeat. */
+  /** The values that the response may echo: first this call's request, then earlier calls. */
   readonly sources: readonly Pick<Played, "name" | "values">[];
-  /** The link to an id that the provider has made for any earlier call. */
+  /** Returns the placeholder path of an id that the provider generated in an earlier call, if `text` is one. */
   readonly linkToMade: (text: string) => string | undefined;
-  /** Whether the value belongs to this call's object, so that another gets its own. */
+  /** Whether the value is specific to this call's object, so that each new object needs a fresh one. */
   readonly isOwn: (text: string) => boolean;
   readonly isSentBack: (text: string, name: string) => boolean;
 }
 
 export interface Template {
-  /** For git. */
+  /** The response template, which is safe to commit to git. */
   readonly answer: ProviderResponse & Pick<Entry, "makes">;
-  /** The recorded value of each in `makes`, by places that begin with `made.`. */
+  /** The recorded value of each generated field in `makes`, keyed as `made.NAME`. */
   readonly made: Values;
   readonly makesIds: boolean;
-  /** What is private: see `withRecorded`. */
+  /** The private values that are kept out of git. See `withRecorded`. */
   readonly values: readonly string[];
 }
 
-/** A value for git, and the same with its recorded parts. */
+/** Two forms of a value: one that is safe to commit, and one that still contains the recorded data. */
 type Pair = readonly [shown: unknown, recorded: unknown];
 
 const ITEMS_MAX = 3;
 const DISTINCT_LENGTH_MIN = 4;
 const NEAR_S = 400 * 86_400;
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(?:Z|[+-]\d\d:?\d\d)$/;
-/** A URL, a path, or the name of a resource. */
+/** Matches a URL, a path or a resource name. */
 const ADDRESS = /^[^\s]*\/[^\s]*$/;
 
-/** It has all its values in elements and attributes. */
+/** Whether the text is XML whose values are all in simple elements and attributes. */
 const isPlainXml = (text: string): boolean =>
   isXml(text) &&
   text
@@ -59,7 +59,7 @@ const isPlainXml = (text: string): boolean =>
     .replaceAll(/<[^<>']*>/g, "")
     .trim() === "";
 
-/** The form of new values. It shows only their length and alphabet, and is long enough for them to differ. */
+/** Returns a pattern for generating similar ids. It reveals only length and alphabet, and is long enough to avoid collisions. */
 function formOf(text: string): string {
   if (UUID.test(text)) return "uuid";
   const alphabet = /^\d+$/.test(text)
@@ -74,7 +74,7 @@ function formOf(text: string): string {
   return `like.${"".padEnd(Math.min(64, Math.max(8, text.length)), alphabet)}`;
 }
 
-/** A time close to the call is as far from the call in a run. Only the first digit of that distance is kept. */
+/** Turns a timestamp near the call into a `{{now+N}}` placeholder. The offset is rounded to one significant digit. */
 function timeOf(value: Id, atMs: number): string | undefined {
   const [isText, fraction] = TIME.exec(String(value)) ?? [];
   const unit =
@@ -98,7 +98,7 @@ export function templateOf(answer: ProviderResponse, surroundings: Surroundings)
   const made = new Map<string, Id>();
   const values: string[] = [];
   let makesIds = false;
-  /** By their texts. Routes and the usual headers are nothing that is echoed. */
+  /** The values that the response may echo, keyed by their text. Route words and ordinary headers are excluded. */
   const links = new Map<string, { link: string; value: Id }[]>();
   function offer(link: string, value: Id): void {
     for (const text of new Set([
@@ -125,7 +125,7 @@ export function templateOf(answer: ProviderResponse, surroundings: Surroundings)
     const text = String(value);
     const all = links.get(text) ?? [];
     const [own, other] = [plainName(name), ({ link }: { link: string }) => plainName(nameAt(link))];
-    // Small numbers and the program's own words are equal by chance, unless the fields are named alike.
+    // Small numbers and words from the source code often match by chance, so they are echoes only if the field names match.
     const isCommon = isSmall(text) || text.length < 3 || privacy.stays(text);
     const isIdOfPath = ({ link }: { link: string }) => isIdName(name) && /(?:^|\.)(?:path|made)\./.test(link);
     const found =
@@ -155,10 +155,10 @@ export function templateOf(answer: ProviderResponse, surroundings: Surroundings)
     return `made.${label}`;
   }
 
-  /** @returns the link to it, if it is an id or a token that the provider has made for this call */
+  /** If the value is an id or token that the provider generated for this call, registers it and returns its placeholder path. */
   function makeId(value: Id, path: readonly string[], name: string): string | undefined {
     const text = String(value);
-    // The service may decode a JWT, and no made-up text would do.
+    // JWTs are excluded, because the service may decode them and a random string would fail.
     if (
       !/^[\w.:~+=|-]+$/.test(text) ||
       JWT.test(text) ||
@@ -182,7 +182,7 @@ export function templateOf(answer: ProviderResponse, surroundings: Surroundings)
     `{{${link}}}`,
   ];
 
-  /** The parts of a text that repeat known values become links. In an address, an id may also appear first. */
+  /** Replaces known values inside a string with placeholders. A URL or path may also introduce a new id. */
   function ofText(text: string, path: readonly string[], name: string): Pair | undefined {
     const isAddress = ADDRESS.test(text);
     const known = new Map<string, string>();
@@ -210,7 +210,7 @@ export function templateOf(answer: ProviderResponse, surroundings: Surroundings)
     const pairs = pieces.flatMap((piece, at): Pair[] => {
       if (at % 2 === 1) return [linked(known.get(piece) as string, piece, name)];
       if (/\s/.test(text)) return [[/[\p{L}\d]/u.test(piece) ? privacy.shown(piece, "") : piece, piece]];
-      // Its host and its port are no ids.
+      // Split off the URL's host and port, so that they are not mistaken for ids.
       const [host = ""] = /^\w+:\/\/[^/?#]*/.exec(piece) ?? [];
       return [host, piece.slice(host.length)].flatMap((part, isPath) =>
         part.split(isPath ? (isAddress ? /([/?&=#]+)/ : /(_+)/) : /([:/.@]+)/).map((word, isSign): Pair => {
@@ -248,7 +248,7 @@ export function templateOf(answer: ProviderResponse, surroundings: Surroundings)
     return [pairs.map(([shown]) => shown).join(""), pairs.map(([, recorded]) => recorded).join("")];
   }
 
-  /** @param isPrivate whether it lies in a field that the file leaves out */
+  /** @param isPrivate whether `data` is inside a field that the committed file omits */
   function visit(data: unknown, path: readonly string[], isPrivate: boolean): unknown {
     if (typeof data === "string" || typeof data === "number") {
       const name = path.findLast((each) => !/^\d+$/.test(each)) ?? "";
@@ -262,7 +262,7 @@ export function templateOf(answer: ProviderResponse, surroundings: Surroundings)
       return isPrivate ? recorded : shown;
     }
     if (!Array.isArray(data) && !isObject(data)) return data;
-    // An id comes before the texts that contain it.
+    // Visit short values first, so that an id is registered before the strings that contain it.
     const weight = (value: unknown): number =>
       typeof value === "object"
         ? 1000

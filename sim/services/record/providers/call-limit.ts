@@ -1,18 +1,18 @@
-/** Bounds the provider calls that a recording keeps, so that polling neither fills the memory nor hides other calls to its URL. */
+/** Limits how many third-party calls a recording keeps, so that polling neither fills the memory nor crowds out other calls. */
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { leavesOf, parsedJson } from "../../workloads/openapi/json.ts";
 import { type SentCall, sentCallOf } from "../../workloads/recorded/providers/sent-values.ts";
 import type { RecordedCall } from "./watch-calls.ts";
 
-/** For each operation: the first calls are all kept, and later ones only if they show something new. */
+/** Limits per operation: the `first` calls are always kept, and later ones, up to `max`, only if they show something new. */
 const CALLS = { first: 50, max: 1000 };
-/** A field with more values is an id or a time, and does not tell kinds of calls apart. */
+/** A field with more distinct values than this is an id or a timestamp, and does not distinguish kinds of calls. */
 const VALUES_MAX = 50;
 const EXAMPLES_PER_VALUE = 5;
 
 interface Operation {
   keptCount: number;
-  /** How often each trait has had each value. */
+  /** For each request or response field, how often each value has been seen. */
   readonly traits: Map<string, Map<unknown, number>>;
 }
 
@@ -22,7 +22,7 @@ export function decodeRequest({ method, url, headers, body }: RecordedCall): Sen
   return sentCallOf({ method, path, searchParams, headers: Object.fromEntries(headers), text });
 }
 
-/** @returns a function that says whether to keep a call */
+/** Returns a function that decides whether to keep a call. */
 export function createCallLimit(): (recorded: RecordedCall) => boolean {
   const operations = new Map<string, Operation>();
   return (recorded) => {
@@ -44,7 +44,7 @@ export function createCallLimit(): (recorded: RecordedCall) => boolean {
   };
 }
 
-/** Any outer field of a request may name its operation. The response shows when a poll has finally found something. */
+/** Lists the fields that distinguish calls: top-level request fields may name the operation, and the response shows if a poll hit. */
 function traitsOf({ status, answer }: RecordedCall, { values }: SentCall): (readonly [string, unknown])[] {
   const text = Buffer.from(answer, "base64").toString();
   const json = parsedJson(text);

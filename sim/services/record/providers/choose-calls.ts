@@ -1,10 +1,10 @@
-/** Keeps the few recorded calls that a stand-in needs: for each kind of request, the answers that one object got in turn. */
+/** Selects the few recorded calls that a provider stub needs: for each kind of request, the successive responses for one object. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { leavesOf } from "../../workloads/openapi/json.ts";
 import type { LinkedCall } from "./link-calls.ts";
 
 const ANSWERS_MAX = 5;
-/** These tell of the moment or of the credentials, and not of the object. */
+/** Statuses caused by timing or credentials, which say nothing about the requested object. */
 const PASSING = new Set([401, 408, 429]);
 
 const succeeds = ({ status }: LinkedCall): boolean => status < 400;
@@ -12,13 +12,13 @@ const requestOf = ({ entry: { name, request, query, sent } }: LinkedCall): strin
   JSON.stringify([name, request, query, sent]);
 const answerOf = ({ status, template }: LinkedCall): string =>
   JSON.stringify([status, template.answer, template.values]);
-/** A status that the program looks for is in its sources, and so it has stayed. */
+/** Counts the response values that stayed literal. These appear in the program's source, such as a status that it waits for. */
 const literalCount = ({ template }: LinkedCall): number =>
   leavesOf(template.answer).filter(([, value]) => !String(value).includes("{{")).length;
 
 export function chooseCalls(calls: readonly LinkedCall[]): LinkedCall[] {
   const identities = groupBy(calls, ({ call }) => call.identity);
-  /** It makes an object of its own, whatever else it refers to. */
+  /** Whether the call creates a new object, even if it also refers to existing ones. */
   const isCreation = (each: LinkedCall): boolean =>
     !each.call.isRead &&
     each.template.makesIds &&
@@ -27,7 +27,7 @@ export function chooseCalls(calls: readonly LinkedCall[]): LinkedCall[] {
   const objectOf = (each: LinkedCall) =>
     isCreation(each) ? each.played : (each.played.subject ?? each.played);
 
-  /** A failure stays if nothing else is known, or if the object refused because of what had been done to it. */
+  /** A failed call is kept only if no such call succeeded, or if the failure resulted from earlier calls on the same object. */
   function isNeeded(each: LinkedCall, at: number, same: readonly LinkedCall[]): boolean {
     if (succeeds(each) || !same.some(succeeds)) return true;
     if (each.status >= 500 || PASSING.has(each.status) || !each.played.isSubjectInPath) return false;
@@ -43,7 +43,7 @@ export function chooseCalls(calls: readonly LinkedCall[]): LinkedCall[] {
       const sequences = [...groupBy(stage, objectOf).values()].map((all) =>
         all.filter((each, at) => at === 0 || answerOf(each) !== answerOf(all[at - 1] as LinkedCall)),
       );
-      // The object that came furthest, or else the last one.
+      // Prefer the object whose calls progressed furthest. On a tie, take the last one.
       const rank = (all: readonly LinkedCall[]) => [
         Number(all.some(succeeds)),
         all.length,

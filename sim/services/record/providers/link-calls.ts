@@ -1,4 +1,4 @@
-/** Goes through the calls to one provider as its stand-in will, and makes an entry of each. */
+/** Walks through the recorded calls to one provider in the order that its stub will see them, and builds a file entry for each. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { leavesOf } from "../../workloads/openapi/json.ts";
 import {
@@ -30,15 +30,15 @@ export interface LinkedCall extends DecodedCall {
   readonly played: Played;
 }
 
-/** Of a request. More do not tell it from others any better. */
+/** At most this many request fields are kept for matching. More would not distinguish requests any better. */
 const FIELDS_MAX = 12;
 const SIBLINGS_MAX = 4;
 
 const textsOf = ({ answer }: DecodedCall): string[] => leavesOf(answer).map(([, value]) => String(value));
 
 /**
- * The field that names the operation, where several share a route: it has different words of the program, which the provider does
- * not echo, and the calls have different fields or answers for them.
+ * Finds the request field that names the operation when several share a route. Its values must be words from the program's source
+ * that the provider does not echo, and the calls must differ in their fields or responses.
  */
 function operationPlace(same: readonly DecodedCall[], privacy: Privacy): string | undefined {
   const worked = same.filter(({ status }) => status < 400);
@@ -66,7 +66,7 @@ function operationPlace(same: readonly DecodedCall[], privacy: Privacy): string 
   });
 }
 
-/** @param constants values that belong to no single object */
+/** @param constants values that are not specific to one object, such as an account id */
 export function linkCalls(
   calls: readonly DecodedCall[],
   privacy: Privacy,
@@ -84,7 +84,7 @@ export function linkCalls(
     ]),
   );
   const texts = new Map(calls.map((each) => [each, new Set(textsOf(each))]));
-  /** By each value: the last call that sends it, and whether as an id. */
+  /** For each value, the index of the last call that sends it, and whether it is sent as an id. */
   const sentLast = new Map<string, { at: number; isId: boolean }>();
   for (const [at, { call }] of calls.entries())
     for (const [place, value] of call.values) {
@@ -108,7 +108,7 @@ export function linkCalls(
     const relations = relate(call, open, last);
     const isAboutObject =
       open.length > 0 || [...relations.origins.values()].some(([, first]) => first.startsWith("made."));
-    // What different creations have in common is the account's.
+    // Compare with other create calls: values that all their responses share belong to the account, not to the new object.
     const isCreation = !call.isRead && !relations.isSubjectInPath && operationPlaces.get(route) === undefined;
     const siblings = (isCreation ? (byRoute.get(route) ?? []).slice(0, SIBLINGS_MAX) : []).filter(
       (other) =>

@@ -1,4 +1,4 @@
-/** What of a provider's calls may go into git. The rules are those of files of requests. */
+/** Decides which parts of recorded third-party calls may be committed to git, using the same rules as for request files. */
 import { leavesOf, type Id } from "../../workloads/openapi/json.ts";
 import { LINK } from "../../workloads/recorded/providers/read-providers.ts";
 import { Names } from "../../workloads/recorded/script/names.ts";
@@ -7,7 +7,7 @@ import type { Sources } from "../../workloads/recorded/script/project-sources.ts
 import type { Exchange } from "../../workloads/recorded/script/select-requests.ts";
 import { StandIns } from "../../workloads/recorded/script/stand-ins.ts";
 
-/** As in `pi_` or `cus_`, which tell the kind of an id, and nothing of a person. */
+/** An id prefix up to this long, such as `pi_` or `cus_`, shows only the kind of object and nothing personal. */
 const PREFIX_LENGTH_MAX = 3;
 
 export class Privacy {
@@ -18,7 +18,7 @@ export class Privacy {
 
   constructor(given: Sources, exchanges: readonly Exchange[], recordedMs: number) {
     const data = exchanges.map(({ request, reply }) => [request.body, reply?.parts.body]);
-    // Without the list of loaded packages, no name counts as one of theirs.
+    // If the loaded packages are unknown, assume that no name comes from a package.
     const hasWord = (text: string): boolean => /^[\w.-]+$/.test(text) && given.packagesQuote?.(text) === true;
     this.sources = {
       ...given,
@@ -31,7 +31,7 @@ export class Privacy {
     this.standIns = new StandIns(this.sources, texts, { recordedMs, startMs: recordedMs });
   }
 
-  /** The value, or a placeholder of its shape. */
+  /** Returns the value if it is safe to commit, or else a placeholder of the same shape. */
   shown(value: Id, name: string): Id {
     const standIn = this.standIns.of(value, { part: "body", path: [], name });
     const text = String(value);
@@ -54,11 +54,11 @@ export class Privacy {
   isRouteWord = (word: string): boolean =>
     !this.privateValues.isIn(word, true) && this.names.isRouteWord(word);
 
-  /** Of a field. */
+  /** Whether a field name is safe to commit. */
   isName = (name: string): boolean =>
     /^[\w$@:.-]+$/.test(name) && !/\d{3}|.@/.test(name) && this.names.isKnown(name);
 
-  /** Whether all names in a place such as `sent.metadata.order` may stay. */
+  /** Whether every name in a field path, such as `sent.metadata.order`, is safe to commit. */
   isPlace = (place: string): boolean =>
     place.startsWith("made.") ||
     place
@@ -70,7 +70,7 @@ export class Privacy {
 
   isSecretIn = (text: string): boolean => this.privateValues.isIn(text);
 
-  /** The beginning that all ids of its kind have. */
+  /** Returns the id's type prefix, such as `cus_`, or an empty string if it has none that is safe to commit. */
   prefixOf(id: string): string {
     const [prefix = "", word = ""] = /^([A-Za-z]+)[_-](?=.)/.exec(id) ?? [];
     return word.length <= PREFIX_LENGTH_MAX || this.isName(word) ? prefix : "";

@@ -1,4 +1,4 @@
-/** Makes a file of providers from recorded calls. `workloads/recorded/providers/` reads it, and answers as it says. */
+/** Builds the provider file, which lists recorded third-party responses. The stubs in `workloads/recorded/providers/` replay it. */
 import { isUtf8 } from "node:buffer";
 import { Document, isMap, isScalar, visit } from "yaml";
 import { groupBy } from "../../../engine/kernel/collections.ts";
@@ -19,27 +19,27 @@ const HEADING = ` What providers answered in a recording, for http({ recorded })
 
 export interface ProviderContext {
   /**
-   * Decides which values and names stay: `readSources({ folders, loaded })` of `workloads/recorded/script/project-sources.ts`, with
-   * the folders of the programs, and the absolute paths of all modules that the recorded processes have loaded. Without `loaded`,
-   * the routes and fields that only an SDK names are missing in the file.
+   * The project's source text, which decides which values and names are safe to commit. Create it with `readSources({ folders,
+   * loaded })`, passing the programs' folders and the absolute paths of all loaded modules. Without `loaded`, routes and fields
+   * that only an SDK names are omitted.
    */
   readonly sources: Sources;
-  /** The variables of the service. An id that one of them has, such as that of a merchant, is not made anew. */
+  /** The service's environment variables. An id found in them, such as a merchant id, is treated as a constant. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
 export interface ProviderFile {
-  /** YAML, for git. */
+  /** The YAML text, which is safe to commit. */
   readonly text: string;
-  /** The private values, for `valuesFileOf(path of the text)`. Keep it out of git. */
+  /** The private values, to be written to the path that `valuesFileOf` returns. Keep them out of git. */
   readonly values: string;
-  /** Each needs a machine: `http({ recorded, origin })`. */
+  /** The providers' origins. Each needs an `http({ recorded, origin })` machine. */
   readonly origins: readonly string[];
-  /** What was left out, and why. */
+  /** Notes for the user on what was left out, and why. */
   readonly notes: readonly string[];
 }
 
-/** These describe the bytes of one message. */
+/** Transport headers, which apply only to the recorded message and are not replayed. */
 const OF_TRANSPORT = /^(?:content-(?:length|encoding)|transfer-encoding|connection|keep-alive|date)$/;
 
 function decoded(recorded: RecordedCall, { sources }: ProviderContext): DecodedCall {
@@ -77,7 +77,7 @@ function decoded(recorded: RecordedCall, { sources }: ProviderContext): DecodedC
   };
 }
 
-/** @param calls of all processes, to providers only */
+/** @param calls the calls that all recorded processes made to third-party providers */
 export function providerFileOf(calls: readonly RecordedCall[], context: ProviderContext): ProviderFile {
   const all = calls
     .filter(({ url }) => URL.canParse(url))
@@ -99,14 +99,14 @@ export function providerFileOf(calls: readonly RecordedCall[], context: Provider
   const byOrigin = [...groupBy(all, ({ origin }) => origin)].map(([origin, own]) => {
     const entries = chooseCalls(linkCalls(own, privacy, constants)).map(
       ({ entry, template, atMs, isBinary }) => {
-        // The last check. The values of placeholders are patterns.
+        // As a final check, drop any entry that still contains a secret. `{{like...}}` placeholders are only patterns.
         const isUnsafe = leavesOf(entry).some(([name, text]) =>
           privacy.isSecretIn(`${name} ${String(text).replaceAll(/\{\{like\.[^}]*/g, "")}`),
         );
         if (isUnsafe) return void unsafe.add(origin);
         if (isBinary) binary.add(entry.request);
         if (template.values.length === 0) return entry;
-        // The values of another recording must not fit.
+        // Include the time in the key, so that it cannot match the values file of another recording.
         const key = `v${Math.floor(atMs).toString(36)}${values.size}`;
         values.set(key, template.values);
         return { ...entry, values: key };

@@ -1,18 +1,18 @@
-/** Sees the HTTP calls of a real process. It runs in the user's service, so it changes no traffic and lets no error out. */
+/** Records a real process's outgoing HTTP calls. It runs inside the user's service, so it never changes traffic or throws. */
 import { subscribe } from "node:diagnostics_channel";
 import { ClientRequest, type IncomingMessage } from "node:http";
 import { Body } from "../../wire/http-body.ts";
 import { lookBefore } from "../look-before.ts";
 
 export interface RecordedCall {
-  /** When it was sent, in milliseconds since 1970. */
+  /** When the request was sent, in milliseconds since 1970. */
   atMs: number;
   method: string;
-  /** Of the provider, also if a proxy was asked. */
+  /** The URL of the final destination, even if the request went through a proxy. */
   url: string;
-  /** With names in lower case. */
+  /** The request headers, with lowercase names. */
   headers: [string, string][];
-  /** Decompressed, in base64. Empty if it has more than 1 MB. */
+  /** The decompressed request body, in base64. Empty if it exceeds 1 MB. */
   body: string;
   status: number;
   answerHeaders: [string, string][];
@@ -28,7 +28,7 @@ class Call {
   readonly atMs = Date.now();
   readonly body = new Body(BODY_BYTES_MAX);
   readonly answer = new Body(BODY_BYTES_MAX);
-  /** From the beginning of the answer until it is noted. */
+  /** Set from when the response headers arrive until the call is recorded. */
   head: Head | undefined;
 }
 
@@ -38,14 +38,14 @@ const guarded =
     try {
       look(...args);
     } catch {
-      // The call is missing in the recording, and the service goes on.
+      // Drop this call from the recording rather than disturb the service.
     }
   };
 
 const before = (owner: object, name: string, look: (self: object, ...args: unknown[]) => void): void =>
   lookBefore(owner, name, (self: object, args) => look(self, ...args));
 
-/** @param raw names and values in turn, the lines of a message, or an object */
+/** @param raw an array of alternating names and values, raw header lines, or an object */
 function headersOf(raw: unknown): Headers {
   const flat: unknown[] =
     typeof raw === "string"
@@ -58,7 +58,7 @@ function headersOf(raw: unknown): Headers {
   );
 }
 
-/** A proxy without a tunnel is asked for the whole URL. */
+/** Builds the full URL. In a request to a non-tunneling proxy, `path` is already the full URL. */
 const urlOf = (origin: string, path: string): string =>
   path.startsWith("/") ? new URL(origin).origin + path : path;
 
@@ -67,7 +67,7 @@ interface UndiciMessage {
   readonly response: { readonly statusCode: number; readonly headers: unknown };
 }
 
-/** Calls `note` when an answer has ended, for calls of `node:http`, `node:https`, `fetch` and undici, but not of `node:http2`. */
+/** Calls `note` after each response of `node:http`, `node:https`, `fetch` and undici. `node:http2` is not covered. */
 export function watchCalls(note: (call: RecordedCall) => void): void {
   const calls = new WeakMap<object, Call>();
   const callOf = (request: object): Call =>
@@ -105,7 +105,7 @@ export function watchCalls(note: (call: RecordedCall) => void): void {
     },
   );
 
-  // Older versions of undici have no channels for bodies. Each chunk passes one of these methods in all versions.
+  // Hook the request's methods to see body chunks, since older undici versions have no diagnostics channels for bodies.
   on<UndiciMessage>("undici:request:create", ({ request }) => {
     const { body, answer } = callOf(request);
     before(request, "onBodySent", (_, chunk) => body.add(chunk));

@@ -1,4 +1,4 @@
-/** The recorder's own connection to a store. */
+/** The recorder's own connection to a database server, with optional TLS. */
 import { randomBytes } from "node:crypto";
 import net from "node:net";
 import tls from "node:tls";
@@ -10,7 +10,7 @@ const SILENCE_S_MAX = 30;
 
 export interface Limits {
   readonly signal: AbortSignal | undefined;
-  /** Throws if one answer of so many bytes is too much. */
+  /** Throws if a response of this many bytes is too large. */
   readonly checkAnswer?: (bytes: number) => void;
 }
 
@@ -37,7 +37,7 @@ export class Connection {
     this.socket.destroy();
   };
 
-  /** Accepts the certificate that the program has accepted, and any that this computer trusts. */
+  /** Upgrades to TLS. Accepts the certificate that the recorded program accepted, or any that this computer trusts. */
   async secure(): Promise<void> {
     const { host, certificate } = this.peer;
     const name = net.isIP(host) === 0 && { servername: host };
@@ -105,7 +105,7 @@ export class Connection {
   }
 }
 
-/** @param exchange sends the client's first or final message, and returns the server's answer */
+/** @param exchange sends the client's first or final message, and returns the server's response */
 export async function logInByScram(
   { algorithm, user, password }: { algorithm: Algorithm; user: string; password: string },
   exchange: (text: string, isFirst: boolean) => Promise<string>,

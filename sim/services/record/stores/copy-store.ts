@@ -1,4 +1,4 @@
-/** Measures and copies a store that a program has reached. Both only read, with the program's login, and need no client program. */
+/** Measures and copies a recorded program's database. Both are read-only, use the program's login and need no client tools. */
 // oxlint-disable-next-line no-restricted-imports -- A copy must keep the secrets of its store, and is no output.
 import { closeSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { headLine } from "../../backends/copies.ts";
@@ -8,15 +8,15 @@ import { leftOutBy, type Source, type TableSize } from "./source.ts";
 
 export interface StoreSize {
   readonly bytes: number;
-  /** The largest first. `without` takes their names. */
+  /** The tables, largest first. Their names can be passed to `CopyOptions.without`. */
   readonly tables: TableSize[];
 }
 
 export interface CopyOptions {
-  /** Tables, collections or keys whose rows are left out. A `*` stands for any text. */
+  /** Tables, collections or keys whose rows are left out. `*` is a wildcard. */
   readonly without: readonly string[];
   readonly bytesMax: number;
-  /** The files that the service has loaded, which may name custom settings. */
+  /** The source files that the service loaded, which are searched for the names of custom PostgreSQL settings. */
   readonly code?: readonly string[];
   readonly signal?: AbortSignal | undefined;
 }
@@ -30,10 +30,10 @@ const SOURCES = {
   redis: async () => (await import("./redis.ts")).openRedis,
 };
 const BUFFER_BYTES = 2 ** 18;
-/** For what a store sends besides its rows. */
+/** An allowance for the protocol overhead that a server sends in addition to the rows. */
 const SLACK_BYTES = 2 ** 25;
 
-/** From the server's statistics, so the copy may be several times smaller or larger. */
+/** Estimates the size from the server's statistics. The actual copy may be several times smaller or larger. */
 export function measureStore(peer: Peer, signal?: AbortSignal): Promise<StoreSize> {
   return withSource(peer, { signal }, async (source) => {
     const tables = (await source.tables()).sort((one, other) => other.bytes - one.bytes);
@@ -41,7 +41,7 @@ export function measureStore(peer: Peer, signal?: AbortSignal): Promise<StoreSiz
   });
 }
 
-/** Leaves no file if it fails. @throws CopyTooLargeError */
+/** Copies a database into `file`, and removes the file on failure. @throws CopyTooLargeError */
 export async function copyStore(peer: Peer, file: string, options: CopyOptions): Promise<void> {
   const { without, bytesMax, signal, code = [] } = options;
   function check(bytes: number): void {

@@ -1,4 +1,4 @@
-/** PostgreSQL does not list custom settings such as `app.tenant`, so their names are collected from the places that set or read them. */
+/** PostgreSQL does not list custom settings such as `app.tenant`, so we collect their names from the code that sets or reads them. */
 import { readOrEmpty } from "../../../engine/files/read-or-empty.ts";
 import type { PostgresClient } from "./postgres-client.ts";
 
@@ -14,11 +14,11 @@ const CONFIGURED = `select name from pg_settings where source <> 'default' and c
 const MAY_READ_FILES = `select has_table_privilege('pg_file_settings', 'select')
   and has_function_privilege('pg_show_all_file_settings()', 'execute')`;
 
-/** @param code the files that the service has loaded */
+/** @param code the source files that the service loaded */
 export async function customSettingNames(client: PostgresClient, code: readonly string[]): Promise<string[]> {
   const column = async (sql: string): Promise<string[]> => (await client.select(sql)).flat();
   const own = code.filter((file) => !/[\\/]node_modules[\\/]/.test(file));
-  // A loader may have removed its temporary file.
+  // Tolerate missing files, since a module loader may have removed its temporary file.
   const texts = [...(await column(DEFINITIONS)), ...own.map(readOrEmpty)];
   const found = [
     ...texts.flatMap((text) => [...text.matchAll(USE)].map(([, name = ""]) => name)),

@@ -1,4 +1,4 @@
-/** Reads who a client is, and which databases it uses, from the bytes of its connection. */
+/** Extracts a client's login and the databases that it uses from the bytes of its connection. */
 import { inflateSync } from "node:zlib";
 import type { Input, Reading } from "../../../engine/wire/input.ts";
 import { HEAD_BYTES, OP_MSG, readMongodb } from "../../wire/mongodb.ts";
@@ -18,15 +18,15 @@ export interface Watch {
   readonly client: Input;
   readonly server: Input;
   readonly candidates: () => Candidates;
-  /** Searches only once for each user of a server. */
+  /** Finds a user's password with `search`. The result is memoized per server and user. */
   readonly learn: (user: string, search: () => string | undefined) => Partial<Login>;
   readonly found: (login: Login) => void;
   readonly foundReplicaSet: (name: string) => void;
-  /** Nothing that the server sends from now on is kept. */
+  /** Stops buffering the bytes that the server sends. */
   readonly ignoreServer: () => void;
 }
 
-/** @param isFromClient of these bytes, the first of a connection */
+/** Picks a protocol parser from a connection's first bytes. @param isFromClient whether the client sent them */
 export function watchOf(bytes: Buffer, isFromClient: boolean): (watch: Watch) => Reading {
   const text = bytes.toString("latin1", 0, 8192);
   const named = (protocol: Peer["protocol"]) =>
@@ -36,7 +36,7 @@ export function watchOf(bytes: Buffer, isFromClient: boolean): (watch: Watch) =>
     };
   if (!isFromClient) {
     if (/^220[ -]/.test(text)) return named("smtp");
-    // A server of HTTP/2 may begin, with its settings.
+    // An HTTP/2 server may send first, starting with a SETTINGS frame.
     if (text.startsWith("\x04\0\0\0\0\0", 3)) return named("http");
     return text.startsWith("\0\0\0\x0a", 1) ? watchMysql : named("unknown");
   }
@@ -49,7 +49,7 @@ export function watchOf(bytes: Buffer, isFromClient: boolean): (watch: Watch) =>
     : named("unknown");
 }
 
-/** @param messages the first of the client, that of the server, and the client's last */
+/** @param messages the client's first SCRAM message, the server's first, and the client's final one */
 function scramPassword(
   user: string,
   [clientFirst = "", serverFirst = "", last = ""]: readonly string[],
@@ -71,7 +71,7 @@ function* watchPostgres({ client, server, candidates, learn, found }: Watch): Re
   let first = yield* readFirstMessage(client);
   for (; first.readUInt16BE() !== 3; first = yield* readFirstMessage(client)) {
     if (first.readInt32BE() === POSTGRES.cancel) return;
-    // Whether it agrees to TLS.
+    // Skip the server's one-byte reply to the TLS request.
     yield* server.take(1);
   }
   const { user = "", database } = startupFieldsOf(first);
@@ -97,14 +97,14 @@ function* watchPostgres({ client, server, candidates, learn, found }: Watch): Re
 
 const MYSQL = { compression: 0x400_0020, queryAttributes: 0x800_0000, moreData: 1, initDb: 2, query: 3 };
 const USE = /(?:^|;)\s*use\s+(?:`([^`]+)`|([\w$]+))\s*(?:;|$)/gi;
-/** Only where the connection has no database: elsewhere such a name is more often that of a column. */
+/** Matches the database in `FROM db.table`. Used only if none is selected, since otherwise a dotted name is usually a column. */
 const QUALIFIED = /\b(?:from|join|into|update)\s+(?:`([^`]+)`|([\w$]+))\./gi;
 const OWN_DATABASES = /^(?:mysql|sys|information_schema|performance_schema)$/i;
 
 function* watchMysql({ client, server, candidates, learn, found, ignoreServer }: Watch): Reading {
   let challenge = mysqlChallenge(yield* readPayload(server));
   let login = yield* readPayload(client);
-  // The first asks for TLS.
+  // A packet this short is a TLS request. The real login follows it.
   if (login.length === USER_AT) login = yield* readPayload(client);
   const end = login.indexOf(0, USER_AT);
   const user = login.toString("utf8", USER_AT, end);
@@ -134,7 +134,7 @@ function* watchMysql({ client, server, candidates, learn, found, ignoreServer }:
     const isCommand = (yield* client.peek(HEADER_BYTES))[3] === 0;
     const payload = yield* readPayload(client);
     if (!isCommand) continue;
-    // Attributes come before the text, and drivers send none.
+    // Skip the two-byte query attributes header before the SQL text. Drivers send no attributes.
     const at = payload[0] === MYSQL.query && (capabilities & MYSQL.queryAttributes) !== 0 ? 3 : 1;
     const text = payload.toString("utf8", at, 1000);
     const used =
@@ -149,10 +149,10 @@ function* watchMysql({ client, server, candidates, learn, found, ignoreServer }:
 
 const [OP_QUERY, OP_COMPRESSED, ZLIB] = [2004, 2012, 2];
 const BSON = { text: "\x02", binary: "\x05" };
-/** The commands that name a collection. Others go to these databases without a program using them. */
+/** Commands that name a collection. Only these count as using the `admin` database, since drivers send others there on their own. */
 const ON_COLLECTION = /^(?:find|insert|update|delete|aggregate|count|distinct|findAndModify|createIndexes)\0/;
 
-/** The last field of this name, at any depth. */
+/** Returns the value of the last BSON field with this name, at any depth. */
 function fieldOf(bytes: Buffer, type: keyof typeof BSON, name: string): string | undefined {
   const start = bytes.lastIndexOf(`${BSON[type]}${name}\0`);
   if (start < 0) return undefined;
@@ -163,7 +163,7 @@ function fieldOf(bytes: Buffer, type: keyof typeof BSON, name: string): string |
     : bytes.toString("utf8", at + 1, at + 1 + length);
 }
 
-/** The database of a request, and its command from the name on. */
+/** Returns a message's database, and the bytes of its command starting at the command name. */
 function commandOf(message: Buffer): { readonly database: string; readonly command: Buffer } {
   const code = message.readInt32LE(12);
   if (code === OP_COMPRESSED) {
@@ -212,7 +212,7 @@ function* watchMongodb({
     const reply = yield* readMongodb(server);
     const [name, answer] = [fieldOf(reply, "text", "setName"), fieldOf(reply, "binary", "payload") ?? ""];
     if (name !== undefined) foundReplicaSet(name);
-    // The server goes on sending to a monitor, unasked.
+    // Stop parsing a monitoring connection, on which the server streams replies without further requests.
     if (command.includes("maxAwaitTimeMS\0")) return;
     if (payload?.startsWith("n,,n=") === true) scram.splice(0, 2, payload, answer);
     else if (seen !== undefined && answer.startsWith("v=")) {

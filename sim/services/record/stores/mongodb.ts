@@ -1,4 +1,4 @@
-/** Copies a database of MongoDB as the commands that make it again. Documents stay bytes, so each keeps its types. */
+/** Copies a MongoDB database as the commands that recreate it. Documents stay raw BSON, which preserves their types. */
 import type { Document } from "bson";
 import { bson } from "../../backends/installed/servers/mongodb.ts";
 import { HEAD_BYTES, opMsg, readMongodb } from "../../wire/mongodb.ts";
@@ -10,11 +10,11 @@ import { mongodbProfile } from "../../backends/settings/mongodb.ts";
 
 type Run = (command: Document, isRaw?: boolean) => Promise<Document>;
 
-/** Of MongoDB 5.0. */
+/** The wire version of MongoDB 5.0, which added snapshot reads. */
 const WIRE_VERSION_WITH_SNAPSHOTS = 13;
 const TIME_MS_MAX = 20_000;
 const BATCH_COUNT = 10_000;
-/** What the server adds to the options of an index, and does not take back. */
+/** Index options that the server adds when listing indexes, and that must not be passed back to `createIndexes`. */
 const DERIVED = new Set(["ns", "v", "background"]);
 
 const exact = (bytes: Uint8Array): Document =>
@@ -132,7 +132,7 @@ async function copy(
       for (const index of indexes) index["collation"] ??= { locale: "simple" };
     if (indexes.length > 0) write({ createIndexes: name, indexes });
     const find = { find: name, ...(type === "collection" && options.capped !== true && snapshot) };
-    // Rows may be older than the validator.
+    // Bypass validation, since documents may predate the collection's validator.
     if (!target.isLeftOut(name))
       for await (const batch of batchesOf(run, find))
         if (batch.length > 0) write({ insert: name, bypassDocumentValidation: true }, batch);

@@ -1,4 +1,4 @@
-/** A session on MySQL or MariaDB. */
+/** A minimal client for MySQL and MariaDB. */
 import { publicEncrypt } from "node:crypto";
 import { packetsOf, queryOf } from "../../backends/installed/servers/mysql-client.ts";
 import { Fields, type Input, type Reading } from "../../../engine/wire/input.ts";
@@ -6,10 +6,10 @@ import { cellOf, countOf, EOF, ERROR, OK, readPayload, USER_AT } from "../../wir
 import type { Connection } from "./connection.ts";
 import { mysqlChallenge, mysqlToken, xor } from "./proofs.ts";
 
-/** @param each gets the rows, which are then not returned */
+/** Runs a query. @param each if given, receives each row, and no rows are returned */
 export type Select = (sql: string, each?: (row: (Buffer | null)[]) => void) => Promise<string[][]>;
 
-/** Protocol 4.1, its passwords, and plugins. */
+/** The client capability flags: protocol 4.1, 4.1-style authentication and authentication plugins. */
 const CAPABILITIES = 0x8_8201;
 const [SSL, UTF8MB4, MORE_DATA] = [0x800, 45, 1];
 const CACHING_SHA2 = { needsPassword: 4, sendKey: 2 };

@@ -1,4 +1,4 @@
-/** Copies a database of MySQL or MariaDB as SQL. The definitions are those that the server shows. */
+/** Copies a MySQL or MariaDB database as SQL. The schema comes from `SHOW CREATE`. */
 import { isUtf8 } from "node:buffer";
 import { quoted } from "../../backends/installed/servers/mysql-client.ts";
 import { END_OF_STATEMENT } from "../../backends/installed/servers/mysql-copy.ts";
@@ -10,12 +10,12 @@ import type { Peer } from "./peer.ts";
 
 const SESSION = [
   "set names utf8mb4, sql_mode = '', time_zone = '+00:00', lock_wait_timeout = 5, sql_quote_show_create = 1",
-  // MySQL would give sizes that are up to a day old.
+  // Without `stats_expiry = 0`, MySQL would report table sizes that are up to a day old.
   "set autocommit = 1 /*!80000 , information_schema_stats_expiry = 0 */",
   "set session transaction isolation level repeatable read, read only",
   "start transaction with consistent snapshot",
 ];
-/** Sequences come first, since the defaults of tables name them. */
+/** Lists the tables, with sequences first, since column defaults refer to them. */
 const TABLES = `select table_name, table_type, data_length from information_schema.tables
   where table_schema = database() order by table_type <> 'SEQUENCE', table_name`;
 const COLUMNS = `select table_name, column_name, data_type from information_schema.columns
@@ -26,7 +26,7 @@ const TRIGGERS =
   "select 'TRIGGER', trigger_name from information_schema.triggers where trigger_schema = database() order by action_order, 2";
 const BINARY = /binary|blob|^bit$|^geom|point|linestring|polygon|vector/;
 const NUMBER = /^(?:(?:tiny|small|medium|big)?int|decimal|float|double|year)$/;
-/** MySQL lacks the first. MariaDB's second refuses queries that MySQL's takes. */
+/** SQL modes to drop: MySQL lacks NO_AUTO_CREATE_USER, and MariaDB's ONLY_FULL_GROUP_BY rejects queries that MySQL's accepts. */
 const UNPORTABLE_MODES = new Set(["NO_AUTO_CREATE_USER", "ONLY_FULL_GROUP_BY"]);
 const ESCAPES: Readonly<Record<string, string>> = {
   "\0": "\\0",
@@ -42,7 +42,7 @@ const portable = (modes: string): string =>
     .split(",")
     .filter((mode) => !UNPORTABLE_MODES.has(mode))
     .join(",");
-/** The machine has no users. */
+/** Removes DEFINER clauses, because the simulated server does not have the recorded users. */
 const withoutDefiner = (sql: string): string => sql.replace(/ DEFINER=([`"]).*?\1(?:@\1.*?\1)?(?= )/, "");
 
 export async function openMysql(connection: Connection, recorded: Peer): Promise<Source> {
@@ -52,7 +52,7 @@ export async function openMysql(connection: Connection, recorded: Peer): Promise
   const [[modes = "", lowerCase] = []] = await select("select @@sql_mode, @@lower_case_table_names");
   const profile = await mysqlProfile((sql) => select(sql).catch(() => []));
   const server = forLogin(profile, connection.peer.user === recorded.user);
-  // The program may be about to create it.
+  // The database may not exist yet, if the program is about to create it.
   const found = await select(
     `select 1 from information_schema.schemata where lower(schema_name) = lower(convert(${hexOf(Buffer.from(database))} using utf8))`,
   );
@@ -122,7 +122,7 @@ async function copyRows(
   const literals = columns.map(([, , type = ""]) =>
     BINARY.test(type) ? hexOf : NUMBER.test(type) ? String : textOf,
   );
-  // As a text, a float has only six digits.
+  // Convert floats to doubles, since MySQL prints a float with only six digits.
   const cells = names.map((name, index) => (columns[index]?.[2] === "float" ? `${name} + 0e0` : name));
   let values = "";
   function flush(): void {

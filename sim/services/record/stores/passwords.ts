@@ -1,14 +1,14 @@
 /**
- * Passwords of databases are not on the wire, but each driver hands them to `node:crypto`. This keeps the latest short texts that went
- * there, in memory. One of them counts as the password only if it gives the proof that the program has sent.
+ * Captures database password candidates. Drivers do not send passwords in clear, but they do pass them to `node:crypto`, so we
+ * keep its latest short inputs in memory. A candidate is accepted only if it reproduces the login proof that the program sent.
  */
 import { isUtf8 } from "node:buffer";
 import crypto from "node:crypto";
 import { lookBefore } from "../look-before.ts";
 
-/** The latest first. */
+/** Strings that may be a password, most recent first. */
 export interface Candidates {
-  /** Of HMAC and PBKDF2. */
+  /** Strings that were used as HMAC or PBKDF2 keys. */
   readonly keys: readonly string[];
   readonly hashed: readonly string[];
 }

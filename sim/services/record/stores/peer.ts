@@ -1,29 +1,28 @@
-/** A server that a recorded program has reached, as plain JSON. It may hold a password, so it never goes into git. */
+/** A server that a recorded program connected to, as plain JSON. It may hold a password, so it never goes into git. */
 export interface Peer {
   readonly protocol: StoreProtocol | "smtp" | "http" | "unknown";
-  /** As the program names it. With `path` it is `localhost`, and the port is 0. */
+  /** The host name as the program wrote it. For a Unix socket it is `localhost`, and the port is 0. */
   readonly host: string;
   readonly port: number;
-  /** Of a Unix socket. */
   readonly path?: string;
   readonly isTls: boolean;
-  /** The SHA-256 fingerprint of the certificate that the program has accepted, or `any` if it checks none. */
+  /** The SHA-256 fingerprint of the certificate that the program accepted, or `any` if it does not verify certificates. */
   readonly certificate?: string;
   readonly database?: string;
   readonly user?: string;
   readonly password?: string;
-  /** The program has logged in with a password that could not be learned. */
+  /** True if the program logged in with a password that the recorder could not determine. */
   readonly hasUnknownPassword?: boolean;
-  /** MongoDB: the database that has the user. */
+  /** MongoDB: the database in which the user is defined. */
   readonly authSource?: string;
   readonly replicaSet?: string;
-  /** MongoDB: the other addresses, as `host:port`, at which the program has reached this replica set. */
+  /** MongoDB: the other `host:port` addresses at which the program connected to this replica set. */
   readonly seeds?: readonly string[];
 }
 
 export type StoreProtocol = keyof typeof STORE_PORTS;
 
-/** Where the machine of each kind listens. */
+/** The port that each kind of simulated database server listens on. */
 export const STORE_PORTS = { postgres: 5432, mysql: 3306, mongodb: 27_017, redis: 6379 } as const;
 
 const SCHEMES: Readonly<Record<string, StoreProtocol>> = {
@@ -47,18 +46,18 @@ export const distinctPeers = (peers: readonly Peer[]): Peer[] => [
   ...new Map(peers.map((peer) => [JSON.stringify(peer), peer])).values(),
 ];
 
-/** Equal for peers that one machine stands for. */
+/** Returns a key that is equal for peers that one simulated machine replaces. */
 export const serverKey = (peer: Peer): string =>
   `${peer.protocol} ${addressOf(LOOPBACK.test(peer.host) ? { ...peer, host: "localhost" } : peer)}`;
 
-/** Equal for peers that one copy covers. The machines of MongoDB and Redis check logins, so their copies hold one each. */
+/** Returns a key that is equal for peers that one copy covers. Simulated MongoDB and Redis check logins, so each user has a copy. */
 export function storeKey(peer: Peer): string {
   const { protocol, database, user } = peer;
   const login = protocol === "mongodb" || protocol === "redis" ? user : undefined;
   return [serverKey(peer), database, login].filter((part) => part !== undefined).join(" ");
 }
 
-/** The store that a URL names, as Prisma reads it. Of several hosts it takes the first. */
+/** Parses a database URL as Prisma does. If it lists several hosts, the first is used. */
 export function peerOfUrl(text: string): Peer | undefined {
   try {
     const url = new URL(text.replace(/^(\w+:\/\/(?:[^/]*@)?[^,/?]*),[^/?]*/, "$1"));
@@ -104,11 +103,11 @@ function peerAt(protocol: StoreProtocol, url: URL): Peer {
     ...(password !== "" && { password }),
     ...(protocol === "mongodb" && {
       authSource: option("authSource") ?? (name || "admin"),
-      // Prisma needs one, also if the URL names none.
+      // Prisma requires a replica set, even if the URL names none.
       replicaSet: option("replicaSet") ?? "rs0",
     }),
   };
 }
 
-/** Gives the copy another login than that of the program. */
+/** Names the environment variable that lets the recorder copy a database with a different login than the program's. */
 export const loginVariable = ({ protocol }: Peer): string => `CACHE_SIM_${protocol.toUpperCase()}_LOGIN`;

@@ -1,14 +1,13 @@
 /**
- * PostgreSQL's own `pg_dump`, compiled to WebAssembly. It expects each answer at once, so it has a thread that waits while the parent
- * asks the server. Its package is made for PGlite, of which this offers as much as it uses.
+ * A worker thread that runs `pg_dump` compiled to WebAssembly. It needs synchronous responses, so it blocks while the parent
+ * thread queries the server. The package expects PGlite, so we stub the parts of PGlite that it uses.
  */
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import { pgDump } from "@electric-sql/pglite-tools/pg_dump";
 
 export interface PgDumpJob {
-  /** The arguments of each run. */
   readonly runs: readonly (readonly string[])[];
-  /** Set to 1 once the answer is on its way. */
+  /** The parent thread sets this to 1 once it has posted the server's response. */
   readonly flag: Int32Array;
 }
 
@@ -18,7 +17,7 @@ const { runs, flag } = workerData as PgDumpJob;
 const port = parentPort as MessagePort;
 const [FOLDER, FILE, ENOENT] = [0o4_0700, 0o10_0600, { code: "ENOENT" }];
 
-/** It looks for `.pgpass` and certificates, and finds nothing. */
+/** A fake file system, in which `pg_dump` finds no password or certificates. */
 const FS = {
   lstat(path: string) {
     if (!/^\/(?:pglite|home(?:\/postgres(?:\/\.pgpass)?)?)$/.test(path)) throw ENOENT;
@@ -38,7 +37,7 @@ const pg = {
   exec() {},
   execProtocolRawStream(bytes: Uint8Array, { onRawData }: { onRawData: (answer: Uint8Array) => void }) {
     port.postMessage({ request: bytes.slice() } satisfies PgDumpMessage);
-    // The notification of the previous response may arrive only now.
+    // Wait in a loop, since a late notification for the previous response can wake us early.
     while (Atomics.load(flag, 0) === 0) Atomics.wait(flag, 0, 0);
     Atomics.store(flag, 0, 0);
     onRawData(receiveMessageOnPort(port)?.message as Uint8Array);

@@ -1,4 +1,4 @@
-/** A session on PostgreSQL, which `pg_dump` can share. */
+/** A minimal PostgreSQL client, whose session `pg_dump` can share. */
 import { on } from "node:events";
 import { Worker } from "node:worker_threads";
 import { builtModule } from "../../../engine/files/package-files.ts";
@@ -17,16 +17,16 @@ import type { PgDumpJob, PgDumpMessage } from "./pg-dump-thread.ts";
 import { postgresMd5 } from "./proofs.ts";
 
 export interface PostgresClient {
-  /** @param copied gets the rows of `COPY` */
+  /** Runs SQL and returns its rows. @param copied receives each row of `COPY` output */
   select(sql: string, copied?: (row: Buffer) => void): Promise<string[][]>;
-  /** @returns what each run has written */
+  /** Runs `pg_dump` once per argument list, and returns the output of each run. */
   pgDump(runs: PgDumpJob["runs"]): Promise<readonly string[]>;
 }
 
 const [SSL_REQUEST, VERSION_3] = [80_877_103, 0x3_0000];
 const AUTHENTICATION = { ok: 0, cleartext: 3, md5: 5, sasl: 10 };
 export const TIMEOUTS = "set local lock_timeout = '5s'; set local statement_timeout = 0";
-/** It would lock all tables, also those whose rows the user may not read, and wait for locks without end. */
+/** Statements of `pg_dump` that we replace. They would lock even tables that the user cannot read, and wait for locks forever. */
 const REPLACED = /^(?:LOCK TABLE|SET lock_timeout) /;
 /** `pg_dump` reads each sequence although it writes no data here, and a role with only `USAGE` may not do that. */
 const SEQUENCE_STATE = /^SELECT last_value, is_called FROM /;
@@ -65,7 +65,7 @@ export async function connectPostgres(connection: Connection): Promise<PostgresC
 
   const requests = new Input();
   let isInSession = false;
-  /** The session outlasts each run, with its transaction. */
+  /** Responds to a message from `pg_dump`. The real session and its transaction stay open across its runs. */
   async function answer(bytes: Uint8Array): Promise<Buffer> {
     requests.add(Buffer.from(bytes));
     if (!isInSession) {
@@ -78,7 +78,7 @@ export async function connectPostgres(connection: Connection): Promise<PostgresC
       if (SEQUENCE_STATE.test(sql)) return encoded(await ask("select 1, false"));
       return encoded(await ask(REPLACED.test(sql) ? TIMEOUTS : sql));
     }
-    // It ends its session.
+    // Any other message means that `pg_dump` is disconnecting.
     if (request !== undefined) {
       isInSession = false;
       await ask("deallocate all");

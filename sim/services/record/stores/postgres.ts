@@ -1,4 +1,4 @@
-/** Copies a database of PostgreSQL as a dump: the definitions are those of `pg_dump`, and the rows are streamed between them. */
+/** Copies a PostgreSQL database as an SQL dump. `pg_dump` writes the schema, and we stream the rows between its two sections. */
 import type { Connection } from "./connection.ts";
 import { loginVariable, type Peer } from "./peer.ts";
 import { connectPostgres, type PostgresClient, TIMEOUTS } from "./postgres-client.ts";
@@ -8,7 +8,7 @@ import { isSensitive } from "../../backends/settings/profile.ts";
 import { customSettingNames } from "./custom-settings.ts";
 
 const OWN_SCHEMA = "n.nspname !~ '^pg_' and n.nspname <> 'information_schema'";
-/** Of the tables of an extension, only those have rows of the user that it lists in `extconfig`. */
+/** Selects the user's relations. An extension's tables hold user data only if they are listed in `extconfig`. */
 const RELATIONS = `pg_class c join pg_namespace n on n.oid = c.relnamespace and ${OWN_SCHEMA}
   left join pg_extension e on c.oid = any(e.extconfig)
   where (e.oid is not null or not exists
@@ -16,7 +16,7 @@ const RELATIONS = `pg_class c join pg_namespace n on n.oid = c.relnamespace and 
 const NAME = "format('%I.%I', n.nspname, c.relname)";
 const may = (test: string): string => `(has_schema_privilege(n.oid, 'usage') and ${test})`;
 
-/** A partition has the names of the tables above it too, and the topmost comes first. */
+/** Lists the tables. For a partition, it also returns the names of its ancestors, starting with the root. */
 const TABLES = `select ${NAME},
     (with recursive above (oid, depth) as
         (select c.oid, 0 union all select inhparent, depth + 1 from pg_inherits, above where inhrelid = above.oid and c.relispartition)
@@ -30,7 +30,7 @@ const TABLES = `select ${NAME},
     row_security_active(c.oid)
   from ${RELATIONS} and c.relkind = 'r' order by 1`;
 
-/** A sequence that the user may not read goes on after the largest value of its column. */
+/** Generates `setval` calls. A sequence that the user cannot read continues after its column's largest value. */
 const SEQUENCES = `select case
     when ${may("has_sequence_privilege(c.oid, 'select')")} then
       format('select format(%L, %L, last_value, is_called) from %s', 'SELECT pg_catalog.setval(%L, %s, %L);', ${NAME}, ${NAME})
@@ -53,7 +53,7 @@ const GRANTS = `select 'REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC;'
   union all select format('GRANT %s ON %s TO %s;', privilege_type, object, case grantee when 0 then 'PUBLIC' else grantee::regrole::text end)
     from (select 'DATABASE postgres', coalesce(datacl, acldefault('d', datdba)) from pg_database where datname = current_database()
       union all select 'SCHEMA public', nspacl from pg_namespace where nspname = 'public') found (object, acl), aclexplode(acl)`;
-/** With what the program's sessions begin. The machine's user has another name, so `$user` is filled in. */
+/** Queries the settings that the program's sessions start with. `$user` is expanded, since the simulated user has another name. */
 const settingsFor = (user: string): string => `select distinct on (name) name, value,
     format('ALTER DATABASE postgres SET %I TO %s;', name, case when name = 'search_path' and value <> ''
       then replace(value, '"$user"', case when to_regnamespace(quote_ident(login)) is null then '"$user"' else quote_ident(login) end)
@@ -66,7 +66,7 @@ const settingsFor = (user: string): string => `select distinct on (name) name, v
     union all select name, reset_val, -1 from pg_settings where name in ('search_path', 'TimeZone', 'DateStyle', 'IntervalStyle',
       'default_transaction_isolation', 'default_text_search_config')) found (name, value, rank)
   where name !~ '_preload_libraries$|^log_|^role$' order by name, rank desc`;
-/** Some systems sort by bytes whatever the locale is called. */
+/** Queries the database's locale. Returns no row if it sorts by bytes, as some systems do whatever the locale's name. */
 const LOCALE = `select coalesce(to_json(d) ->> 'datlocale', to_json(d) ->> 'daticulocale', datcollate)
   from pg_database d where datname = current_database() and 'a' < 'B'`;
 const LARGE_OBJECTS = `copy (select format('SELECT pg_catalog.lo_from_bytea(%s, decode(%L, ''hex''));', oid, encode(lo_get(oid), 'hex'))
@@ -81,7 +81,7 @@ const PG_DUMP = [
 
 export async function openPostgres(connection: Connection, recorded: Peer): Promise<Source> {
   const client = await connectPostgres(connection);
-  // All that is set from here on ends with the transaction, so nothing stays in a session that a pooler gives to others.
+  // All later settings end with this transaction, so none leak into a session that a pooler hands to other clients.
   await client.select(`begin isolation level repeatable read, read only; ${TIMEOUTS}; set search_path = ''`);
   const tables = (await client.select(TABLES)).map(tableOf);
   return {
@@ -151,7 +151,7 @@ async function copy(
     custom,
     column: "reset_val",
   });
-  // The dump sets the defaults of the service's role, which this session lacks if it has another login.
+  // Omit settings that the dump sets as role defaults. This session's values may differ if it uses another login.
   const others = Object.entries(profile.settings).filter(([name]) => !defaults.some(([set]) => set === name));
   target.begin({
     user,

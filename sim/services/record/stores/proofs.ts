@@ -1,4 +1,4 @@
-/** What a client sends in place of its password. The copy logs in with these, and the recorder checks a password against them. */
+/** Computes the proofs that database clients send instead of a password. Used to log in, and to verify password candidates. */
 import { createHash, createHmac, pbkdf2Sync } from "node:crypto";
 
 export type Algorithm = "sha1" | "sha256";
@@ -9,14 +9,14 @@ const hash = (algorithm: string, ...parts: readonly (string | Buffer)[]): Buffer
 export const xor = (bytes: Buffer, mask: Buffer): Buffer =>
   Buffer.from(bytes.map((byte, index) => byte ^ (mask[index % mask.length] as number)));
 
-/** The first three messages of SCRAM, the last without its proof. */
+/** The first three messages of a SCRAM login. `clientFinal` excludes the proof. */
 export interface ScramMessages {
   readonly clientFirst: string;
   readonly serverFirst: string;
   readonly clientFinal: string;
 }
 
-/** RFC 5802, section 3. @returns Base64 */
+/** Computes the SCRAM client proof in base64 (RFC 5802, section 3). */
 export function scramProof(algorithm: Algorithm, password: string, messages: ScramMessages): string {
   const { clientFirst, serverFirst, clientFinal } = messages;
   const [, salt = "", iterations] = /,s=([^,]*),i=(\d+)/.exec(serverFirst) ?? [];
@@ -27,21 +27,21 @@ export function scramProof(algorithm: Algorithm, password: string, messages: Scr
   return xor(key, createHmac(algorithm, hash(algorithm, key)).update(signed).digest()).toString("base64");
 }
 
-/** What MongoDB gives to SCRAM-SHA-1 as the password. */
+/** The digest that MongoDB uses as the password in SCRAM-SHA-1. */
 export const mongodbDigest = (user: string, password: string): string =>
   hash("md5", `${user}:mongo:${password}`).toString("hex");
 
 export const postgresMd5 = (user: string, password: string, salt: Buffer): string =>
   `md5${hash("md5", hash("md5", password, user).toString("hex"), salt).toString("hex")}`;
 
-/** That of `mysql_native_password` with SHA-1, and that of `caching_sha2_password` with SHA-256. */
+/** Computes the login token for `mysql_native_password` (SHA-1) or `caching_sha2_password` (SHA-256). */
 export function mysqlToken(algorithm: Algorithm, password: string, nonce: Buffer): Buffer {
   const once = hash(algorithm, password);
   const twice = hash(algorithm, once);
   return xor(once, algorithm === "sha1" ? hash(algorithm, nonce, twice) : hash(algorithm, twice, nonce));
 }
 
-/** From the server's greeting, or from its request to use another plugin. */
+/** Extracts the authentication plugin and nonce from the server's greeting, or from its request to switch plugins. */
 export function mysqlChallenge(payload: Buffer): { readonly plugin: string; readonly nonce: Buffer } {
   const at = payload.indexOf(0, 1) + 1;
   if (payload[0] === 0xfe)

@@ -1,4 +1,4 @@
-/** Copies Redis as plain commands, since an older server cannot restore the dumps of a newer one. All texts are bytes, as Latin-1. */
+/** Copies Redis as plain commands, since an older server cannot restore a newer one's dumps. Strings hold raw bytes, as Latin-1. */
 import type { Input, Reading } from "../../../engine/wire/input.ts";
 import { latin1Command, readResp, type RespValue } from "../../../engine/wire/resp.ts";
 import type { Connection } from "./connection.ts";
@@ -7,10 +7,10 @@ import type { Source } from "./source.ts";
 import { redisProfile } from "../../backends/settings/redis.ts";
 
 type Command = readonly string[];
-/** Sends them at once. A reply may be an error. */
+/** Sends the commands as one pipeline. Error replies are returned, not thrown. */
 type Run = (commands: readonly Command[]) => Promise<(RespValue | Error)[]>;
 
-/** By type: the command that reads a key, its arguments after the key, and the command that writes it. */
+/** For each Redis type: the command that reads a key, with the arguments that follow the key, and the command that writes it. */
 const TYPES: Readonly<Record<string, { readonly read: Command; readonly write: string }>> = {
   string: { read: ["GET"], write: "SET" },
   list: { read: ["LRANGE", "0", "-1"], write: "RPUSH" },
@@ -20,7 +20,7 @@ const TYPES: Readonly<Record<string, { readonly read: Command; readonly write: s
   stream: { read: ["XINFO", "FULL", "COUNT", "0"], write: "XADD" },
 };
 const [KEYS_AT_ONCE, ITEMS_AT_ONCE] = [200, 1000];
-/** The keys of each database by which it is measured. */
+/** How many keys are sampled to estimate the size of each database. */
 const SAMPLE_COUNT = 2000;
 
 const asBytes = (text: string): string => Buffer.from(text).toString("latin1");
@@ -31,7 +31,7 @@ function* readReplies(input: Input, count: number): Reading<(RespValue | Error)[
   while (replies.length < count) {
     const isError = (yield* input.peek())[0] === "-".charCodeAt(0);
     const reply = yield* readResp(input, { textOf: (bytes) => bytes.toString("latin1") });
-    // An error may repeat the arguments, and so a password.
+    // Cut the arguments out of error messages, since they may include a password.
     replies.push(isError ? new Error(String(reply).split(", with args")[0]) : reply);
   }
   return replies;
@@ -49,7 +49,7 @@ export async function connectRedis(connection: Connection): Promise<{ run: Run; 
       readReplies(input, commands.length),
     );
   if (isTls) await connection.secure();
-  // A server without a password refuses this, which clients pass over. A wrong password fails the next command.
+  // Ignore an AUTH error, as clients do, since a server without a password rejects AUTH. A wrong password fails the next command.
   const login =
     password === undefined ? [] : [["AUTH", ...(user === undefined ? [] : [user]), password].map(asBytes)];
   const [refusal] = await run(login);
@@ -83,7 +83,7 @@ export async function openRedis(connection: Connection, recorded: Peer): Promise
     },
     async copy(target) {
       const write = (command: Command): void => target.write(Buffer.from(latin1Command(command), "latin1"));
-      // Old servers reject this command.
+      // Old servers reject FUNCTION, in which case there are no libraries to copy.
       const [libraries] = await run([["FUNCTION", "LIST", "WITHCODE"]]);
       target.begin({
         user: recorded.user,
@@ -140,10 +140,10 @@ export async function copyKeys(
   const hashes: (readonly [string, string[]])[] = [];
   keys.forEach(({ key, type, write: name }, index) => {
     const ttlMs = checked<number>(replies[2 * index + 1]);
-    // It has expired meanwhile.
+    // The key has expired since the scan.
     if (ttlMs === -2) return;
     const items = [checked<string[] | string | null>(replies[2 * index]) ?? []].flat();
-    // A scan may return a key twice.
+    // Delete the key first, since a scan may return it twice.
     write(["DEL", key]);
     if (type === "stream") for (const command of streamCommands(key, fieldsOf(items))) write(command);
     else
@@ -151,7 +151,7 @@ export async function copyKeys(
     if (ttlMs >= 0) write(["PEXPIREAT", key, String(nowMs + ttlMs)]);
     if (type === "hash") hashes.push([key, items.filter((_, at) => at % 2 === 0)]);
   });
-  // Fields expire since Redis 7.4. An older server answers with errors.
+  // Copy the TTLs of hash fields, which exist since Redis 7.4. Older servers return errors, which are ignored.
   const ttls = await run(
     hashes.map(([key, fields]) => ["HPTTL", key, "FIELDS", String(fields.length), ...fields]),
   );
@@ -172,11 +172,11 @@ function fieldsOf(pairs: RespValue): Record<string, unknown> {
   return Object.fromEntries(all.flatMap((name, at) => (at % 2 === 0 ? [[name, all[at + 1]]] : [])));
 }
 
-/** @param stream what `XINFO STREAM FULL` has answered */
+/** Yields the commands that recreate a stream. @param stream the reply to `XINFO STREAM FULL` */
 function* streamCommands(key: string, stream: Record<string, unknown>): Generator<Command> {
   const entries = stream["entries"] as [string, string[]][];
   const lastId = stream["last-generated-id"] as string;
-  // Only a group makes a stream without an entry.
+  // Create an empty stream by creating and destroying a consumer group.
   if (entries.length === 0)
     yield* [
       ["XGROUP", "CREATE", key, "", "0", "MKSTREAM"],

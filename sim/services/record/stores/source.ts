@@ -1,4 +1,4 @@
-/** What each kind of store does for a copy. */
+/** The interfaces that each kind of database implements so that it can be copied. */
 import type { CopyHead } from "../../backends/copies.ts";
 import type { ServerProfile } from "../../backends/settings/profile.ts";
 
@@ -7,7 +7,7 @@ export interface TableSize {
   readonly bytes: number;
 }
 
-/** Whether the user wants no rows of the table that has these names. */
+/** Whether the user has excluded a table's rows, given all names of that table. */
 export type IsLeftOut = (...names: readonly string[]) => boolean;
 
 export function leftOutBy(without: readonly string[]): IsLeftOut {
@@ -18,16 +18,15 @@ export function leftOutBy(without: readonly string[]): IsLeftOut {
 }
 
 export interface Target {
-  /** Comes first, and once. */
+  /** Writes the copy's header. Must be called once, before `write`. */
   begin(head: Omit<CopyHead, "kind">): void;
-  /** @throws once the copy is too large */
+  /** Appends to the copy. @throws once the copy is too large */
   readonly write: (part: string | Uint8Array) => void;
   readonly isLeftOut: IsLeftOut;
-  /** The files that the service has loaded. */
   readonly code: readonly string[];
 }
 
-/** A store that has accepted the login. */
+/** A logged-in database connection that can be measured and copied. */
 export interface Source {
   tables(): Promise<TableSize[]>;
   copy(target: Target): Promise<void>;

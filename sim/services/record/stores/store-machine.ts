@@ -1,13 +1,13 @@
-/** The machine that starts from the copies of one server. */
+/** Describes the simulated database machine that starts from the recorded copies of one server. */
 import { NEEDS } from "../../backends/needs.ts";
 import { addressOf, type Peer, STORE_PORTS, type StoreProtocol } from "./peer.ts";
 
 export interface StoreMachine {
-  /** The function of `cache-sim/node`. */
+  /** The name of the `cache-sim/node` function that declares the machine. */
   readonly call: StoreProtocol;
   readonly options: Record<string, unknown>;
   readonly port: number;
-  /** All that `forward` must lead to the machine, as `host:port` or the path of a socket. */
+  /** The recorded addresses that `forward` must redirect to this machine, as `host:port` or a socket path. */
   readonly addresses: string[];
   readonly notes: string[];
 }
@@ -16,11 +16,11 @@ const EXTENSIONS = { postgres: ".sql", mysql: ".sql", mongodb: ".mongodb", redis
 
 export const copyExtension = ({ protocol }: Peer): string => EXTENSIONS[protocol as StoreProtocol];
 
-/** The result is the same on every computer. @param copies of one `serverKey`, the earliest first */
+/** The result does not depend on this computer. @param copies the copies of one server, earliest first */
 export function storeMachineOf(
   copies: readonly { readonly peer: Peer; readonly file: string }[],
 ): StoreMachine {
-  // Checks see the first database, and programs visit `postgres` only to create their own.
+  // Put the `postgres` database last: checks see only the first database, and programs use `postgres` only to create their own.
   const ordered = copies.toSorted(
     (one, other) => Number(one.peer.database === "postgres") - Number(other.peer.database === "postgres"),
   );

@@ -1,4 +1,4 @@
-/** Runs in the user's real processes: sees which servers they reach, and changes no traffic. */
+/** Observes which servers the user's real processes connect to, without changing any traffic. */
 import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
 import { resolve } from "node:path";
@@ -9,7 +9,7 @@ import { lookBefore } from "../look-before.ts";
 import { watchCrypto } from "./passwords.ts";
 import { addressOf, isStore, type Peer } from "./peer.ts";
 
-/** TLS that begins on an open connection has a socket of its own. */
+/** A plain or TLS socket. Upgrading a connection to TLS creates a new socket, whose `_parent` is the original. */
 type Socket = net.Socket &
   Partial<Pick<TLSSocket, "encrypted" | "getPeerCertificate">> & { readonly _parent?: Socket | null };
 
@@ -17,15 +17,15 @@ interface Watched {
   readonly address: Pick<Peer, "host" | "port" | "path">;
   readonly client: Input;
   server: Input | null;
-  /** The latest that has carried bytes. */
+  /** The socket that most recently carried bytes. It changes after a TLS upgrade. */
   socket: Socket;
   reading?: Reading;
 }
 
-/** A side that sends this much without being read is not what it has seemed to be. */
+/** If this many bytes pile up unparsed, we misidentified the protocol, and stop watching the connection. */
 const UNREAD_BYTES_MAX = 2 ** 26;
 
-/** Gets what a connection to a store carries after its login, before it leaves the process or reaches the driver. It may block. */
+/** Receives a database connection's traffic after login, before it leaves the process or reaches the driver. It may block. */
 export type SeeTraffic = (
   socket: net.Socket,
   peer: Peer,
@@ -34,8 +34,8 @@ export type SeeTraffic = (
 ) => void;
 
 /**
- * Calls `note` once for each distinct peer: for a store after the login, and before the first statement for that database leaves the
- * process. `note` may block.
+ * Calls `note` once for each distinct server. For a database, this happens after the login and before the first statement leaves
+ * the process. `note` may block.
  */
 export function watchConnections(note: (peer: Peer) => void, seeTraffic?: SeeTraffic): void {
   const stores = new WeakMap<Socket, Peer>();
@@ -44,7 +44,7 @@ export function watchConnections(note: (peer: Peer) => void, seeTraffic?: SeeTra
   const candidates = watchCrypto();
   const noted = new Map<string, Peer>();
   const passwords = new Map<string, string | undefined>();
-  /** By address. */
+  /** The MongoDB replica set name of each server address. */
   const replicaSets = new Map<string, string>();
 
   function watchFor(watched: Watched): Watch {
@@ -91,7 +91,7 @@ export function watchConnections(note: (peer: Peer) => void, seeTraffic?: SeeTra
     (side: "client" | "server") =>
     (socket: Socket, [chunk, encoding]: unknown[]) => {
       if (!(typeof chunk === "string" || chunk instanceof Uint8Array) || chunk.length === 0) return;
-      // A copy, since drivers use their buffers again.
+      // Copy the bytes, since drivers reuse their buffers.
       const copy = (): Buffer =>
         typeof chunk === "string"
           ? Buffer.from(chunk, typeof encoding === "string" ? (encoding as BufferEncoding) : "utf8")
@@ -119,7 +119,7 @@ export function watchConnections(note: (peer: Peer) => void, seeTraffic?: SeeTra
     }
   }
 
-  /** With the option `onread`, bytes go to a callback and not through `push`. */
+  /** Hooks the read callback of a socket with the `onread` option, whose bytes bypass `push`. */
   function seeOwnReads(socket: Socket): void {
     if (tapped.has(socket)) return;
     tapped.add(socket);
@@ -140,7 +140,7 @@ export function watchConnections(note: (peer: Peer) => void, seeTraffic?: SeeTra
   syncBuiltinESMExports();
 }
 
-/** @param args of `connect`, which `net.connect` hands over as one list */
+/** @param args the arguments of `Socket.connect`, which `net.connect` passes as a single array */
 function addressIn(args: readonly unknown[]): Watched["address"] {
   const [first, second] = args.flat();
   const isPath = typeof first === "string" && Number.isNaN(Number(first));

@@ -1,16 +1,16 @@
-/** The simulator's stores have no TLS, so its programs get their URLs without. */
+/** Removes TLS from database URLs, because the simulator's databases do not support it. */
 
-/** Of libpq, Prisma, mysql2 and MongoDB's driver, such as `sslmode`, `sslaccept` and `tlsCAFile`. */
+/** Matches the TLS options of libpq, Prisma, mysql2 and the MongoDB driver, such as `sslmode`, `sslaccept` and `tlsCAFile`. */
 const OF_TLS = /^(?:ssl|tls|channel_binding)/i;
 const TURNED_OFF = /^(?:sslmode=(?:disable|allow|prefer)|(?:ssl|tls)=(?:false|0))$/i;
-/** These win over what the code gives to the driver. */
+/** URL options that turn TLS off. They override any TLS settings that the code passes to the driver. */
 const PLAIN: Readonly<Record<string, string>> = {
   postgres: "sslmode=disable",
   postgresql: "sslmode=disable",
   mongodb: "tls=false",
 };
 
-/** Any other text stays as it is. */
+/** Returns a database URL with TLS turned off. Any other text is returned unchanged. */
 export function withoutTls(text: string): string {
   const [, scheme, place, query = ""] =
     /^(postgres(?:ql)?|mysql|mariadb|mongodb|rediss):(\/\/[^?]*)(?:\?(.*))?$/.exec(text) ?? [];

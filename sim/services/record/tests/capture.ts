@@ -1,4 +1,4 @@
-/** Collects the requests of a test suite as they arrive, and reads the stored state before each while its process waits. */
+/** Collects a test suite's requests as they arrive, and reads the database state before each one while the test process waits. */
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { isErrorBody } from "../../calls/error-body.ts";
 import { jsonOrText } from "../../effects/store.ts";
@@ -12,7 +12,7 @@ import { type Peer, storeKey, type StoreProtocol } from "../stores/peer.ts";
 import { leftOutBy } from "../stores/source.ts";
 import { StoreReader } from "./store-reader.ts";
 
-/** Of all states and requests of a suite. They are one text in memory. */
+/** The size limit for all states and requests of a suite, which must fit in memory as one JSON string. */
 const SUITE_BYTES_MAX = 150_000_000;
 
 type Of<Step> = Extract<TestEvent, { readonly step: Step }>;
@@ -20,9 +20,9 @@ type Of<Step> = Extract<TestEvent, { readonly step: Step }>;
 export interface Captured extends Omit<Of<"begin">, "variables"> {
   readonly process: SeenProcess;
   readonly variables: NonNullable<Of<"begin">["variables"]>;
-  /** The versions of the tables of each store, or why they are not known. */
+  /** For each kind of store, the version numbers of its tables before the request, or the reason why they are unknown. */
   readonly state: Map<StateKind, readonly number[] | string>;
-  /** Left out if it was never answered, or is no call of an API. */
+  /** The finished request. Unset if it never got a response, or is not an API call. */
   end?: Pick<RecordedCall, "method" | "url" | "headers" | "body" | "status"> & {
     readonly label: string;
     readonly isRead: boolean;
@@ -32,18 +32,18 @@ export interface Captured extends Omit<Of<"begin">, "variables"> {
 }
 
 export interface Stores {
-  /** Asks once for each store. @returns the tables whose rows are left out. Undefined if it may not be read */
+  /** Asks the user, once per database, for permission to read it. Returns the tables to omit, or undefined if it may not be read. */
   allow(peer: Peer, signal: AbortSignal): Promise<readonly string[] | undefined>;
-  /** In place of any other of its kind. */
+  /** Copies the database, replacing any earlier copy of the same kind. */
   copy(peer: Peer, signal: AbortSignal): Promise<void>;
 }
 
 export class Capture {
   readonly requests = new Map<string, Captured>();
   readonly writer = new StateWriter();
-  /** When tests have sent requests, for a service in another process. */
+  /** When each test sent requests. Used to match requests to tests if the service runs in another process. */
   readonly sent: Of<"send">[] = [];
-  /** The request before which each kind of store was copied, and whether it has used that. */
+  /** For each kind of database: the request before which it was copied, and whether that request used it. */
   readonly copied = new Map<string, { readonly request: Captured; readonly isUsed: boolean }>();
   private readonly readers = new Map<string, StoreReader>();
   private readonly variables = new Map<string, Captured["variables"]>();
@@ -85,7 +85,7 @@ export class Capture {
     const [kind, key] = [peer.protocol as StoreProtocol, storeKey(peer)];
     const without = await this.stores.allow(peer, signal);
     if (without === undefined) return;
-    // Tests also connect to databases that the service does not use, as to create their own.
+    // Recopy once a request really uses a database. Tests also connect to others, for example to create the test database.
     if (!this.copied.has(kind) || (isUsed && this.copied.get(kind)?.isUsed === false)) {
       await this.stores.copy(peer, signal);
       this.copied.set(kind, { request, isUsed });
@@ -104,7 +104,7 @@ export class Capture {
   private end(request: Captured, { exchange, parameters, atMs }: Of<"end">): void {
     const { method, url, headers, body, status } = exchange;
     const recorded = requestOf(exchange);
-    // Without its answer, a refused write counts as a write too.
+    // Classify the request without its response, so that a rejected write still counts as a write.
     const kind = kindOf({ ...recorded, url: withoutParameters(url, parameters), response: undefined });
     if (kind === undefined) return;
     const isAccepted = status < 400 && !isErrorBody(jsonOrText(recorded.response?.text ?? ""));
@@ -123,7 +123,7 @@ export class Capture {
   }
 }
 
-/** A label has `{id}` for a number. */
+/** Replaces route parameters in the URL with 0, because route labels turn numeric segments into `{id}`. */
 function withoutParameters(url: string, parameters: readonly string[]): string {
   const values = new Set(parameters.flatMap((value) => [value, encodeURIComponent(value)]));
   return url.replaceAll(/(?<=[^/]\/)[^/?]+/g, (segment) => (values.has(segment) ? "0" : segment));

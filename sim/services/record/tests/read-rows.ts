@@ -1,4 +1,4 @@
-/** Reads all rows of PostgreSQL or SQLite. The same steps run on the recorder's connection and on that of a test, so they only yield SQL. */
+/** Reads all rows of a PostgreSQL or SQLite database. The generators only yield SQL, so they work on our connection or a test's. */
 import { SQLITE_SCHEMA, SQLITE_TABLES } from "../../effects/stored-state.ts";
 import { quoted } from "../../wire/postgres.ts";
 import type { IsLeftOut } from "../stores/source.ts";
@@ -12,12 +12,12 @@ const POSTGRES_TABLES = `select format('%I.%I', nspname, c.relname), nspname, ro
     and has_schema_privilege(n.oid, 'usage') and has_table_privilege(c.oid, 'select')
     and not exists (select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')`;
 
-/** @param marks by table, what tells that it has not changed since the last reading */
+/** @param marks each table's fingerprint from the last read, used to skip unchanged tables */
 export function* postgresRows(marks: Map<string, string>, isLeftOut: IsLeftOut): RowReading {
   const tables = (yield POSTGRES_TABLES).filter(
     ([, schema, name = ""]) => !isLeftOut(name, `${schema}.${name}`),
   );
-  // Each write gives a row another position, transaction or command.
+  // Fingerprint each table. Any write changes a row's `ctid`, `xmin` or `cmin`.
   const now = yield tables
     .map(
       ([table = "", , , file]) =>

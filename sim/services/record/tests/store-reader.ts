@@ -1,4 +1,4 @@
-/** Reads the tables of a store that have changed, again and again, while a test waits. */
+/** Reads a database's changed tables before each test request, while the test waits. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { quoted } from "../../backends/installed/servers/mysql-client.ts";
 import { encodingOf, fingerprintOf, IS_PERIOD, TABLE_TYPES } from "../../effects/mysql-rows.ts";
@@ -13,7 +13,7 @@ import { asText, connectRedis, copyKeys, scan } from "../stores/redis.ts";
 import { postgresRows, readLater, type Rows } from "./read-rows.ts";
 import type { IsLeftOut } from "../stores/source.ts";
 
-/** @param marks see `postgresRows` */
+/** @param marks each table's fingerprint from the last read, used to skip unchanged tables */
 type Open = (
   connection: Connection,
   marks: Map<string, string>,
@@ -23,7 +23,7 @@ type Open = (
 const postgres: Open = async (connection, marks, isLeftOut) => {
   const client = await connectPostgres(connection);
   return async () => {
-    // It gives up before the server would look for a deadlock, and end a test's transaction.
+    // The short lock timeout makes us give up before deadlock detection could abort a test's transaction.
     await client.select(
       `begin isolation level repeatable read, read only; set local lock_timeout = 300; ${POSTGRES_FORMATS}`,
     );
@@ -42,7 +42,7 @@ const mysql: Open = async (connection, marks, isLeftOut) => {
   await select(
     "set names utf8mb4, sql_mode = '', time_zone = '+00:00', lock_wait_timeout = 1, autocommit = 1",
   );
-  // So it sees the fixtures of an open transaction.
+  // Read uncommitted data, to see fixtures that a test holds in an open transaction.
   await select("set session transaction isolation level read uncommitted, read only");
   await select(`use ${quoted(database)}`);
   let columns = new Map<string | undefined, string[][]>();
@@ -73,7 +73,7 @@ const mysql: Open = async (connection, marks, isLeftOut) => {
 
 const mongodb: Open = async (connection, marks, isLeftOut) => {
   const { run } = await connectMongodb(connection);
-  /** A user may lack the right to `dbHash`, and an open transaction keeps it out. */
+  /** Lists the collections with their hashes, or without if `dbHash` is not permitted or is blocked by an open transaction. */
   const hashes = (): Promise<[string, string | undefined][]> =>
     run({ dbHash: 1, maxTimeMS: 100 }).then(
       ({ collections }) => Object.entries(collections),
@@ -106,7 +106,7 @@ const redis: Open = async (connection, _marks, isLeftOut) => {
       const byKey = new Map<string, string[][]>();
       function write([...command]: readonly string[]): void {
         const [name = "", key = ""] = command[0] === "XGROUP" ? command.slice(1) : command;
-        // It is computed from a TTL, and would differ in each reading.
+        // Round the expiry time to a second, since it is computed from a TTL and would differ on every read.
         if (name.endsWith("PEXPIREAT")) command[2] = String(1000 * Math.ceil(Number(command[2]) / 1000));
         if (name === "DEL") byKey.set(key, []);
         else byKey.get(key)?.push(command);
@@ -126,7 +126,7 @@ const redis: Open = async (connection, _marks, isLeftOut) => {
   };
 };
 
-/** A test that drops its database waits for the connections to it. */
+/** Close the connection after this idle time, since a test that drops its database waits for all connections to close. */
 const IDLE_MS = 300;
 
 export class StoreReader {
@@ -152,13 +152,13 @@ export class StoreReader {
       return rows;
     } catch (error) {
       this.close();
-      // A test may have ended all connections.
+      // Reconnect and retry, since a test may have terminated all connections.
       if (wasOpen) return this.read(signal);
       throw error;
     }
   }
 
-  /** The next connection may find another database under the same name. */
+  /** Also clears the table fingerprints, since the database may be recreated before the next connection. */
   private close(): void {
     this.connection?.close();
     this.marks.clear();

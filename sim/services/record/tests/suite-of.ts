@@ -1,4 +1,4 @@
-/** Tells the requests to the service among all that tests have caused, and names each after its test. */
+/** Picks out the requests to the service from all those that the tests caused, and names each one after its test. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { relative, resolve } from "../../nodejs/host/paths.ts";
 import { requestId, type TestRequest } from "../../workloads/recorded-tests/suite.ts";
@@ -7,7 +7,7 @@ import type { Capture, Captured } from "./capture.ts";
 
 export type Answered = Captured & { readonly end: NonNullable<Captured["end"]> };
 
-/** A server that gets requests only while the service has one, and reaches no store for them, is a test's mock of a provider. */
+/** Drops requests to mock servers. A mock gets requests only while the service is handling one, and uses no database. */
 export function withoutMocks(all: readonly Answered[]): Answered[] {
   const isInner = (inner: Answered): boolean =>
     inner.isBesideAnother ||
@@ -25,7 +25,7 @@ export function withoutMocks(all: readonly Answered[]): Answered[] {
   return all.filter(({ server }) => !mocks.has(server));
 }
 
-/** Two processes read the clock a moment apart. */
+/** A tolerance for comparing timestamps, since two processes read the clock at slightly different moments. */
 const SLACK_MS = 2;
 
 export function testRequestsOf(

@@ -1,4 +1,4 @@
-/** Makes a recording of a session that has run tests. These mostly import the app, so its entry point is taken as `init` takes it. */
+/** Builds a recording from a session that ran tests. Tests usually import the app, so its entry point is detected as in `init`. */
 // oxlint-disable-next-line no-restricted-imports -- A recording must keep its secrets, and is no output.
 import { writeFileSync } from "node:fs";
 import { InitError, pathFrom, type Variables } from "../../init/draft.ts";
@@ -24,11 +24,11 @@ import { isScratch, takeStateFiles } from "../state-files.ts";
 import { isStore } from "../stores/peer.ts";
 import { type Answered, testRequestsOf, withoutMocks } from "./suite-of.ts";
 
-/** Whether it has only served requests, as a server that the tests have started. */
+/** Whether the request was served by a separate server process that the tests started. */
 const isServer = ({ test, port, process: { peers } }: Answered): boolean =>
   test === undefined && port !== 0 && !peers.some((peer) => peer.port === port);
 
-/** With the variables that the tests had at this request. Its entry is empty until `withEntry`. */
+/** Describes an app that the tests imported, using their environment at this request. `withEntry` fills in its entry later. */
 function importedProgram(
   { process, variables }: Answered,
   all: readonly SeenProcess[],
@@ -41,12 +41,12 @@ function importedProgram(
   const peers = all.flatMap((each) =>
     each.peers.filter((peer) => peer.protocol === "smtp" || (each === process && isStore(peer))),
   );
-  // Port 0 would be another after each restart.
+  // Replace port 0, which would pick a different port after each restart.
   const own: Variables = { ...others, ...(PORT !== undefined && { PORT: PORT === "0" ? "3000" : PORT }) };
   return { ...seen, entry: "", args: [], nodeOptions: "", variables: own, ports: [], peers, commands: {} };
 }
 
-/** Runners keep compiled code in temporary files, and read the project's files late. */
+/** Drops file accesses that may be the test runner's: all reads, and temp files other than SQLite databases. */
 function withoutRunnerFiles(seen: SeenProcess, root: string): SeenProcess {
   const paths = new Set(seen.files.map(({ path }) => path));
   const isSqlite = (path: string): boolean => paths.has(`${path.replace(/-(?:wal|journal)$/, "")}-wal`);
@@ -56,7 +56,7 @@ function withoutRunnerFiles(seen: SeenProcess, root: string): SeenProcess {
   };
 }
 
-/** Writes the suite into the state of the session. @throws InitError */
+/** Builds the recording, and writes the test requests into the session's state folder. @throws InitError */
 export function testRecordingOf(session: Session, command: readonly string[], project: Project): Recording {
   const { root } = project;
   const { requests, copied, sent, writer } = session.capture;
@@ -75,7 +75,7 @@ export function testRecordingOf(session: Session, command: readonly string[], pr
   const entryOf = (seen: SeenProcess | undefined): string | undefined => seen?.launch?.argv[0];
   const served =
     chosen.length === 0 ? all : all.filter(({ process }) => entryOf(process) === entryOf(chosen[0]?.at(-1)));
-  // The machine file has the addresses of one worker, and the states of all are loaded there.
+  // Pick one test worker. The machine file uses its database addresses, and all workers' states are loaded into those databases.
   const firsts = [...copied].sort(([a], [b]) => Number(a === "redis") - Number(b === "redis"));
   const first = (served.find(({ id }) => id === firsts[0]?.[1].request.id) ??
     served.find(({ state }) => state.size > 0) ??
@@ -133,8 +133,8 @@ export function testRecordingOf(session: Session, command: readonly string[], pr
 }
 
 /**
- * @param given the file that starts the service, absolute
- * @returns the recording as it is, if no entry is found
+ * Sets the first program's entry point. Returns the recording unchanged if none is found.
+ * @param given the absolute path of the file that starts the service
  */
 export function withEntry(recording: Recording, root: string, given: string | undefined): Recording {
   const [program, ...others] = recording.programs;

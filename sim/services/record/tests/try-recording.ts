@@ -1,4 +1,4 @@
-/** Replays a recorded suite, and adds what the program needs without its tests: stand-ins for what they mock, and its own addresses. */
+/** Replays a recorded test suite, and adds what the program needs to run alone: stubs for what the tests mocked, and its addresses. */
 import { SystemFileError } from "../../../engine/registry/custom/own-system.ts";
 import { type Seen, watchProgram } from "../../init/observe/watch-program.ts";
 import { withoutPlace } from "../../init/prove.ts";
@@ -12,7 +12,6 @@ import { noteOf } from "../../workloads/generated-workload.ts";
 
 export interface Tried extends ReplaySummary {
   readonly seen: Seen | undefined;
-  /** `workingWrites` of the machine file. */
   readonly expectedCount?: number | undefined;
 }
 
@@ -35,7 +34,7 @@ export async function tryRecording(file: string): Promise<Tried> {
   }
 }
 
-/** Undefined if the program has reached for no new address. */
+/** Adds the addresses that the program connected to in the replay. Returns undefined if there are no new ones. */
 export function withReached(recording: Recording, { seen }: Tried): Recording | undefined {
   const { reached = [] } = recording.tests ?? {};
   const more = [...(seen?.targets.values() ?? [])].filter(
@@ -49,7 +48,7 @@ export function withReached(recording: Recording, { seen }: Tried): Recording | 
     : { ...recording, tests: { ...recording.tests, reached: [...reached, ...more] } };
 }
 
-/** The tests have passed without the commands that only the entry point runs. Undefined if a write works all the same. */
+/** If no write works, stubs the shell commands that the program ran, since its tests passed without them. Otherwise undefined. */
 export function withCommands(recording: Recording, { seen, workedCount }: Tried): Recording | undefined {
   const [program, ...others] = recording.programs;
   const lines = [...new Set(seen?.commands)].filter((line) => !Object.hasOwn(program.commands, line));
@@ -65,7 +64,7 @@ export function withCommands(recording: Recording, { seen, workedCount }: Tried)
   };
 }
 
-/** Many programs neither listen nor connect under a test runner. Undefined if its variables show none. */
+/** Sets NODE_ENV to development, since many programs neither listen nor connect in test mode. Undefined unless it was `test`. */
 export function outsideOfTests(recording: Recording): Recording | undefined {
   const [program, ...others] = recording.programs;
   const { VITEST: _vitest, NODE_TEST_CONTEXT: _node, ...rest } = program.variables;
