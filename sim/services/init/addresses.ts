@@ -1,4 +1,4 @@
-/** Gives each address that a program uses a machine, and points the program's variables at it. */
+/** Adds a simulated machine for each address that a program uses, and points the program's environment variables at it. */
 import { isIP } from "node:net";
 import { type HostPort, plainHost } from "../nodejs/net/addressing.ts";
 import {
@@ -20,7 +20,7 @@ export interface Target extends HostPort {
   readonly kind: Kind | undefined;
 }
 
-/** A URL, or a host whose port is in a variable of its own. */
+/** An address from an environment variable: either a URL, or a host name whose port is in a separate variable. */
 interface Address extends Target {
   readonly variable: string;
   readonly url?: {
@@ -31,7 +31,7 @@ interface Address extends Target {
   };
 }
 
-/** More tolerant than `URL`: examples have `<password>` and lists of hosts. */
+/** Parses URLs more leniently than `URL`, because example env files contain `<password>` and lists of hosts. */
 const URL_PARTS = /^([a-z][a-z\d+]*):\/\/([^?]*@)?([^/:?,]+)(?::(\d+))?[^/?]*([^?]*)\??(.*)$/;
 const NOT_SIMULATED = /^(?:ssl|tls|auth|channel_binding|replicaSet)/i;
 
@@ -90,19 +90,19 @@ function backendAt({ backends }: Draft, { host, port, kind }: Target): Backend |
   );
 }
 
-/** Before a boot, for the variables that name a database or Redis. Any other address gets a machine only once it is called. */
+/** Points database and Redis variables at their machines before a boot. Other addresses get a machine once the program connects. */
 export function connectVariables(draft: Draft): void {
   for (const app of draft.apps) {
     if (isSecret(app, "PORT")) app.env["PORT"] = placeholder("PORT");
     for (const address of addressesOf(app)) {
       const { kind, variable, url } = address;
       if ((url !== undefined && !isServer(kind)) || /TEST|SHADOW/.test(variable)) continue;
-      // A client may connect only at a request that exploring does not find.
+      // Add the server now, because the program may connect to it only in a route that exploration never reaches.
       const isMeant = url !== undefined || (isDatabase(kind) && variable in app.env);
       const backend =
         backendAt(draft, address) ??
         (isMeant && kind !== undefined ? addBackend(draft, kind, kind) : undefined);
-      // An answer is not overridden, so its address has to lead there.
+      // A value that the user supplied is never overwritten, so forward its localhost address to the backend instead.
       if (
         backend !== undefined &&
         isServer(backend.kind) &&
@@ -116,7 +116,7 @@ export function connectVariables(draft: Draft): void {
   }
 }
 
-/** After a boot, for an address to which a program has tried to connect. */
+/** Routes an address that the program tried to connect to during a boot to a machine, adding the machine if necessary. */
 export function connectTarget(draft: Draft, app: App, target: Target): void {
   const { host, port, kind = "http" } = target;
   const other = draft.apps.find(({ name, aliases }) => name === host || aliases.includes(host));
@@ -171,12 +171,12 @@ export function connectTarget(draft: Draft, app: App, target: Target): void {
 
 const SECRET_LENGTH_MIN = 5;
 
-/** Whether writing the host would show a value, or a part of it. */
+/** Whether writing `host` into the machine file would leak all or part of the secret `value`. */
 const reveals = (host: string, value: string): boolean =>
   value.toLowerCase().includes(host) ||
   (value.length >= SECRET_LENGTH_MIN && host.includes(value.toLowerCase()));
 
-/** The values of some variables, after placeholders have taken the place of secret ones. */
+/** Returns the values of the variables that match `names`. Secret ones are first replaced with placeholders in `app.env`. */
 export function publicValues(app: App, names: RegExp): string[] {
   return Object.entries(variablesOf(app))
     .filter(([name, value]) => names.test(name) && value !== "")

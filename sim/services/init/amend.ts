@@ -1,4 +1,4 @@
-/** Corrects a draft by what a boot has shown. Each table has the rules for one thing, and applies them in order. */
+/** Corrects the draft configuration using what was observed during a boot. The rules in each table are applied in order. */
 import { existsSync } from "node:fs";
 import type { Call } from "../../engine/contract/call.ts";
 import { isLoopback } from "../nodejs/net/addressing.ts";
@@ -34,7 +34,7 @@ const STAND_IN_ROUTES_MAX = 10;
 const MAILBOX_PORT = 8025;
 const REQUIRE_HOOKS = ["sucrase/register", "@babel/register"];
 
-/** Commands that only ask for something, with their first words as a group, and a likely output. */
+/** Read-only shell commands, each with a plausible output. The capture group is the command prefix to stub. */
 const INQUIRIES: readonly (readonly [RegExp, string])[] = [
   [/^([\w-]+ (?:--?version|-v))$/, "1.0.0\n"],
   [/^(git rev-parse --abbrev-ref|git branch|git symbolic-ref)\b/, "main\n"],
@@ -45,7 +45,7 @@ const INQUIRIES: readonly (readonly [RegExp, string])[] = [
   [/^(npm (?:ls|list)) .*--json/, "{}\n"],
 ];
 
-/** For the fields that a program misses in the answer of a stand-in. Others, such as `error`, are better absent. */
+/** Values for fields that a program expected in a stub's response. Other fields, such as `error`, are better left out. */
 const ANSWER_FIELDS: readonly (readonly [RegExp, unknown])[] = [
   [/^(?:ok|success|valid|active|verified)$/, true],
   [/^(?:access_?)?token$/i, "token"],
@@ -54,10 +54,10 @@ const ANSWER_FIELDS: readonly (readonly [RegExp, unknown])[] = [
   [/^(?:data|list)$|^(?!error|warning|header|detail|is|has)[a-z]\w*[^su]s$/, []],
 ];
 
-/** What a container has, and few programs need. */
+/** Environment variables that every container has, but that few programs need. */
 const OF_CONTAINER = { PATH: "/usr/local/bin:/usr/bin:/bin", PWD: ".", USER: "node" };
 
-/** Where a program is likely to keep a database file. */
+/** Returns the folders in which the program is likely to keep a database file. */
 function dataFolders(app: App): string[] {
   const named = Object.entries(publicVariables(app)).flatMap(([name, value]) => {
     const path = value.replace(/^(?:file|sqlite):(?:\/\/)?/, "");
@@ -72,7 +72,7 @@ function dataFolders(app: App): string[] {
   );
 }
 
-/** `envBefore` is the program's `env` as JSON, before any rule. */
+/** Rules that are applied to each program. `envBefore` is the program's `env` as JSON, from before any rule ran. */
 const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[] = [
   {
     name: "replace a launcher script with the program that it starts",
@@ -80,7 +80,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
       const [, path, args = ""] =
         /^\S*node\S* (?:-\S+ )*(.+?\.[cm]?[jt]s)(?: (.*))?$/.exec(seen.commands.at(-1) ?? "") ?? [];
       const program = resolve(app.launch.cwd ?? app.folder, path ?? ".");
-      // A server may start a helper too.
+      // A real server may spawn a helper too, so a launcher must have no ports, outgoing connections or routes.
       const isLauncher =
         seen.listening.size + seen.targets.size + (seen.frameworks?.routes().length ?? 0) === 0;
       if (!isLauncher || !isFile(program) || !/child_process\.\w+ cannot/.test(troubleOf(boot, app))) return;
@@ -153,7 +153,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
         ) ?? [];
       const whole = resolve(app.launch.cwd ?? app.folder, path ?? ".");
       const folder = call === "mkdir" || call === "open" ? dirname(whole) : whole;
-      // A folder does not help a program that reads a file in it.
+      // Creating the folder only helps if the program wants to write there, not if it reads a missing file.
       const isWritten =
         call === "open"
           ? /\.(?:log|pid|lock|db|sqlite3?)$/.test(whole)
@@ -203,10 +203,10 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
   {
     name: "add a machine for each address that the program connects to",
     apply({ draft, app, seen, envBefore }) {
-      // With new variables, it may use other addresses.
+      // If an earlier rule changed the variables, the program may connect to different addresses on the next boot.
       const isSettled = JSON.stringify(app.env) === envBefore;
       for (const target of seen.targets.values()) {
-        // Some clients look a machine up first, and connect to its address.
+        // Some clients resolve a host name first, so a 10.0.x.x address that is in no variable belongs to an existing machine.
         const isKnown =
           (target.host === "localhost" && seen.listening.has(target.port)) ||
           (target.host.startsWith("10.0.") && !JSON.stringify(variablesOf(app)).includes(target.host));
@@ -270,7 +270,7 @@ const SYSTEM_RULES: readonly Rule<object>[] = [
 const hasError = (calls: readonly Call[], pattern: RegExp): boolean =>
   calls.some(({ answer }) => answer?.isError === true && pattern.test(answer.summary));
 
-/** `calls` are those to the backend. */
+/** Rules that are applied to each backend. `calls` are the requests that the backend received. */
 const BACKEND_RULES: readonly Rule<{ backend: Backend; calls: readonly Call[] }>[] = [
   {
     name: "add the missing routes that the program called to a provider's stub",
@@ -367,7 +367,7 @@ export function amend(draft: Draft, boot: Boot<Api>): void {
   keepFixed(draft);
 }
 
-/** No rule overrides what the user has written or answered. */
+/** Restores the variables and settings that the user supplied, in case a rule overwrote them. */
 function keepFixed({ apps, backends }: Draft): void {
   for (const { env, fixed, computed = [] } of apps) {
     for (const name of computed) delete env[name];

@@ -1,4 +1,4 @@
-/** What the user should know of a boot, in sentences. */
+/** Builds the notes that `init` shows the user about a boot (a trial start of the system in the simulator). */
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -22,7 +22,7 @@ export function otherPortsIn({ seen, result }: Boot<Api>): number[] {
   return [...(first?.listening.keys() ?? [])].filter((port) => port !== result?.port);
 }
 
-/** Without operations, a program may only have looked whether it has to create them. */
+/** Describes the first missing-table error. Queries outside client requests are ignored: they may only check whether to migrate. */
 export function missingTablesIn({ record }: Boot<Api>): string | undefined {
   const call = record.calls?.find(
     ({ answer, operation }) =>
@@ -32,8 +32,8 @@ export function missingTablesIn({ record }: Boot<Api>): string | undefined {
 }
 
 /**
- * By the kind of request, what the program printed during the last one that got a 5xx. The first requests to a route lack
- * fields, so the routes that never worked come first.
+ * Maps each route to the error that the program logged during its last 5xx response. Routes that never succeeded come first,
+ * because the others may have failed only while their required fields were still unknown.
  */
 export function loggedErrorsIn({ record, logs }: Boot<Api>): Map<string, string> {
   const requests = (record.calls ?? []).filter(({ from }) => from === CLIENTS);
@@ -69,7 +69,7 @@ export function* endingsIn({ working, record, result, seen }: Boot<Api>): Genera
       yield `${name} ended ${ending.how} while it was explored, without any fault: ${ending.lastWords}`;
   }
   for (const [{ name }, { commands }] of seen) {
-    // Arguments and variables may be secret.
+    // Report only the command names, because arguments and variables may contain secrets.
     const names = new Set(
       commands.map((line) => basename(line.split(" ").find((word) => !word.includes("=")) ?? "")),
     );
@@ -87,7 +87,7 @@ export function* notesOn(booted: Boot<Api>): Generator<string> {
     else if (standsFor !== undefined)
       yield `${name} is a stub for ${standsFor}: write the responses that your program needs`;
     if (leftOut !== undefined && !leftOut.includes(NEEDS.pglite.packages[0])) continue;
-    // Also if the file has it already: an earlier `init` may have written it where Redis could not run.
+    // Warn even if the machine file already had this backend: an earlier `init` may have run where Redis was unavailable.
     if (runsOnCache(backend))
       yield `${name} is cache(), which cannot show ${HIDDEN_BY["cache()"]}. ${howToUse("redis")}`;
     else if (backend.isGiven !== true && runsOnPglite(backend))
@@ -112,7 +112,7 @@ export function* notesOn(booted: Boot<Api>): Generator<string> {
   const issuer = Object.keys(variablesOf(working.apps[0])).find((name) => /JWKS?_|_JWKS?$/.test(name));
   if (login?.problem !== undefined && issuer !== undefined)
     yield `${issuer} suggests that tokens come from an external identity provider, which init cannot set up: serve a key set from an http() machine, and sign tokens in login`;
-  // Of those that differ only in numbers, such as the time, one is enough.
+  // Report errors that differ only in numbers, such as timestamps, just once.
   const errors = groupBy(loggedErrorsIn(booted), ([, error]) => error.replaceAll(/\d+/g, ""));
   for (const [[route, error]] of [...errors.values()].slice(0, ERRORS_MAX))
     yield `the service logged an error while it was explored: ${error} (${route})`;

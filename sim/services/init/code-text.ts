@@ -1,17 +1,17 @@
-/** Writes values as the code of a machine file. Every text of the project goes through `quoted` or `comment`. */
+/** Generates the source code of a machine file. All text from the user's project must be escaped with `quoted` or `comment`. */
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "../../campaign/trials/trials.ts";
 
 const WIDTH = 110;
 
-/** The constant with the secrets among the user's answers. */
+/** The name of the constant in the generated file that holds the secrets which the user gave to `init`. */
 export const SECRETS = "secretAnswers";
 const REFERENCE = "\0secret:";
-/** A text that is written as the code that reads a secret. */
+/** Returns a marker string that `literal` turns into code that reads the named secret. */
 export const secretReference = (name: string): string => REFERENCE + name;
 export const stemOf = (file: string): string => file.replace(/(?:\.sim)?\.\w+$/, "");
 export const secretsFileOf = (file: string): string => `./.cache-sim/${stemOf(file)}.env`;
 
-/** Source text among data. */
+/** Wraps source code, so that `literal` emits it verbatim instead of quoting it. */
 export class Code {
   readonly text: string;
   constructor(text: string) {
@@ -32,7 +32,7 @@ export const entriesOf = (fields: object): string[] =>
 export const block = (items: readonly string[], [open, close] = "{}"): string =>
   `${open}\n${items.map((item) => `${indented(item)},\n`).join("")}${close}`;
 
-/** On one line, if that leaves room for a key and the indentation. */
+/** Formats the items on one line if that leaves space for a key and indentation, and otherwise one per line. */
 export function list(items: readonly string[], brackets = "{}"): string {
   const line =
     brackets === "{}" && items.length > 0
@@ -52,13 +52,13 @@ export function literal(value: unknown): string {
 }
 
 export interface FileWriter {
-  /** A call of a function of `cache-sim/node`, without empty settings. */
+  /** Generates a call to a `cache-sim/node` function and imports that function. Empty `{}` arguments are omitted. */
   readonly call: (maker: string, ...args: string[]) => string;
-  /** @param fields of the system, as code @param constants come before it */
+  /** Returns the whole file, given the code of the `defineSystem` fields and of the constants that precede that call. */
   readonly textOf: (fields: readonly string[], constants?: string) => string;
 }
 
-/** @param remedy what gives another checkout the file of secrets, besides a copy */
+/** @param remedy tells the user how to recreate the secrets file in another checkout, other than by copying it */
 export function createFileWriter(file: string, remedy: string): FileWriter {
   const imports = new Set(["defineSystem"]);
   const checks = literal({

@@ -1,4 +1,4 @@
-/** Boots a draft and corrects it, until a boot shows nothing new. */
+/** Repeatedly boots the draft configuration and corrects it, until a boot reveals nothing new. */
 import { isDeepStrictEqual } from "node:util";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
@@ -20,30 +20,26 @@ import { basename } from "../nodejs/host/paths.ts";
 
 export interface Discovery {
   readonly draft: Draft;
-  /** Undefined if the program did not start. */
+  /** The API that exploration found, or undefined if the program did not start. */
   readonly api: Api | undefined;
   readonly otherPorts?: readonly number[];
-  /** Which database has refused a query for want of a table. */
+  /** A message naming the database that rejected a query because a table was missing. */
   readonly missingTables?: string | undefined;
-  /** See `loggedErrorsIn`. */
+  /** The error that the program logged for each route that responded with a 5xx status. */
   readonly logged?: ReadonlyMap<string, string>;
-  /** The project's Postman collections, if no recording is used. */
   readonly collections?: readonly string[];
-  /** See `Boot`. */
   readonly refusalLoop?: string | undefined;
-  /** Why it did not. */
+  /** Why the program did not start. */
   readonly problem: string | undefined;
-  /** Whether a program could not even be loaded. */
   readonly isUnloadable?: boolean;
-  /** Variables that it has read and found unset, the likeliest causes of a failed start. */
+  /** Unset environment variables that the program read. Those most likely to have caused a failed start come first. */
   readonly unset?: readonly string[];
 }
 
-/** A program may name only one missing variable at each start. */
+/** The limit is generous because a program may report only one missing variable per start. */
 const BOOTS_MAX = 15;
 const NAMES_MAX = 15;
 
-/** The machine file is not written. */
 export async function discover(
   draft: Draft,
   setting: Setting,
@@ -77,10 +73,10 @@ async function bootUntilSettled(
   const home = createHome(existing === undefined ? draft.apps : []);
   return withBodyReads(async (reads) => {
     let failed: Discovery | undefined;
-    /** The last draft that has served requests, in case a correction breaks it. */
+    /** The last result in which the program served requests. It is the fallback if a later correction breaks the program. */
     let served: Discovery | undefined;
     const isWorthExploring = createExploringBudget();
-    /** An exploration that is not repeated. The machines are still corrected. */
+    /** An earlier exploration result, reused once exploring again would take too long. The machines are still corrected. */
     let kept: Discovery["api"];
     let notes = new Set<string>();
     for (let count = 1; ; count++) {
@@ -134,14 +130,17 @@ async function bootUntilSettled(
       if (failed !== undefined) return failed;
       failed = { ...explored(), problem: whyDown(name, booted), unset: unsetIn(booted) };
       if (isFixed(draft.apps[0], "NODE_ENV")) return failed;
-      // Each mode may need what only its usual place has, such as a global tool or a certificate.
+      // Retry with the other NODE_ENV: each mode may need something missing here, such as a global tool or certificate.
       draft.apps[0].env["NODE_ENV"] =
         variablesOf(draft.apps[0])["NODE_ENV"] === "production" ? "development" : "production";
     }
   });
 }
 
-/** A check for updates or of a licence may bear an unreachable host, but not a made-up answer. @returns whether there were any */
+/**
+ * Disables newly added HTTP stubs, and returns whether there were any. An update or licence check may tolerate an unreachable
+ * host but fail on a made-up response.
+ */
 function dropNewStandIns({ backends }: Draft, served: Draft): boolean {
   const added = backends.filter(
     ({ name, kind, leftOut }) =>
@@ -155,13 +154,13 @@ function dropNewStandIns({ backends }: Draft, served: Draft): boolean {
   return added.length > 0;
 }
 
-/** A stand-in that `init` has made answers all routes alike, so naming one changes nothing. */
+/** Strips the route lists of generated stubs before drafts are compared, since such stubs respond to all routes alike. */
 const behaviourOf = (draft: Draft): Draft => ({
   ...draft,
   backends: draft.backends.map((each) => (each.isGiven === true ? each : { ...each, routes: new Set() })),
 });
 
-/** A step that fails would stay in the machine file, and the corrected one would come after it. */
+/** Drops a setup that failed. Otherwise it would stay in the machine file and run before the user's corrected setup. */
 function failedSetupIn(booted: Boot<Api>): Pick<Draft, "setup" | "setupProblem"> {
   const { working, logs, result } = booted;
   if (working.setup?.schema !== undefined && firstDatabase(working) === undefined)
@@ -180,7 +179,7 @@ function unsetIn({ seen }: Boot<Api>): string[] {
   return [...names.filter(isLikely), ...names.filter((name) => !isLikely(name))].slice(0, NAMES_MAX);
 }
 
-/** The program may do without a step that needs a command, such as `git`. @returns whether there was one */
+/** Drops a startup step that failed because it runs an external command, such as `git`. Returns whether it dropped one. */
 function dropUnsimulatedStep({ apps, notes }: Draft, { record, logs }: Boot<Api>): boolean {
   return apps.some((app) => {
     const { lastWords = "" } = record.endings?.findLast(({ machine }) => machine === app.name) ?? {};

@@ -1,57 +1,55 @@
-/** What `init` knows of a system so far. It starts from the project's files, and each boot corrects it. */
+/** The draft is `init`'s current model of the user's system. It is built from the project's files and corrected after each boot. */
 import { statSync } from "node:fs";
 import { readEnvFile } from "../../engine/files/env-file.ts";
 import type { Question } from "./questions.ts";
 import { relative } from "../nodejs/host/paths.ts";
 
-/** The message says what is wrong with the project, and what to do. */
 export class InitError extends Error {
   override readonly name = "InitError";
 }
 
 export type Variables = Record<string, string>;
 
-/** A start of a Node.js program. */
+/** Describes how to start a Node.js program. */
 export interface Launch {
-  /** An absolute path, or the command of a package. */
+  /** An absolute path, or the name of a command that a package provides. */
   readonly program: string;
   readonly args: readonly string[];
   readonly env: Readonly<Variables>;
-  /** The lines that are piped into it. */
   readonly stdin?: readonly string[];
-  /** Where it starts, absolute. By default the folder of its app. */
+  /** The absolute working directory. Defaults to the app's folder. */
   readonly cwd?: string;
 }
 
 export interface App {
   readonly name: string;
-  /** That of its package, absolute. */
+  /** The absolute path of the app's package folder. */
   readonly folder: string;
   launch: Launch;
   readonly envFiles: readonly string[];
-  /** What these files hold, and the `.env` that the program may load by itself. */
+  /** The variables from `envFiles`, and from any `.env` file that the program may load itself. */
   readonly fromFiles: Readonly<Variables>;
-  /** The part of it that is not from an example. It must never reach the machine file. */
+  /** The variables in `fromFiles` that do not come from an example file. They must never be written to the machine file. */
   readonly secrets: Readonly<Variables>;
-  /** What the machine file sets. */
+  /** The environment variables that the machine file sets. */
   readonly env: Variables;
-  /** The part of it that the user has written or answered. */
+  /** The variables in `env` that the user supplied, which `init` must not change. */
   fixed?: Readonly<Variables>;
-  /** The variables that the user's machine file computes. They count as `fromFiles` and `secrets`. */
+  /** The names of variables that the user's machine file computes. Their values are in both `fromFiles` and `secrets`. */
   readonly computed?: readonly string[];
   readonly forward: Record<string, string>;
   expose: boolean;
-  /** Its other names in Compose. */
+  /** The app's other host names in Docker Compose. */
   readonly aliases: readonly string[];
   readonly healthPath?: string | undefined;
   readonly count?: number;
-  /** What runs on its machine before it, at each start. */
+  /** Steps that run on the app's machine before each start of the app. */
   before?: readonly Launch[];
-  /** Absolute. Its machine has them from the start. */
+  /** The absolute paths of folders that must exist when the app starts. */
   folders?: readonly string[];
-  /** What the commands that it runs print. */
+  /** The stubbed output of each shell command that the app runs. */
   commands?: Readonly<Variables>;
-  /** Whether its first account is made by a request, so that no variable may make one. */
+  /** Whether the first account is created by an HTTP request, in which case `init` must not create one through variables. */
   hasSetupPage?: boolean;
   readonly restart?: "no" | "on-failure" | undefined;
 }
@@ -62,7 +60,7 @@ export interface Backend {
   readonly name: string;
   readonly kind: Kind;
   readonly aliases: string[];
-  /** The ports under which Compose publishes it on localhost. */
+  /** The localhost ports on which Docker Compose publishes this backend. */
   readonly published: readonly number[];
   readonly settings: {
     port?: number;
@@ -76,62 +74,60 @@ export interface Backend {
     buckets?: string[];
     users?: Variables;
   };
-  /** Whether the user's machine file has it, and the settings that it gives. */
+  /** Whether this backend is already declared in the user's machine file. */
   readonly isGiven?: boolean;
-  /** Set if that file has it as PGlite. */
+  /** Set if the user's machine file declares this backend as PGlite. */
   readonly isPglite?: true;
-  /** Set if that file has it as `cache()`. */
+  /** Set if the user's machine file declares this backend as `cache()`. */
   readonly isCache?: true;
   readonly fixed?: Readonly<Backend["settings"]>;
-  /** Ways to create its tables: a path of SQL, or programs. The first is used, and dropped if it fails. */
+  /** Alternative ways to create the tables: a path to SQL, or programs to run. The first is used, and dropped if it fails. */
   migrations: (string | readonly Launch[])[];
   seeds: readonly Launch[];
-  /** The users that Compose creates. */
+  /** The database users that Docker Compose creates. */
   users?: Variables;
-  /** What a stand-in was asked, such as `POST /charges`. */
+  /** The routes that were called on this HTTP stub, such as `POST /charges`. */
   readonly routes: Set<string>;
-  /** The fields that its answers have besides an id. */
+  /** The fields of this HTTP stub's responses, in addition to `id`. */
   answer?: Readonly<Record<string, unknown>>;
-  /** What a stand-in stands in for. */
+  /** A description of the real service that this stub replaces. */
   standsFor?: string;
-  /** Whether it stays commented out although a program calls it. */
+  /** Whether this stub breaks the program, and so stays commented out even though the program calls it. */
   isHarmful?: boolean;
-  /** Why it is commented out. */
+  /** Why this backend is commented out in the machine file. */
   leftOut?: string | undefined;
 }
 
-/** What the user has answered with `--setup`. */
+/** The database setup that the user supplied with `--setup`. */
 export interface Setup {
-  /** A file or folder of SQL, absolute. It comes before the steps. */
+  /** The absolute path of an SQL file or folder, which is applied before `steps`. */
   readonly schema?: string | undefined;
   readonly steps: readonly Launch[];
-  /** Whether it creates the tables, so that no other way to do that is tried. */
+  /** Whether this setup creates the tables. If so, `init` does not try the migrations that it found. */
   readonly migrates: boolean;
 }
 
 export interface Draft {
-  /** The folder of the machine file. */
+  /** The folder that contains the machine file. */
   readonly root: string;
-  /** Clients go to the first. */
+  /** Clients send their requests to the first app. */
   readonly apps: [App, ...App[]];
   readonly backends: Backend[];
-  /** What the user has to know or do, a sentence each. */
+  /** Messages for the user, one sentence each. */
   readonly notes: Set<string>;
-  /** What may keep the program from starting. The first is asked if it does not start. */
+  /** Questions about possible causes of a failed start. If the program does not start, the user is asked the first one. */
   questions?: Question[];
-  /** It goes to the first database server, or else to the machine of the first program. */
+  /** The setup runs on the first database server or, if there is none, on the first app's machine. */
   setup?: Setup | undefined;
-  /** Why the setup is left out. */
   setupProblem?: string;
 }
 
 export const variablesOf = ({ fromFiles, env }: App): Variables => ({ ...fromFiles, ...env });
-/** Without those of a `.env` that only the program loads. */
+/** Returns the variables that are set when the program starts, which excludes a `.env` file that the program loads itself. */
 export const startVariables = ({ envFiles, env }: App): Variables =>
   Object.assign({}, ...envFiles.map((file) => readEnvFile(file, file)), env) as Variables;
 export const isSecret = ({ secrets, env }: App, name: string): boolean => name in secrets && !(name in env);
 
-/** Whether only the user may change a variable. */
 export const isFixed = ({ fixed = {}, computed = [] }: App, name: string): boolean =>
   name in fixed || computed.includes(name);
 
@@ -143,13 +139,13 @@ export function isFile(path: string): boolean {
   }
 }
 
-/** As the machine file writes it: `./src/server.ts`. */
+/** Returns `path` relative to `root`, in the form that machine files use: `./src/server.ts`. */
 export function pathFrom(root: string, path: string): string {
   const parts = relative(root, path).split("/").filter(Boolean);
   return (parts[0] === ".." ? parts : [".", ...parts]).join("/");
 }
 
-/** A valid name of a machine, as near to `wanted` as possible. */
+/** Returns a valid, unused machine name that is as close to `wanted` as possible. */
 export function freeName(wanted: string, taken: readonly { readonly name: string }[]): string {
   const plain =
     wanted

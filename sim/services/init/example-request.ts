@@ -1,4 +1,4 @@
-/** What one `curl` line that works says: how to sign in, which headers authorize, and which body a route takes. */
+/** Parses a working `curl` command from the user to learn how to sign in, which headers authorize, and which body a route takes. */
 import { WorkloadError } from "../workloads/generated-workload.ts";
 import { isObject, jsonOf, leavesOf, mapFields } from "../workloads/openapi/json.ts";
 import { parseCurl } from "../workloads/recorded/formats/curl.ts";
@@ -13,13 +13,13 @@ import { hasPassword, type KnownAccount, type SignIn, signsIn } from "./observe/
 import { PASSWORD } from "./observe/schema-shape.ts";
 
 export interface ExampleRequest {
-  /** Such as `PUT /notes/:id`. */
+  /** The method and path, such as `PUT /notes/:id`. */
   readonly request: string;
-  /** Of its JSON body, without personal data. */
+  /** The shape of the request body, with personal data removed. */
   readonly shape: Shape;
-  /** Without those that any client sends. */
+  /** The request headers, except for standard ones that every client sends. */
   readonly headers: Variables;
-  /** If that is what it does. */
+  /** Set if the request is a sign-in. */
   readonly signIn?: SignIn & { readonly account: KnownAccount };
 }
 
@@ -32,7 +32,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   "{{password}}": PASSWORD,
 };
 
-/** Nothing is sent to its host. @throws InitError, which shows nothing of the line */
+/** Parses the command without sending it. An invalid one throws an `InitError` that does not quote the command. */
 export function exampleOf(curl: string, sources: Sources = NO_SOURCES): ExampleRequest {
   const { method, url, headers: all, body: given } = onlyRequest(curl);
   const { pathname, search } = new URL(url);
@@ -76,7 +76,7 @@ function onlyRequest(curl: string): ReturnType<typeof parseCurl>[number] {
   }
 }
 
-/** A value stays only if the project's sources have it, as a currency that they list. */
+/** Converts a value to a shape. A literal is kept only if it also appears in the project's source code, like a currency code. */
 function shapeLike(value: unknown, path: readonly string[], standIns: StandIns): Shape {
   if (Array.isArray(value)) return value.slice(0, 1).map((item) => shapeLike(item, path, standIns));
   if (isObject(value)) return mapFields(value, (field, name) => shapeLike(field, [...path, name], standIns));

@@ -1,4 +1,4 @@
-/** Explores the first program in each boot of a draft: with its recording, or with what the project's files and the answers suggest. */
+/** Explores the first program's API in each boot, by replaying a recording or by using hints from the project and the user. */
 import { memoized } from "../../engine/kernel/collections.ts";
 import { isAbsolute } from "../nodejs/host/paths.ts";
 import { mayUseGraphql, textsIn } from "../nodejs/program/sources.ts";
@@ -24,10 +24,10 @@ import { sourcesOfDraft } from "./project/draft-sources.ts";
 
 const PATHS_MAX = 50;
 
-/** The answers, as the exploration takes them. */
+/** The user's answers to `init`, converted to the form that exploration needs. */
 export interface Answered extends Pick<LoginLeads, "account" | "headers" | "likelyHeaders" | "signIn"> {
   readonly example: ExampleRequest | undefined;
-  /** The path is absolute. */
+  /** The recording to replay. Its path is absolute. */
   readonly recording:
     | { readonly path: string; readonly hasSignIn: boolean; readonly variables: Readonly<Variables> }
     | undefined;
@@ -48,7 +48,7 @@ export async function createExplorer(draft: Draft, setting: Setting, answered: A
   for (const path of descriptionFiles(folder).map((each) => pathFrom(draft.root, each)))
     descriptions.push(...tryDescription(path, path, file, draft.notes));
   const sources = new Map<string, ReturnType<typeof readSources>>();
-  /** A launcher may give way to another program. */
+  /** Memoized by program path, because a launcher script may later be replaced with the program that it starts. */
   const sourcesOf = ({ launch: { program } }: App) =>
     memoized(sources, program, () => readSources(program, healthPath));
 
@@ -91,7 +91,7 @@ export async function createExplorer(draft: Draft, setting: Setting, answered: A
   const isPortOpen =
     setting.port === undefined && (existing?.operations === undefined || answered.recording !== undefined);
 
-  /** Call it before each boot: a run does not wait for sources to be read. @param notes gets those of the exploration */
+  /** Call this before each boot, because a running simulation cannot wait for source files to be read. Exploration adds to `notes`. */
   function forNextBoot(reads: RequestWatch, notes: Set<string>): Visit<Api> {
     const { paths, hasGraphql } = sourcesOf(draft.apps[0]);
     return async (client, seen, usual, seeds) => {
@@ -117,7 +117,7 @@ export async function createExplorer(draft: Draft, setting: Setting, answered: A
       const { $recorded } = client.declared as { readonly $recorded?: Recording["settings"] };
       const settings = recording === undefined ? $recorded : { source: recording.path };
       if (settings === undefined || load === undefined) return exploreApi(caller, leads);
-      // Exploring would create the accounts that a recording signs up.
+      // Explore only if a login is needed, because exploring could create the accounts that the recording wants to sign up.
       const needsLogin = recording?.hasSignIn === false || answered.headers !== undefined;
       const { login } = needsLogin ? await exploreApi(caller, leads) : { login: undefined };
       await waitUntilReady(caller, healthPath);

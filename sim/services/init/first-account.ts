@@ -1,4 +1,4 @@
-/** Many programs create their first administrator from variables. These get an account that `init` can sign in with. */
+/** Many programs create their first administrator from environment variables. `init` sets those variables so that it can sign in. */
 import { readdirSync, readFileSync } from "node:fs";
 import { readSources } from "../workloads/recorded/script/project-sources.ts";
 import {
@@ -18,12 +18,12 @@ import { join } from "../nodejs/host/paths.ts";
 
 export const FIRST_ACCOUNT =
   /(?:ADMIN|ROOT|SUPER_?USER|OWNER|SEED|INITIAL|(?:DEFAULT|FIRST|INIT)_USER)\w*?_(?:EMAIL|USER(?:NAME)?|LOGIN|PASS(?:WORD)?)$/;
-/** Variables for the accounts that a program has elsewhere. */
+/** Matches variables that hold the program's credentials for other services, such as its database. */
 export const OF_OTHERS =
   /(?:^|_)(?:DB|DATABASE|POSTGRES\w*|PG\w*|MYSQL|MARIA\w*|MONGO\w*|REDIS|SMTP|MAIL(?:ER)?|RABBIT\w*|AMQP|S3|MINIO|ELASTIC\w*|LDAP|PROXY)_|^(?:PG|EMAIL_)/;
 const PASSWORD_VARIABLE = /(?:PASS(?:WORD)?|PWD)$/;
 const ACCOUNT_PART = /^(.*?)(?:EMAIL|USER(?:NAME)?|LOGIN|PASS(?:WORD)?)$/;
-/** They often have these variables as comments. */
+/** Matches example env files, Compose files and READMEs, which often mention the account variables in comments. */
 const EXAMPLES = /env.*(?:example|sample|template)|(?:example|sample).*env|compose.*\.ya?ml$|^readme/i;
 
 export const isPassword = (name: string): boolean => /PASS(?:WORD)?$/.test(name);
@@ -31,7 +31,7 @@ export const accountValue = (name: string): string =>
   name.endsWith("EMAIL") ? "admin@example.com" : isPassword(name) ? PASSWORD : "admin";
 const prefixOf = (name: string): string | undefined => ACCOUNT_PART.exec(name)?.[1];
 
-/** Whether it is the name or the password of an account, and the other is among `names`. */
+/** Whether `name` is the user name or password variable of an account, and its counterpart is in `names`. */
 export function isOfAccount(name: string, names: readonly string[]): boolean {
   return (
     prefixOf(name) !== undefined &&
@@ -47,7 +47,10 @@ const variablesInExamples = (folder: string): string[] =>
     .filter(isFile)
     .flatMap((file) => readFileSync(file, "utf8").match(/\b[A-Z][A-Z\d_]+(?=[=:])/g) ?? []);
 
-/** With the account's full name, which a table may demand. Often only a seed reads them, which no boot watches. */
+/**
+ * Finds the first account's variables, including its full name, which may be a required column. Source files are scanned because
+ * often only a seed script reads these variables, and boots do not observe seed scripts.
+ */
 function accountVariables(app: App, hasOwn: boolean): string[] {
   const own = hasOwn ? [...variablesInCode([app.folder]), ...variablesInExamples(app.folder)] : [];
   const all = [...new Set([...variablesInProducts(app), ...own])];
@@ -60,9 +63,9 @@ const isMadeUp = (app: App, name: string): boolean => app.env[name] === accountV
 const isSet = (app: App, name: string): boolean => Boolean(variablesOf(app)[name]) && !isSecret(app, name);
 
 /**
- * A product makes its first account when it is installed, which takes long, so this comes before any boot.
- *
- * @param hasOwn whether the project's own code counts too. Its variables may have defaults, so only if an account is lacking
+ * Sets the variables that create the first account. This runs before any boot, because a packaged product creates that account
+ * during its slow installation.
+ * @param hasOwn whether to scan the project's own code too. It may have defaults, so do that only if an account is missing
  */
 export function fillFirstAccount(app: App, hasOwn: boolean): void {
   const names = app.hasSetupPage === true ? [] : accountVariables(app, hasOwn);
@@ -70,7 +73,7 @@ export function fillFirstAccount(app: App, hasOwn: boolean): void {
   for (const name of names) if (!isSet(app, name) && !isFixed(app, name)) app.env[name] = accountValue(name);
 }
 
-/** For a recording that creates the first account itself: the program allows that only while it has none. */
+/** Clears the made-up account variables. A recording that creates the first account works only while no account exists. */
 export function clearFirstAccount(app: App): void {
   app.hasSetupPage = true;
   for (const name of Object.keys(app.env).filter((each) => FIRST_ACCOUNT.test(each) && isMadeUp(app, each))) {
@@ -79,7 +82,7 @@ export function clearFirstAccount(app: App): void {
   }
 }
 
-/** The variables that create an account which the user has named. None if the project has its own values, or its code has that address. */
+/** Returns variables that create the user's chosen account, or none if the project sets them or its code contains that email. */
 export function variablesForAccount(app: App, { user, password }: Account): Variables {
   const names = accountVariables(app, true);
   const isTaken = (name: string): boolean => (isSet(app, name) || isFixed(app, name)) && !isMadeUp(app, name);

@@ -1,15 +1,15 @@
-/** A container has a home folder, and a machine only what its file gives. Without one, some programs skip their settings in silence. */
+/** Gives programs a home folder, as a container would. Without one, some programs silently skip their configuration. */
 import { type App, type Draft, variablesOf } from "./draft.ts";
 import type { Boot } from "./observe/boot.ts";
 import { HOME } from "./placeholders.ts";
 
 export interface Home {
   note(booted: Boot<unknown>): void;
-  /** So that the machine file has it only for programs that have asked. */
+  /** Removes the home folder from programs that never looked it up, to keep the machine file short. */
   withoutUnread(apps: Draft["apps"]): Draft["apps"];
 }
 
-/** Gives each of these a home from its first boot on, which saves a second one. */
+/** Sets `HOME` for each app before the first boot, which avoids a second boot for programs that need it. */
 export function createHome(given: readonly App[]): Home {
   const homeless = given.filter((app) => variablesOf(app)["HOME"] === undefined);
   for (const app of homeless) {

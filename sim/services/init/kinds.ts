@@ -1,13 +1,13 @@
-/** How the backends of the simulator are recognized: by a Docker image, a URL, a client package, a port or a variable's name. */
+/** Recognizes the kind of a backend from a Docker image, URL scheme, client package, port or variable name. */
 import type { Kind } from "./draft.ts";
 
 interface Signs {
-  /** Without registry, owner and tag. */
+  /** Matches the Docker image name without its registry, owner and tag. */
   readonly image?: RegExp;
   readonly scheme?: RegExp;
   readonly client?: RegExp;
   readonly variable?: RegExp;
-  /** The simulated machine listens on the first. */
+  /** The usual ports. The simulated machine listens on the first one. */
   readonly ports: readonly [number, ...number[]];
 }
 
@@ -64,10 +64,10 @@ export const kindAt = (port: number): Kind | undefined =>
 export const usualPort = (kind: Kind): number => SIGNS[kind].ports[0];
 export const isDatabase = (kind: Kind | undefined): boolean =>
   kind === "postgres" || kind === "mysql" || kind === "mongodb";
-/** Not a provider: it has a fixed port, and no TLS. */
+/** Whether this is a database or Redis. Unlike external providers (HTTP, SMTP, S3), these have a fixed port and no TLS. */
 export const isServer = (kind: Kind | undefined): boolean => isDatabase(kind) || kind === "redis";
-/** In an error: the package of that name is missing or not built. */
+/** Matches an error message saying that the `sqlite3` package is missing or not built. */
 export const UNLOADED_SQLITE3 =
   /^(?=.*(?<!better[-_]|\.)sqlite3\b).*(?:\binstall|Cannot find|bindings file|NODE_MODULE_VERSION)/is;
-/** In an error of PostgreSQL, MySQL or SQLite. */
+/** Matches the missing-table errors of PostgreSQL, MySQL and SQLite. */
 export const MISSING_TABLE = /(?:relation|Table) .* (?:does not|doesn't) exist|no such table/;

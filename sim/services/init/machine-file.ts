@@ -1,4 +1,4 @@
-/** Writes what was discovered as a machine file. */
+/** Generates the text of the machine file from what `init` discovered. */
 import { isDeepStrictEqual } from "node:util";
 import { isRandom } from "../../engine/text/secret-names.ts";
 import { givenSecrets } from "../../engine/text/secrets.ts";
@@ -25,7 +25,7 @@ const SECRET_LENGTH_MIN = 8;
 
 export const LOGIN_TODO = "TODO: name an account that exists.";
 
-/** Whether a text that was seen in a boot, such as a path, has a value of a real env file in it. */
+/** Whether text observed during a boot, such as a URL path, contains a value from a real (non-example) env file. */
 function hasSecret({ apps }: Draft, text: string, names = /./): boolean {
   return apps.some((app) =>
     Object.entries(app.secrets).some(
@@ -38,15 +38,15 @@ function hasSecret({ apps }: Draft, text: string, names = /./): boolean {
   );
 }
 
-/** The path of a webhook is its secret. */
+/** Whether a path segment appears inside a secret value, as the token in a webhook URL does. */
 const isInSecret = ({ apps }: Draft, part: string): boolean =>
   part.length >= SECRET_LENGTH_MIN &&
   apps.some(({ secrets }) => Object.values(secrets).some((value) => value.includes(part)));
 
-/** Also from a file that only the program has read. */
+/** Whether the text contains any known secret, including those from files that only the program read. */
 const isGiven = (part: string): boolean => givenSecrets.find(part).length > 0;
 
-/** @param mayShare whether programs may have their settings from one constant */
+/** @param mayShare whether settings that several programs have in common may be moved into a shared constant */
 export function machineFile(file: string, discovery: Discovery, mayShare = true): string {
   const { draft } = discovery;
   const { call, textOf } = createFileWriter(file, "the same answers to init");
@@ -74,7 +74,7 @@ export function machineFile(file: string, discovery: Discovery, mayShare = true)
         ),
       );
     const rest = unlike(own, shared);
-    // A variable that the program gets later, such as its first account, has to reach its seeds too.
+    // Spread the shared `env`, so that variables added to it later, such as the first account, also reach the seed scripts.
     if (isSetup && "env" in rest && shared.env !== undefined)
       rest.env = new Code(list(["...settings.env", ...entriesOf(unlike(own.env ?? {}, shared.env))]));
     return call(
@@ -104,7 +104,7 @@ export function machineFile(file: string, discovery: Discovery, mayShare = true)
   return textOf([`machines: ${block(machines)}`, operationsText(discovery, call)], shares);
 }
 
-/** The one that operations call unless they name another. */
+/** Returns the port that operations call by default. */
 export const usualPortOf = ({ apps }: Draft): number => Number(variablesOf(apps[0])["PORT"] ?? 80);
 
 function operationsText(

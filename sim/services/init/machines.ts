@@ -1,4 +1,4 @@
-/** The machines of a draft, as the arguments of `program()`, `postgres()` and the others. Boots and the machine file both use these. */
+/** Converts a draft into the arguments of `program()`, `postgres()` and so on, for both the boots and the machine file. */
 import { serverProblem } from "../backends/installed/software.ts";
 import { NEEDS } from "../backends/needs.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
@@ -14,7 +14,7 @@ import {
 import { isDatabase } from "./kinds.ts";
 import { dirname, isAbsolute } from "../nodejs/host/paths.ts";
 
-/** What all programs of an app have in common. */
+/** Returns the settings that an app shares with its setup and startup steps. */
 export function settingsOf(
   { root }: Draft,
   { folder, launch, envFiles, env, forward, expose }: App,
@@ -33,7 +33,7 @@ export function settingsOf(
   };
 }
 
-/** What a launch has besides the settings of its app. Addresses and the mode stay those of the app. */
+/** Returns the settings that a launch adds to those of its app. A launch cannot override the app's addresses or NODE_ENV. */
 function stepOf({ root }: Draft, app: App, launch: Launch): ServiceProgram {
   const { program, args, env, stdin, cwd = app.folder } = launch;
   const isOwn = (name: string): boolean =>
@@ -50,7 +50,7 @@ function stepOf({ root }: Draft, app: App, launch: Launch): ServiceProgram {
   };
 }
 
-/** @param launch another than its own, for the setup of a database */
+/** @param launch defaults to the app's own launch. Pass another one for a database setup step */
 export function programOf(draft: Draft, app: App, launch: Launch = app.launch): ServiceProgram {
   const { root } = draft;
   const settings = settingsOf(draft, app);
@@ -79,7 +79,7 @@ export function programOf(draft: Draft, app: App, launch: Launch = app.launch): 
 
 const canRun = (kind: "postgres" | "redis"): boolean => serverProblem(NEEDS[kind].server) === undefined;
 
-/** The one that gets the setup which the user has answered. */
+/** Returns the database that receives the user's `--setup`. */
 export const firstDatabase = ({ backends }: Draft): Backend | undefined =>
   backends.find(({ kind, leftOut }) => isDatabase(kind) && leftOut === undefined);
 
@@ -89,17 +89,17 @@ export const runsOnPglite = ({ kind, isPglite }: Backend): boolean =>
 export const runsOnCache = ({ kind, isGiven, isCache }: Backend): boolean =>
   isGiven === true ? isCache === true : kind === "redis" && !canRun(kind);
 
-/** The machine file gets its code from `fields`. */
+/** Creates a stub's route handler. `fields` is attached to it so that the handler can be written out as source code. */
 const standInRoute = (fields: Backend["answer"] = {}) =>
   Object.assign(() => ({ id: crypto.randomUUID(), ...fields }), { fields });
 
 export interface BackendCall {
-  /** The function of `cache-sim/node`. */
+  /** The name of the `cache-sim/node` function that creates the machine. */
   readonly maker: Kind | "cache";
   readonly settings: Readonly<Record<string, unknown>> & { readonly setup?: readonly ServiceProgram[] };
 }
 
-/** PostgreSQL and Redis are the installed servers, if this computer has them. */
+/** Returns the call that creates a backend for a boot. PostgreSQL and Redis use the installed servers where available. */
 export function backendCall(draft: Draft, backend: Backend): BackendCall {
   const { name, kind, settings, routes, answer } = backend;
   if (kind === "http")
@@ -133,7 +133,7 @@ export function backendCall(draft: Draft, backend: Backend): BackendCall {
   };
 }
 
-/** A machine file names the real server, also where this computer has to use a fallback. */
+/** Returns the call to write to the machine file. It names the real server even if this computer has to use a fallback. */
 export function writtenCall(draft: Draft, backend: Backend): BackendCall {
   const call = backendCall(draft, backend);
   if (call.maker === "cache") return { maker: "redis", settings: { fallback: true, ...backend.settings } };

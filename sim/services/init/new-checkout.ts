@@ -1,4 +1,4 @@
-/** What a checkout with only the files for git lacks, such as that of CI. */
+/** Works out what a fresh checkout, such as the one in CI, will lack because git ignores it. */
 import { counted } from "../../engine/check/wording.ts";
 import { ignoredAmong } from "../../engine/files/git-ignore.ts";
 import { type Writes, writesOf } from "../machine-file/tested/writes.ts";
@@ -10,10 +10,10 @@ import { isFile } from "./draft.ts";
 import { type Proof, prove } from "./prove.ts";
 
 /**
- * Replays a recording once more, without its recorded values. Call it after `prove`.
+ * Replays the recording again without its private values, to see what fails. Call this after `prove`.
  *
- * @param text of the machine file
- * @returns a line for each thing that CI will need
+ * @param text the text of the machine file
+ * @returns one line for each thing that CI will need
  */
 export async function needsOfNewCheckout(file: string, text: string, proof: Proof): Promise<string[]> {
   const root = dirname(resolve(file));

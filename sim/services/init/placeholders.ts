@@ -1,17 +1,17 @@
-/** Made-up values for variables that a program needs, and that no example gives. */
+/** Makes up values for environment variables that a program needs but that no example file provides. */
 import type { Kind, Variables } from "./draft.ts";
 import { isDatabase, isServer, kindBy, usualPort } from "./kinds.ts";
 
-/** 32 characters, as many ciphers and session libraries demand. */
+/** This is 32 characters long, as many ciphers and session libraries require. */
 const SECRET = "not-a-secret-only-for-simulation";
 
 export const SECRET_VARIABLE = /SECRET|PASS(?:WORD)?$|(?:KEY|TOKEN|SALT|PEPPER)$/;
-/** No placeholder will do for these. */
+/** Matches variables that need a real key pair, for which no placeholder works. */
 export const KEY_PAIR_VARIABLE = /(?:JWT|TOKEN|RSA).*(?:PRIVATE|PUBLIC)_KEY/;
 export const URL_VARIABLE = /(?:UR[LI]|DSN|CONNECTION(?:_STRING)?|ENDPOINT|ORIGINS?)$/;
 export const HOST_VARIABLE = /HOST(?:NAME)?$/;
 
-/** Which database a program with several clients is to use. */
+/** Matches variables such as `DB_CLIENT`, which select the kind of database that a program uses. */
 export const CHOICE_VARIABLE =
   /(?:^|_)(?:DB|DATABASE)_?(?:CLIENT|TYPE|DIALECT|DRIVER|ENGINE|VENDOR|PROVIDER)$/;
 export const HOME = "/home/node";
@@ -35,19 +35,19 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/REDIS_?USER/, "default"],
 ];
 
-/** @param database what the project's packages suggest for a name such as `DB_HOST` */
+/** @param database the kind of database that the project's dependencies suggest, used for generic names such as `DB_HOST` */
 export function kindOfVariable(name: string, database: Kind | undefined): Kind | undefined {
   return kindBy("variable", name) ?? (/(?:^|_)(?:DB|DATABASE)/.test(name) ? database : undefined);
 }
 
-/** An address of a backend leads to localhost, and is then connected like any other. */
+/** Makes up a value for a variable. Backend addresses start as localhost, and are later pointed at a machine like any other. */
 export function placeholder(name: string, database?: Kind): string {
   const kind = kindOfVariable(name, database);
   const host = `${name
     .toLowerCase()
     .replace(/_[a-z]+$/, "")
     .replaceAll("_", "-")}.example`;
-  // Knex calls it the client, and by the name of its package.
+  // Knex's `client` setting expects the driver's package name, which is `pg` for PostgreSQL.
   if (CHOICE_VARIABLE.test(name))
     return (kind ?? "postgres") === "postgres" && name.endsWith("CLIENT") ? "pg" : (kind ?? "postgres");
   if (name.endsWith("PORT")) return String(kind === undefined ? 3000 : usualPort(kind));
@@ -61,6 +61,6 @@ export function placeholder(name: string, database?: Kind): string {
   return BY_NAME.find(([test]) => test.test(name))?.[1] ?? "app";
 }
 
-/** Keys that a program asks of its clients. Those of providers have the provider's name. */
+/** Matches API keys that a program requires from its clients. Keys for external providers contain the provider's name instead. */
 export const KEY_VARIABLE =
   /^(?:(?:APP|ADMIN|SERVICE|INTERNAL|MASTER|SECRET|STATIC|X)_)?(?:(?:API|AUTH|ACCESS|BEARER|ADMIN|MASTER)_?)(?:KEY|TOKEN|SECRET)S?$/;

@@ -1,4 +1,4 @@
-/** Keeps secrets and recorded values beside a machine file, in a folder that git ignores. */
+/** Stores secrets and recorded values next to the machine file, in a folder that git ignores. */
 import { parseEnvFile, readUserText } from "../../engine/files/env-file.ts";
 import { writeSourceWhole } from "../../engine/files/write-file.ts";
 import { join } from "../nodejs/host/paths.ts";
@@ -11,23 +11,22 @@ function writePrivate(path: string, text: string): void {
   writeSourceWhole(path, text, 0o600);
 }
 
-/** @param path of the file of requests that they belong to */
+/** @param path the request file that the values belong to */
 export const keepRecordedValues = (path: string, values: string): void =>
   writePrivate(valuesFileOf(path), values);
 
-/** @param file the machine file, from `root` */
+/** @param file the path of the machine file, relative to `root` */
 export function keptSecrets(root: string, file: string): Variables {
   const path = join(root, secretsFileOf(file));
   return isFile(path) ? parseEnvFile(Buffer.from(readUserText(path, path))) : {};
 }
 
-/** Adds them to those that are there. @param file the machine file, from `root` @throws InitError */
+/** Adds `secrets` to those already stored for the machine file `file`, which is relative to `root`. */
 export function keepSecrets(root: string, file: string, secrets: Variables): void {
   if (Object.keys(secrets).length === 0) return;
   writePrivate(join(root, secretsFileOf(file)), envFileText({ ...keptSecrets(root, file), ...secrets }));
 }
 
-/** @throws InitError */
 export function envFileText(variables: Readonly<Variables>): string {
   const lines = Object.entries(variables).map(([name, value]) => {
     const line = ["'", "`", '"', ""]

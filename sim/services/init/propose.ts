@@ -1,4 +1,4 @@
-/** Explores a project, from its machine file if it has one, and returns what that file would become. Nothing is written. */
+/** Explores a project, starting from its machine file if it has one, and returns the file's proposed text without writing it. */
 import { readdirSync } from "node:fs";
 import { readUserText } from "../../engine/files/env-file.ts";
 import { givenSecrets } from "../../engine/text/secrets.ts";
@@ -30,11 +30,11 @@ import { accountVariables, setupOf } from "./setup-answer.ts";
 import { join, resolve } from "../nodejs/host/paths.ts";
 
 export interface Request {
-  /** The folder of the machine file. */
+  /** The folder that contains the machine file. */
   readonly root: string;
-  /** Its name. By default that of the project. */
+  /** The machine file's name. By default it is derived from the project's name. */
   readonly file: string | undefined;
-  /** The program that clients call, absolute. By default it is looked for. */
+  /** The absolute path of the program that clients call. If omitted, it is detected. */
   readonly entry: string | undefined;
   readonly answers: Answers;
   readonly cache: CacheMaker;
@@ -43,20 +43,19 @@ export interface Request {
 
 export interface Proposal {
   readonly file: string;
-  /** The files that were read. */
   readonly read: readonly string[];
   readonly discovery: Discovery;
-  /** Undefined if there is no machine file yet. */
+  /** The machine file's current text, or undefined if there is no file yet. */
   readonly before: string | undefined;
   readonly text: string;
   readonly changes: readonly Change[];
-  /** What the text refers to, for `keepSecrets`. */
+  /** The secrets that the proposed text refers to, to be stored with `keepSecrets`. */
   readonly secrets: Variables;
-  /** What it refers to besides: a recording without its secrets, beside the machine file. */
+  /** The request file to write next to the machine file: a recording with its secrets removed. */
   readonly requests: { readonly file: string; readonly text: string; readonly values: string } | undefined;
 }
 
-/** @throws InitError, BlockedError, UnreadableError; SystemFileError and ProgramError for a machine file that cannot be read */
+/** @throws InitError, BlockedError or UnreadableError; SystemFileError or ProgramError if the machine file cannot be read */
 export async function propose(request: Request): Promise<Proposal> {
   const { root, cache, onBoot } = request;
   let { answers } = request;
@@ -67,7 +66,7 @@ export async function propose(request: Request): Promise<Proposal> {
   const { existing, draft } = isFile(path)
     ? await readExisting(path, project)
     : { existing: undefined, draft: project as Draft };
-  // After a build, the project may start with another file.
+  // After a build, the project's entry point may be a different file.
   if (answers.build !== undefined && project !== undefined)
     draft.apps[0] = {
       ...draft.apps[0],
@@ -120,7 +119,7 @@ export async function propose(request: Request): Promise<Proposal> {
   };
 }
 
-/** A machine file is enough to go on, also if the project's files do not lead to a program. */
+/** Reads the project. If its files do not lead to a program, an existing machine file is enough to continue. */
 function locate({ root, file, entry, answers }: Request): {
   file: string;
   project: Draft | undefined;
@@ -148,7 +147,7 @@ function locate({ root, file, entry, answers }: Request): {
   }
 }
 
-/** Mistakes in them show before anything boots. */
+/** Parses the user's answers up front, so that mistakes are reported before anything boots. */
 async function answeredIn({ account, header, curl, from }: Answers): Promise<Omit<Answered, "example">> {
   const example = curl === undefined ? undefined : (await import("./example-request.ts")).exampleOf(curl);
   const { signIn } = example ?? {};
@@ -158,7 +157,7 @@ async function answeredIn({ account, header, curl, from }: Answers): Promise<Omi
   };
   const script =
     from === undefined ? undefined : await readOrSay(({ readScript }) => readScript(from, { name: from }));
-  // The cookies and tokens that went with a sign-in are of another session.
+  // If the curl command is a sign-in, drop its cookies and CSRF tokens, which belong to another session.
   const likely = Object.entries(example?.headers ?? {}).filter(
     ([name]) => !signIn || !/cookie|[cx]srf/.test(name),
   );
@@ -175,7 +174,7 @@ async function answeredIn({ account, header, curl, from }: Answers): Promise<Omi
   };
 }
 
-/** Only `--from` loads the readers of recordings. */
+/** Imports the recording parsers lazily, since only `--from` needs them, and reports their errors as `InitError`. */
 async function readOrSay<T>(read: (readers: typeof Readers) => Promise<T>): Promise<T> {
   try {
     return await read(await import("../workloads/recorded/read-script.ts"));
@@ -184,7 +183,7 @@ async function readOrSay<T>(read: (readers: typeof Readers) => Promise<T>): Prom
   }
 }
 
-/** The routes of the machine file's table that write, and that it does not leave out. Signing in is left to the recording. */
+/** Returns the writing routes in the machine file's table, except excluded ones and those that could end the user's session. */
 function callableIn(given: GivenOperations | undefined): Route[] {
   const { table = {}, exclude = [] } = given ?? {};
   const all = routesOfTable(table, tablePathOf(given));
@@ -192,7 +191,7 @@ function callableIn(given: GivenOperations | undefined): Route[] {
   return all.filter((route) => isWriteKind(route.label) && !unwanted.has(route) && !changesAccount(route));
 }
 
-/** Makes a recording the operations, along with the routes that are known. It never replaces another file of requests. */
+/** Turns the recording and the known routes into the machine file's operations. An existing request file is never overwritten. */
 async function withRecording(
   discovery: Discovery,
   from: string | undefined,

@@ -1,4 +1,4 @@
-/** Tries a machine file as every command will: loading it calls each operation several times, in a run without faults. */
+/** Checks a machine file by loading it as any command would, which calls each operation several times in a run without faults. */
 import { blockedText } from "../../engine/check/untested.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
@@ -11,17 +11,16 @@ import { runCalm } from "./run-calm.ts";
 
 export interface Proof {
   readonly outcomes: readonly Outcome[];
-  /** Of the operations, how many succeed: from 0 to 1. It is 0 too if those that do would test nothing. */
+  /** The fraction of operations that succeed, from 0 to 1. It is also 0 if the successful ones would test nothing. */
   readonly share: number;
   readonly lines: readonly string[];
-  /** See `GeneratedWorkload`. */
   readonly privateFiles: readonly string[];
-  /** Whether the outcomes are those that `workingWrites` is compared with. */
+  /** Whether the outcomes come from generated operations, which are the ones that `workingWrites` is checked against. */
   readonly isGenerated: boolean;
-  /** Boots the system again. Only with generated operations. */
+  /** Lets the caller boot the system again. Set only for generated operations. */
   readonly context?: WorkloadContext | undefined;
   readonly learnedLinks?: GeneratedWorkload["learnedLinks"];
-  /** Why the file cannot be run. */
+  /** Why the machine file cannot be run. */
   readonly problem?: string;
 }
 
@@ -34,7 +33,7 @@ export const failedProof = (problem: string): Proof => ({
   problem,
 });
 
-/** A note or an error of a machine file, for a reader who has not written that. */
+/** Strips the file name and property path from a message, since the user did not write the machine file and would not know them. */
 export const withoutPlace = (file: string, text: string): string =>
   text.replace(`${file}: `, "").replace(/^system\.(?:machines\.|operations: )/, "");
 

@@ -1,10 +1,10 @@
-/** A program that is given its public URL may refuse or redirect requests for any other. Those of the simulator name its machine. */
+/** Points a program's public URL at its simulated machine, because it may reject or redirect requests for any other host. */
 import { type App, isFixed, isSecret, variablesOf } from "./draft.ts";
 import type { Api } from "./observe/explore-api.ts";
 import type { Seen } from "./observe/watch-program.ts";
 import { packagesOf } from "./project/products.ts";
 
-/** Without a prefix, or with one that names no other service. */
+/** Whether a variable holds the program's own public URL, rather than the URL of another service. */
 export const isPublicUrl = (name: string): boolean =>
   /^(?:URL|ORIGIN|(?:APP|BASE|SERVER|HOST|WEB|NEXTAUTH|BETTER_AUTH)_?URL)$|(?:^|_)(?:APP|PUBLIC|SITE|ROOT|EXTERNAL|WEBAPP)_?(?:BASE_?)?URL$/.test(
     name,
@@ -17,7 +17,7 @@ const namesOrigin = ({ refusals }: Api): boolean =>
 
 function isRefusedForOrigin(api: Api): boolean {
   const { refusals, recorded, login, count } = api;
-  // A recording has worked at the URL that the program was given then, and not every refusal gives its reason.
+  // A recording worked at the program's original URL, so if it now mostly fails, suspect the URL even if no error says so.
   const isRecordingRefused =
     recorded !== undefined && (login?.problem !== undefined || 2 * refusals.length > count);
   return isRecordingRefused || namesOrigin(api);
@@ -30,13 +30,13 @@ export function fillPublicUrl(app: App, { unset, ofProduct }: Seen, api: Api): v
   const has = (name: string): boolean => packagesOf(app).includes(name);
   const names = [
     ...[...Object.keys(variables), ...read].filter(isPublicUrl),
-    // These read a copy of the variables. With nconf, a variable overrides the setting of its name.
+    // These packages read a copy of the environment, which we cannot observe. In nconf, `url` overrides that setting.
     ...(has("nconf") ? ["url"] : []),
     ...(has("@sveltejs/adapter-node") ? ["ORIGIN"] : []),
   ];
   for (const name of names.filter((each) => !isFixed(app, each))) {
     const value = isSecret(app, name) ? "" : (variables[name] ?? "");
-    // Without a value, it may as well be meant as the prefix of all paths.
+    // An unset variable such as BASE_URL may be a path prefix instead, so set it only if an error mentions the origin.
     if (value === "" && name.includes("BASE") && !namesOrigin(api)) continue;
     const [whole, path = ""] = /^https?:\/\/[^/]*(.*)$|^$/.exec(value) ?? [];
     if (whole !== undefined) app.env[name] = new URL(`http://${app.name}:${api.port}`).origin + path;

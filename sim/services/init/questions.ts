@@ -1,27 +1,27 @@
-/** What `init` asks when it is blocked, and what it can be given. A terminal and the flags give the same answers. */
+/** The questions that `init` asks when it is blocked, and the answers that it accepts, either interactively or as flags. */
 
 export interface Account {
-  /** An e-mail address or a name. */
+  /** An email address or a user name. */
   readonly user: string;
   readonly password: string;
 }
 
 export interface Answers {
-  /** `--package`: the name or the folder of a package of the workspace. */
+  /** `--package`: the name or folder of a workspace package. */
   readonly package?: string | undefined;
   /** `--build`: a shell command that builds the program or generates its code. */
   readonly build?: string | undefined;
-  /** `--setup`: shell commands or SQL files that prepare the simulated stores, in order. */
+  /** `--setup`: shell commands or SQL files that prepare the simulated databases, in order. */
   readonly setup?: readonly string[] | undefined;
-  /** `--env`: variables of the program. */
+  /** `--env`: environment variables for the program. */
   readonly env?: Readonly<Record<string, string>> | undefined;
-  /** `--account` */
+  /** `--account`: the account to sign in with. */
   readonly account?: Account | undefined;
-  /** `--header`: sent with each request. */
+  /** `--header`: headers to send with each request. */
   readonly header?: Readonly<Record<string, string>> | undefined;
-  /** `--curl`: a request that works. */
+  /** `--curl`: a curl command for a request that is known to work. */
   readonly curl?: string | undefined;
-  /** `--port`: that of the API, if the program has several. */
+  /** `--port`: the API's port, if the program listens on several. */
   readonly port?: number | undefined;
   /** `--from`: the path of a recording. */
   readonly from?: string | undefined;
@@ -30,15 +30,15 @@ export interface Answers {
 export type Way = keyof Answers;
 
 export interface Question {
-  /** What blocks, as a sentence without its full stop. */
+  /** The problem that blocks `init`, as a sentence without the final full stop. */
   readonly problem: string;
-  /** Any one of these may answer it. The likeliest is first. */
+  /** The flags that may solve the problem, likeliest first. Any one of them may be enough. */
   readonly ways: readonly [Way, ...Way[]];
-  /** Likely values for the first way, such as the packages of a workspace. */
+  /** Suggested values for the first flag in `ways`, such as the packages of a workspace. */
   readonly choices?: readonly string[];
 }
 
-/** For a block that leaves nothing to write. With a draft, add the question to `Draft.questions`. */
+/** Thrown if `init` is blocked before it has anything to write. Once there is a draft, add to `Draft.questions` instead. */
 export class BlockedError extends Error {
   override readonly name = "BlockedError";
   readonly question: Question;

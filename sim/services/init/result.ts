@@ -1,4 +1,4 @@
-/** What `init --json` prints. The schema is published as docs/schemas/init.schema.json. */
+/** The schema of the output of `init --json`. It is published as docs/schemas/init.schema.json. */
 import { z } from "zod";
 import { STATUSES } from "./verdict.ts";
 import { CAUSE_NAMES } from "../machine-file/tested/writes.ts";

@@ -1,4 +1,4 @@
-/** Tries operations that are written by hand, as `run calm --seed 1` does. */
+/** Tries out hand-written operations in a run without faults, like `run calm --seed 1`. */
 import { fileURLToPath } from "node:url";
 import { untestedIn } from "../../engine/check/untested.ts";
 import type { System } from "../../engine/contract/system.ts";

@@ -1,4 +1,4 @@
-/** Keeps the secrets among the user's answers out of the machine file, which only refers to them. */
+/** Keeps the secrets in the user's answers out of the machine file, which only refers to them by name. */
 import { isSetting } from "../../engine/text/secret-names.ts";
 import { mapLeaves } from "../../engine/text/secrets.ts";
 import { mapFields } from "../workloads/openapi/json.ts";
@@ -11,7 +11,7 @@ import type { Login } from "./observe/login-search.ts";
 import type { Answers } from "./questions.ts";
 import { isSecretArgument } from "./setup-answer.ts";
 
-/** Such as `admin`, which is nobody's own name. */
+/** Whether a user name is generic, such as `admin`, and so is not personal data. */
 const isGeneric = (user: string): boolean => GENERIC.test(user.replace(/@example\.com$/, ""));
 
 export const secretVariables = ({ env = {}, account }: Answers): Variables =>
@@ -22,15 +22,14 @@ export const secretVariables = ({ env = {}, account }: Answers): Variables =>
   );
 
 interface Known {
-  /** The accounts and keys that a recording needs. */
   readonly ofRecording: Readonly<Variables> | undefined;
-  /** The variables for the account in the commands of `--setup`. */
+  /** The account variables that `--setup` commands may refer to. */
   readonly account: Readonly<Variables>;
-  /** The secrets of earlier answers. */
+  /** The secrets stored by earlier runs of `init`. */
   readonly kept: Readonly<Variables>;
 }
 
-/** @returns the discovery with references in place of the secrets, and those by their names */
+/** @returns the discovery with each secret replaced by a reference, and the secrets by name */
 export function withoutSecrets(
   discovery: Discovery,
   answers: Answers,
@@ -41,7 +40,7 @@ export function withoutSecrets(
     secrets[name] = value;
     return secretReference(name);
   }
-  /** A body may have several, such as the secret of an OAuth client. */
+  /** Returns an unused name for a secret. A login body may contain several, such as a password and an OAuth client secret. */
   const freeName = (name: string, value: string): string =>
     (secrets[name] ?? value) === value ? name : freeName(`${name}_2`, value);
   const variables = secretVariables(answers);
@@ -53,7 +52,7 @@ export function withoutSecrets(
     for (const [name, value] of Object.entries(variables))
       if (settings.password === value) settings.password = refer(name, value);
 
-  /** A step of an earlier answer may still need its value. */
+  /** Also avoids the names of stored secrets, because a setup step from an earlier `init` may still need their values. */
   const stepName = (name: string, value: string): string =>
     (secrets[name] ?? kept[name] ?? value) === value ? name : stepName(`${name}_2`, value);
   function inStep(text: string, isSecret: boolean): string {
@@ -86,7 +85,7 @@ export function withoutSecrets(
       });
     if (settings === undefined)
       return { ...rest, ...(headers && { headers: inHeaders(headers, isPrivate) }) };
-    // A password that was refused must not replace one that works.
+    // Do not store the secrets of a failed login, because they could overwrite ones that work.
     if (rest.problem !== undefined && (isPrivate || settings.headers !== undefined)) return rest;
     const { headers: fixed, ...others } = settings;
     const plain = mapLeaves(others, (text, name) => {

@@ -1,4 +1,4 @@
-/** Turns the commands of `--setup` into programs that run in the simulator. No message repeats their arguments. */
+/** Converts `--setup` commands into programs that run in the simulator. Messages never quote their arguments, which may be secret. */
 import { isDeepStrictEqual } from "node:util";
 import { givenSecrets } from "../../engine/text/secrets.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
@@ -22,7 +22,7 @@ import { isAbsolute, resolve } from "../nodejs/host/paths.ts";
 const ACCOUNT = /CACHE_SIM_(?:USER|PASSWORD)\b/g;
 const SECRET_OPTION = /^-(?:p|-?[\w-]*(?:pass(?:word|wd)?|pwd|secret|token|key))(?:=|$)/i;
 
-/** Such as the value of `--password`, or a URL with one. */
+/** Whether an argument is secret, such as the value of `--password` or a URL that contains a password. */
 export function isSecretArgument(args: readonly string[], at: number): boolean {
   const [before = "", word = ""] = [args[at - 1], args[at]];
   if (/:\/\/[^/]*:[^/]*@/.test(word)) return true;
@@ -31,7 +31,7 @@ export function isSecretArgument(args: readonly string[], at: number): boolean {
     : !before.includes("=") && SECRET_OPTION.test(before);
 }
 
-/** `CACHE_SIM_USER` and `CACHE_SIM_PASSWORD`: of the answered account, or else of the new recording, or of the one that is there. */
+/** Returns `CACHE_SIM_USER` and `CACHE_SIM_PASSWORD`, taken from `--account`, or else the new recording, or else the existing one. */
 export function accountVariables(
   { account }: Answers,
   ofRecording: object | undefined,
@@ -42,7 +42,7 @@ export function accountVariables(
   return Object.fromEntries(all.filter(([name, value]) => name.match(ACCOUNT)?.[0] === name && value));
 }
 
-/** Without the steps that the machine file has already. @throws InitError */
+/** Builds the setup from the `--setup` answers, omitting the steps that the machine file already has. */
 export function setupOf(
   draft: Draft,
   { setup = [], env }: Answers,

@@ -1,4 +1,4 @@
-/** When a variable without a value gets a made-up one. It may have a default, so there has to be a sign that it needs one. */
+/** Decides when an unset variable gets a made-up value. It may have a default, so there must be evidence that it is needed. */
 import { stripVTControlCharacters } from "node:util";
 import { type App, isSecret, type Kind, variablesOf } from "./draft.ts";
 import { accountValue, FIRST_ACCOUNT, isOfAccount, isPassword, OF_OTHERS } from "./first-account.ts";
@@ -19,35 +19,35 @@ import { hasDefault } from "./project/defaults.ts";
 import { readManifest } from "./project/manifest.ts";
 import { likelyDatabase } from "./project/products.ts";
 
-/** What a boot has shown of a program and one of its variables. */
+/** The evidence from one boot about a program and one of its environment variables. */
 interface Signs {
   readonly name: string;
-  /** Of the backend that the name suggests. */
+  /** The kind of backend that the variable's name suggests. */
   readonly kind: Kind | undefined;
-  /** The project's own code has read it, or an example leaves it open. */
+  /** Whether the project's own code read the variable, or an example env file leaves it blank. */
   readonly isWanted: boolean;
-  /** The program's errors have its name. */
+  /** Whether the program's error output mentions the variable. */
   readonly isNamed: boolean;
-  /** The program has not reached a backend of that kind. */
+  /** Whether the program failed to reach a backend of this `kind`. */
   readonly isAstray: boolean;
   readonly isDown: boolean;
-  /** It is down, or has answered with 5xx. */
+  /** Whether the program is down or has responded with a 5xx status. */
   readonly hasFailed: boolean;
-  /** It is down, and says that something else is missing. */
+  /** Whether the program is down with an error that points to something other than a variable. */
   readonly hasOtherCause: boolean;
-  /** The frame of a stack trace at which it has read the variable. */
+  /** The stack frame in which the program read the variable. */
   readonly readAt: string;
   readonly lacksLogin: boolean;
-  /** It is the name or the password of an account, and the program has read the other too. */
+  /** Whether the variable is an account's user name or password, and the program read its counterpart too. */
   readonly isPaired: boolean;
-  /** Its errors. */
+  /** The program's error output. */
   readonly said: string;
 }
 
 interface VariableRule {
   readonly name: string;
   readonly applies: (signs: Signs) => boolean;
-  /** By default a placeholder. */
+  /** Computes the variable's value. Defaults to `placeholder`. */
   readonly value?: (variable: string) => string;
 }
 
@@ -57,22 +57,22 @@ const isOfLostServer = ({ name, kind, isAstray, isWanted }: Signs): boolean =>
 const isOwnSetting = ({ kind, isWanted }: Signs): boolean => isWanted && !isServer(kind);
 const mayHaveFailedFor = (signs: Signs): boolean =>
   isOwnSetting(signs) && signs.hasFailed && !signs.hasOtherCause && !hasDefault(signs.name, signs.readAt);
-/** A program that lacks these falls back on others, or on what the system tells it. */
+/** Matches system variables, which never need a made-up value because programs have fallbacks for them. */
 const OF_SYSTEM =
   /^(?:DEBUG|NODE_(?!ENV)|DOTENV_|XDG_|(?:HOME(?:PATH|DRIVE)|USERPROFILE|(?:LOCAL)?APPDATA|PATH|PWD|SHELL|TERM|LANG|TMPDIR|TE?MP|(?:HTTPS?|ALL|NO)_PROXY)$)/;
 
-/** What a program says that has failed for want of something else than a variable. */
+/** Matches errors that are caused by something other than a missing variable. */
 const OTHER_CAUSE =
   /\bENOENT\b|Cannot find (?:module|package)|bindings file|cannot be simulated|\bECONNREFUSED\b/;
 const ABOUT_LENGTH = /\bhex|\bchar(?:acter)?s\b|\blength\b|\bbytes\b|too short|insecure|must be changed/i;
 
-/** As long as the error demands, or else as `openssl rand -hex 32` prints it. */
+/** Returns a hex secret of the length that the error demands, or else of 64 characters, like `openssl rand -hex 32`. */
 function longSecret(complaint: string): string {
   const [, length = "64"] = /(?:exactly|must be|length of) (\d{2,3}) char/i.exec(complaint) ?? [];
   return "0123456789abcdef".repeat(64).slice(0, Number(length));
 }
 
-/** The first that applies gives the value. */
+/** The first rule that applies supplies the variable's value. */
 const RULES: readonly VariableRule[] = [
   {
     name: "set the variables of the first account, if no login works",
@@ -130,7 +130,7 @@ const RULES: readonly VariableRule[] = [
       (SECRET_VARIABLE.test(signs.name) || /(?:MAIL|SMTP).*USER/.test(signs.name)) && mayHaveFailedFor(signs),
   },
   {
-    // A library of settings has defaults that are not seen, and refuses a value in another unit.
+    // Be careful with config libraries: they may have defaults that we cannot see, and reject a duration in the wrong unit.
     name: "an expiry, after a failure",
     applies: (signs) =>
       signs.name.includes("EXPIR") &&
@@ -151,7 +151,7 @@ const RULES: readonly VariableRule[] = [
   },
 ];
 
-/** What examples have in place of a value, such as `<your_database_url>`. */
+/** Whether a value is empty, or is an example file's placeholder such as `<your_database_url>`. */
 const isBlank = (name: string, value: string | undefined): boolean =>
   value === "" ||
   (value !== undefined &&
@@ -159,11 +159,11 @@ const isBlank = (name: string, value: string | undefined): boolean =>
     /^[<[{].*[>\]}]$|^(?:your|add|insert)[-_ ]/i.test(value) &&
     !value.includes("://"));
 
-/** A product reads hundreds of variables, and the key of a provider switches that on. These are about itself. */
+/** The core settings of an installed server package. It reads hundreds of other variables, which could switch on integrations. */
 const OF_PRODUCT =
   /^(?:(?:APP|SERVER|HTTP)_)?(?:PORT|SECRET(?:_KEY)?)$|(?:^|_)(?:DB|DATABASE)_|(?:JWT|SESSION|COOKIE|ENCRYPTION)_\w*(?:SECRET|KEY|TOKEN)$/;
 
-/** The unset variables that a program itself has asked for. */
+/** Returns the unset variables that the program itself read, as opposed to its libraries. */
 export const wantedBy = ({ unset, ofProduct }: Seen): string[] =>
   [...unset.keys()].filter(
     (name) =>
@@ -179,7 +179,7 @@ export function fillVariables(app: App, seen: Seen, boot: Boot<Api>, isFirst: bo
   const trouble = troubleOf(boot, app);
   const { unset, targets, listening } = seen;
   const wanted = wantedBy(seen);
-  // A project may have the clients of several databases.
+  // A project may have clients for several databases, so prefer the one that it actually connected to.
   const database =
     [...targets.values(), ...working.backends].map(({ kind }) => kind).find(isDatabase) ??
     databaseNamedIn(variablesOf(app)) ??
@@ -203,7 +203,7 @@ export function fillVariables(app: App, seen: Seen, boot: Boot<Api>, isFirst: bo
     ].join("\n"),
   );
   const words = new Set(said.match(/\b[A-Z][A-Z\d_]+\b/g));
-  // Joi and Ajv check a copy of the variables, so their reads are not seen.
+  // Find required variables in the error text, because Joi and Ajv validate a copy of the environment that we cannot observe.
   const demanded = [
     ...said.matchAll(
       /"([A-Z][A-Z\d_]+)\\?" is (?:required|not allowed to be empty)|(?:property '?|environment variables?:? \\?["']?|"path": ?\[\s*")([A-Z][A-Z\d_]+)|\b([A-Z][A-Z\d]*_[A-Z\d_]+)\\?["'`]? (?:[Ee]nv\w* [Vv]ar\w* )?(?:is (?:missing|not (?:set|defined)|required|undefined)|must be (?:set|defined|provided))/g,
@@ -211,25 +211,25 @@ export function fillVariables(app: App, seen: Seen, boot: Boot<Api>, isFirst: bo
   ].map(([, a, b, c]) => a ?? b ?? c ?? "");
   const lacksLogin = isFirst && result?.login?.problem !== undefined && app.hasSetupPage !== true;
   const blank = Object.keys(variables).filter((name) => isBlank(name, variables[name]));
-  // The values of `.env` cannot be written into a login.
+  // Replace credentials that come from `.env`, since those secret values cannot be written into the machine file's login.
   const hidden = lacksLogin
     ? Object.keys(app.secrets).filter((name) => FIRST_ACCOUNT.test(name) || KEY_VARIABLE.test(name))
     : [];
-  // Examples and placeholders have values that a careful program refuses.
+  // A strict program rejects example secrets as too short or insecure, so replace those that it complains about.
   for (const name of isDown ? words : []) {
     const complaint = said.split("\n").find((line) => line.includes(name) && ABOUT_LENGTH.test(line));
     if (complaint !== undefined && variables[name] && /SECRET|KEY$|SALT$/.test(name))
       app.env[name] = longSecret(complaint);
   }
   for (const name of new Set([...unset.keys(), ...blank, ...demanded, ...hidden])) {
-    // A value in `.env` does not help a program that does not load that file.
+    // A value from `.env` does not count as set, because the program may never load that file.
     const isSet = Boolean(variables[name]) && !blank.includes(name) && !isSecret(app, name);
     if (isSet || OF_SYSTEM.test(name)) continue;
-    // The alternative for Docker secrets: a made-up file name would override the plain variable.
+    // Skip `*_FILE` variables (Docker secrets), because a made-up file name would override the plain variable.
     if (name.endsWith("_FILE") && !words.has(name)) continue;
     const kind = kindOfVariable(name, database);
     const used = [...targets.values()].filter((each) => each.kind === kind);
-    // A product reads the variables of each database that it could use, and takes the first that is set.
+    // Skip the variables of unused databases, because a server that supports several picks the first one that is configured.
     const isAlternative = isDatabase(kind) && kind !== database && !clients.has(kind);
     if (isAlternative && used.length === 0 && !words.has(name)) continue;
     const signs: Signs = {

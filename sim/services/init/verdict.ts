@@ -1,4 +1,4 @@
-/** Whether a machine file is good enough to search with, and else the one thing to ask for. */
+/** Decides whether a machine file works well enough to search for bugs and, if not, which one question to ask the user. */
 import { shortened } from "../../engine/text/shortened.ts";
 import type { Discovery } from "./discover.ts";
 import type { Proof } from "./prove.ts";
@@ -24,13 +24,13 @@ const WAYS: Readonly<Partial<Record<Cause, Question["ways"]>>> = {
   "no-answer": ["env", "from"],
   "rate-limit": ["env"],
 };
-/** A recording is there already, so the system has to change. */
+/** If a recording's login fails, the fix is usually in the system, so `--setup` and `--env` are suggested first. */
 const FOR_RECORDED_LOGIN = ["setup", "env", "account", "from", "header"] as const;
 const ANSWER_LENGTH_MAX = 200;
-/** With fewer of its writes working, a search would test next to nothing of a service. */
+/** If a smaller share of the writing operations works, a search would test almost nothing. */
 const WORKING_SHARE_MIN = 1 / 3;
 
-/** A collection of the project answers best, if a recording can. */
+/** Returns the verdict. If a recording could solve the problem, the project's Postman collections are suggested first. */
 export function verdictOf(discovery: Discovery, proof: Proof, writes: Writes): Verdict {
   const { status, question } = judge(discovery, proof, writes);
   const { collections: choices = [], api } = discovery;
@@ -62,7 +62,7 @@ function judge(
       ways: ["env"],
     });
   if (problem !== undefined) return blocked(whyNotStarted(draft, problem, unset));
-  // No account helps then.
+  // Report missing tables before login problems, because no account can work without them.
   const tables =
     missingTables && ({ problem: `The machine ${missingTables}`, ways: ["setup", "env"] } as const);
   if (
@@ -86,7 +86,7 @@ function judge(
   const isRefused = proof.outcomes.some(
     ({ refusal }) => refusal !== undefined && [302, 303, 401, 403, 419].includes(refusal.status),
   );
-  // What is open to everybody may work, but it is not what the user has come for.
+  // A failed login blocks even if public routes work, since the protected routes are the ones that the user wants tested.
   if (isRefused && (login?.isRefused === true || (login?.problem !== undefined && proof.share === 0)))
     return blocked({
       problem: `No login works: ${login.problem ?? "the protected routes reject the credentials that the login returns"}`,
@@ -95,7 +95,7 @@ function judge(
   const isFew = writes.workedCount < WORKING_SHARE_MIN * writes.count;
   const status =
     proof.share === 0 || isFew ? "blocked" : proof.share >= 0.5 && isEnough ? "works" : "works-in-part";
-  // A machine file gets this request if no route was found.
+  // `GET /` is the placeholder that a machine file gets when no route was found.
   if (status === "works" && proof.outcomes.length === 1 && proof.outcomes[0]?.label === "GET /")
     return {
       status: "works-in-part",
@@ -127,7 +127,7 @@ function judge(
     return { status, question: { problem, ways: ["from", "env"] } };
   }
   if (recorded !== undefined) return { status, question: { problem: refused, ways: before("env") } };
-  // One more answer would hardly make the rest work.
+  // With so few writes working, one more flag is unlikely to fix the rest, so suggest a recording.
   if (isFew && writes.workedCount > 0)
     return {
       status,
@@ -139,7 +139,7 @@ function judge(
   return { status, question: { problem: refused, ways } };
 }
 
-/** The most frequent. Ids are usually missing because a creation fails, so that comes last. */
+/** Returns the most frequent cause of failure. "Not found" ranks last, since it usually follows from a failed creation request. */
 const rootCause = ({ causes }: Writes): Writes["causes"][number] | undefined =>
   causes.find(({ cause }) => cause !== "excluded" && cause !== "not-found") ??
   causes.find(({ cause }) => cause === "not-found");

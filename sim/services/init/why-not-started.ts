@@ -1,4 +1,4 @@
-/** The question for a program that does not start. Each names the command or the variable that lifts it, as far as it is known. */
+/** Builds the question to ask when a program does not start, naming the command or variable that fixes it where that is known. */
 import { ignoredAmong } from "../../engine/files/git-ignore.ts";
 import { MISSING_ADDON } from "../machine-file/last-words.ts";
 import { inputsSoFar, readFiles } from "../nodejs/files/inputs.ts";
@@ -12,7 +12,7 @@ import { commandIn } from "./project/workspace.ts";
 import type { Question } from "./questions.ts";
 import { basename, dirname, join, relative, resolve } from "../nodejs/host/paths.ts";
 
-/** @param problem with the last words of the program */
+/** Checks for one cause of a failed start. `problem` includes the program's last output. */
 type Cause = (draft: Draft, problem: string) => Question | undefined;
 
 const EXAMPLE =
@@ -20,10 +20,10 @@ const EXAMPLE =
 const SETTINGS = /\.(?:json5?|ya?ml|toml|ini)$/;
 const START = "The program does not start";
 
-/** It needs no quotes in a command. */
+/** Whether a path can be used in a shell command without quotes. */
 const isPlain = (path: string): boolean => /^[\w./@-]+$/.test(path);
 
-/** Sequelize and Knex hide why it does not load. */
+/** Detects a missing or unbuilt `sqlite3` package. Sequelize and Knex hide the reason why it fails to load. */
 const sqlite3: Cause = ({ root, apps: [app] }, problem) => {
   if (!UNLOADED_SQLITE3.test(problem)) return undefined;
   const isInstalled = installedFolder(app.folder, "sqlite3") !== undefined;
@@ -46,7 +46,7 @@ const missingAddon: Cause = ({ root, apps: [app] }, problem) => {
   };
 };
 
-/** For a backend that is commented out, since a package is missing. */
+/** Suggests an install command if a backend is commented out because a package is missing. */
 export function installQuestion({ backends }: Draft): Question | undefined {
   for (const { name, leftOut = "" } of backends) {
     const [command] = /\bnpm install --save-dev[\w@/. -]+$/.exec(leftOut) ?? [];
@@ -60,7 +60,7 @@ export function installQuestion({ backends }: Draft): Question | undefined {
   return undefined;
 }
 
-/** Whether the program has looked for the file in vain, or has listed its folder, as libraries of settings do. */
+/** Whether the program looked for the missing file `own`, or listed its folder as config libraries do, without reading the example. */
 function wasMissed(root: string, example: string, own: string): boolean {
   const looks = inputsSoFar();
   const isListed = dirname(own) !== root && looks.has(`list ${dirname(own)}`);
@@ -84,7 +84,7 @@ const uncopiedExamples: Cause = ({ root, apps: [app] }) => {
   };
 };
 
-/** Often the page of a front end that is not built. The API does with an empty one. */
+/** Detects a missing file. It is often a page of an unbuilt front end, in which case an empty file is enough for the API. */
 const missingFile: Cause = ({ root, apps: [app] }, problem) => {
   const [, named] = /ENOENT: no such file or directory, \w+ '([^']+)'/.exec(problem) ?? [];
   if (named === undefined) return undefined;
@@ -110,7 +110,7 @@ const unbuilt: Cause = ({ root, apps: [app] }, problem) =>
     ? { problem: START, ways: ["build", "env"], choices: buildCommands(root, app.folder) }
     : undefined;
 
-/** The first that fits is asked. */
+/** The first cause that matches determines the question. */
 const CAUSES: readonly Cause[] = [
   sqlite3,
   ({ questions = [] }) => questions[0],

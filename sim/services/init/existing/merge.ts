@@ -1,6 +1,6 @@
 /**
- * Carries the difference between two files that `init` has generated over into the user's file. All else in it stays as it is,
- * to the byte. Nothing is removed, and code of the user's that has to give way stays as a comment.
+ * Applies the difference between two generated machine files to the user's own file, leaving every other byte unchanged. Nothing
+ * is removed: user code that must be replaced is kept as a comment.
  */
 import type { Edit } from "../../nodejs/program/transform/edits.ts";
 import type { Node } from "../../nodejs/program/transform/syntax.ts";
@@ -10,36 +10,34 @@ import { calleeOf, type CallNode, keyOf, type ObjectNode, type PropertyNode, Sou
 import { declarationsFor, insertions, withEdits } from "./text-edits.ts";
 
 export interface Change {
-  /** `by-hand` if the file computes that part. */
+  /** `by-hand` means that the user must make the change, because their file computes that value. */
   readonly action: "add" | "replace" | "by-hand";
-  /** Such as `machines.api.env.PORT`. */
+  /** The path of the changed property, such as `machines.api.env.PORT`. */
   readonly place: string;
   readonly code: string;
 }
 
 export interface Versions {
-  /** As `readUserText` gives it. */
+  /** The text of the user's file, as returned by `readUserText`. */
   readonly own: string;
-  /** What `init` would write if it had found nothing, and what it would write now. */
+  /** `base` is the file that `init` would generate if it had found nothing new, and `next` is the file it generates now. */
   readonly base: string;
   readonly next: string;
-  /** The fields of the system that give way as a whole. */
+  /** The `defineSystem` fields that are replaced entirely instead of merged. */
   readonly replaced: readonly string[];
 }
 
 type Path = readonly string[];
 
 const GENERATORS = /^(?:routes|openapi|graphql|trpc|recorded)$/;
-/** The options that are merged entry by entry. */
 const TABLES = new Set(["routes", "variables", "bodies", "ids"]);
 
-/** @throws SyntaxError */
 export function merge(file: string, versions: Versions): { text: string; changes: Change[] } {
   const own = new Source(file, versions.own);
   const [base, next] = [new Source(file, versions.base), new Source(file, versions.next)];
   const changes: Change[] = [];
   const edits = new Map<number, Edit>();
-  /** By key, since machines may share an object. */
+  /** The properties to add to each object. They are keyed by name to avoid duplicates when machines share an object. */
   const additions = new Map<ObjectNode, Map<string, string>>();
 
   const unindented = (node: Node, start = node.start): string =>
@@ -91,7 +89,7 @@ export function merge(file: string, versions: Versions): { text: string; changes
     }
   }
 
-  /** The steps of a `setup` come after those that are there. */
+  /** Appends new `setup` steps after the existing ones. */
   function append(
     { value, shorthand }: PropertyNode,
     now: Extract<Node, { type: "ArrayExpression" }>,
@@ -113,7 +111,7 @@ export function merge(file: string, versions: Versions): { text: string; changes
   function add(mine: ObjectNode, property: PropertyNode, path: Path, old: Node | undefined): void {
     const key = path.at(-1) ?? "";
     const inside = own.comments.filter(({ start, end }) => start > mine.start && end < mine.end);
-    // A route that the user has commented out stays out.
+    // Do not add back a route that the user has commented out.
     if (
       key.includes(" ") &&
       inside.some(({ value }) => value.includes(`${key}"`) || value.includes(`${key}'`))
@@ -172,7 +170,7 @@ export function merge(file: string, versions: Versions): { text: string; changes
     put(end, end, `${mine.arguments.length > 0 ? ", " : ""}${code}`);
   }
 
-  /** All generators take their options second. Operations that are written by hand stay as they are. */
+  /** Merges the options (the second argument) of `routes()`, `openapi()` and the like. Hand-written operations are left alone. */
   function mergeOperations(given: Node, before: Node | undefined, now: Node): void {
     const [mine, made] = [generatorIn(own, given), generatorIn(next, now)];
     const old = before && generatorIn(base, before);
@@ -200,7 +198,7 @@ export function merge(file: string, versions: Versions): { text: string; changes
   return { text: withEdits(edited.text, declarationsFor(edited, own, next)), changes };
 }
 
-/** The property `login` of a machine file, as it is written. */
+/** Returns the source code of a machine file's `login` property. */
 export function loginCodeOf(file: string, text: string): string | undefined {
   const source = new Source(file, text);
   const operations = source.field("operations");

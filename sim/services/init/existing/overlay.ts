@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from "node:util";
 import { fieldsOf, isObject } from "../../workloads/openapi/json.ts";
 
 /**
- * The user's value, with what differs between two that `init` has made. A boot gets its machines so, as `merge.ts` does it
- * for the text. Nothing is taken away, and the steps of a `setup` come after the user's.
+ * Applies the differences between `base` and `next` to the user's value `own`. This does for a boot's machine settings what
+ * `merge.ts` does for the file's text. Nothing is removed, and new `setup` steps follow the user's.
  */
 export function overlay(own: unknown, base: unknown, next: unknown): unknown {
   if (typeof base === "function" || isDeepStrictEqual(base, next)) return own;

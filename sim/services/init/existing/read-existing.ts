@@ -1,4 +1,4 @@
-/** A machine file that is there already, as a draft to go on from. It is evaluated, so it may be written in any way. */
+/** Loads an existing machine file as the starting draft. The file is evaluated rather than parsed, so it may contain any code. */
 import { readEnvFile, readUserText } from "../../../engine/files/env-file.ts";
 import { findMissingServers, withFallbacks } from "../../machine-file/fallbacks.ts";
 import { readDefinition } from "../../machine-file/service-definition.ts";
@@ -23,18 +23,18 @@ export interface Existing {
   readonly program: Program;
   readonly machines: Readonly<Record<string, Machine>>;
   readonly startsAt?: ServiceSystem["startsAt"];
-  /** The draft as the file has it. What differs from this later is what `init` has found. */
+  /** The draft as the file defines it. Comparing a later draft with it shows what `init` has discovered. */
   readonly base: Draft;
-  /** Undefined for what `init` writes if it finds no route. */
+  /** Undefined if the file has only the `GET /` placeholder that `init` writes when it finds no routes. */
   readonly operations: GivenOperations | undefined;
-  /** The arguments of its `recorded()`. */
+  /** The arguments of the file's `recorded()` call. */
   readonly recorded?:
     { readonly source: unknown; readonly host?: string; readonly variables?: object } | undefined;
 }
 
 /**
- * @param file absolute
- * @param project what the project's files say, if they can be read
+ * @param file the absolute path of the machine file
+ * @param project the draft built from the project's files, if they could be read
  * @throws SystemFileError, ProgramError, InitError
  */
 export async function readExisting(
@@ -57,7 +57,7 @@ export async function readExisting(
   );
   const base: Draft = { root: dirname(file), apps: [first, ...others], backends, notes: new Set() };
   const draft = structuredClone(base);
-  // They may have failed before, for a reason that is gone.
+  // If the database has no schema or setup, look for migrations again: the cause of an earlier failure may be fixed by now.
   const database = draft.backends.find(({ kind }) => isDatabase(kind));
   const { schema, setup, server } = fieldsOf(Object.values(machines[database?.name ?? ""] ?? {})[0]);
   if (
@@ -86,12 +86,12 @@ function appOf(
   const folder = located.folder ?? dirname(located.file);
   const envFiles = [machine.envFile ?? []].flat().map((each) => resolve(root, each));
   const all = Object.entries(textsOf(machine.env ?? {}));
-  // A value that the file computes may come from anywhere, so it is not copied.
+  // A value that is not a literal in the file may come from a secret source, so it is never copied.
   const computed = Object.fromEntries(all.filter(([, value]) => !text.includes(value)));
   const env = Object.fromEntries(all.filter(([key]) => !(key in computed)));
   const dotenv = join(folder, ".env");
   const known = project?.apps.find((each) => each.name === name);
-  /** A public URL that `init` has copied or made up is not the user's decision. */
+  /** Whether this is a public URL that `init` itself copied or made up, and may therefore still change. */
   const isOpen = (key: string, value: string): boolean =>
     isPublicUrl(key) && [known?.env[key], placeholder(key)].includes(value);
   return {
@@ -121,7 +121,7 @@ function appOf(
 }
 
 function backendOf(name: string, machine: Machine, project: Draft | undefined): Backend {
-  // Of those that come with the simulator, only `cache()` has to know its name.
+  // `cache()` is the only built-in machine that has a `named` property.
   const [kind, given] = "named" in machine ? ["redis", {}] : (Object.entries(machine)[0] ?? []);
   const { port, password, database, replicaSet, persistence, buckets, users, mailboxPort, routes } =
     fieldsOf(given);

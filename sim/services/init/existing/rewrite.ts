@@ -5,9 +5,9 @@ import { hostPath } from "../../nodejs/host/paths.ts";
 const BYTE_ORDER_MARK = "\uFEFF";
 
 /**
- * Writes a file that people edit, with the line ends and the byte order mark that it has now. Otherwise git would show each line as changed.
+ * Overwrites a user's file but keeps its line endings and byte order mark, so that git does not show every line as changed.
  *
- * @param text without either, as `readUserText` gives it
+ * @param text the new content, with LF line endings and no byte order mark
  */
 export function rewrite(path: string, text: string): void {
   const file = hostPath(path);

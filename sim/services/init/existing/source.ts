@@ -1,4 +1,4 @@
-/** Finds the parts of a machine file in its syntax tree, through constants and spreads. */
+/** Finds the parts of a machine file in its syntax tree, following references to constants and object spreads. */
 import type { ESTree } from "rolldown/utils";
 import { type Node, parse, walk } from "../../nodejs/program/transform/syntax.ts";
 
@@ -10,11 +10,9 @@ export class Source {
   readonly text: string;
   readonly statements: readonly Node[];
   readonly comments: readonly { readonly start: number; readonly end: number; readonly value: string }[];
-  /** The top-level statement that declares each name. */
   readonly declarations = new Map<string, Node>();
   private readonly constants = new Map<string, Node>();
 
-  /** @throws SyntaxError */
   constructor(file: string, text: string) {
     const { program, comments } = parse(file, text, { sourceType: "module" });
     [this.text, this.statements, this.comments] = [text, program.body, comments];
@@ -35,12 +33,11 @@ export class Source {
     return this.text.slice(start, end);
   }
 
-  /** The indentation of the line in which an offset lies. */
   indentAt(offset: number): string {
     return /^[ \t]*/.exec(this.text.slice(this.text.lastIndexOf("\n", offset - 1) + 1))?.[0] ?? "";
   }
 
-  /** The expression that a node stands for. */
+  /** Returns the underlying expression, after unwrapping type assertions and parentheses and following constants. */
   resolve(node: Node): Node {
     if (
       node.type === "TSAsExpression" ||
@@ -52,7 +49,7 @@ export class Source {
     return value === undefined || value.start > node.start ? node : this.resolve(value);
   }
 
-  /** The argument of `defineSystem`. */
+  /** Returns the object literal that is passed to `defineSystem`. */
   system(): ObjectNode | undefined {
     const exported = this.constants.get("system");
     const value = exported && this.resolve(exported);
@@ -61,14 +58,14 @@ export class Source {
     return object?.type === "ObjectExpression" ? object : undefined;
   }
 
-  /** What a field of the system stands for. */
+  /** Returns the resolved value of a field of the `defineSystem` argument. */
   field(name: string): Node | undefined {
     const system = this.system();
     const property = system && this.property(system, name);
     return property && this.resolve(property.value);
   }
 
-  /** The last of that name, as JavaScript takes it. */
+  /** Finds a property by name, also inside spreads. As in JavaScript, the last one wins. */
   property(object: ObjectNode, name: string): PropertyNode | undefined {
     for (const each of object.properties.toReversed()) {
       if (each.type === "Property" && keyOf(each) === name) return each;
@@ -79,7 +76,6 @@ export class Source {
     return undefined;
   }
 
-  /** The comment lines right above a node. */
   commentsAbove(node: Node): Source["comments"] {
     const above = [];
     let { start } = node;
@@ -96,7 +92,7 @@ export class Source {
     return above;
   }
 
-  /** The names that its code uses, outside of imports and of the names of fields. */
+  /** Returns the identifiers that `nodes` use, ignoring import statements and property names. */
   usedNames(nodes = this.statements): Set<string> {
     const [names, fields] = [new Set<string>(), new Set<Node>()];
     for (const statement of nodes.filter(({ type }) => type !== "ImportDeclaration"))

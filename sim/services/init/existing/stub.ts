@@ -1,4 +1,4 @@
-/** The machine file of a program that did not start has a checksum. While that fits, `init` may write it again without being asked. */
+/** If the program did not start, its machine file gets a checksum comment. While that matches, `init` may overwrite the file. */
 import { hashOf } from "../../../engine/files/disk-cache.ts";
 
 const MARK = /^\/\/ Stub \w+: .*\n/m;
@@ -10,7 +10,7 @@ const asStub = (text: string): string =>
 
 export const isUneditedStub = (text: string): boolean => text === asStub(withoutStubMark(text));
 
-/** @param before the file as it is, if there is one */
+/** @param before the current text of the file, if it exists */
 export function withStubMark(text: string, before: string | undefined, isDown: boolean): string {
   if (before !== undefined && !isUneditedStub(before)) return text === before ? text : withoutStubMark(text);
   return isDown ? asStub(withoutStubMark(text)) : withoutStubMark(text);

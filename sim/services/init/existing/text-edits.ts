@@ -1,4 +1,4 @@
-/** Edits the text of a machine file in its own layout: properties of objects, imports and constants. */
+/** Adds object properties, imports and constants to the text of a machine file, preserving its formatting. */
 import type { Edit } from "../../nodejs/program/transform/edits.ts";
 import type { Node } from "../../nodejs/program/transform/syntax.ts";
 import type { ObjectNode, Source } from "./source.ts";
@@ -6,7 +6,7 @@ import type { ObjectNode, Source } from "./source.ts";
 const PACKAGE = "cache-sim/node";
 const WIDTH = 110;
 
-/** Adds properties at the end of an object. One on a single line is broken up if they do not fit. */
+/** Appends properties to an object literal. A single-line object is split over several lines if they do not fit. */
 export function insertions(own: Source, object: ObjectNode, codes: readonly string[]): Edit[] {
   const { properties, start, end } = object;
   const [first, last] = [properties[0], properties.at(-1)];
@@ -33,7 +33,7 @@ export function insertions(own: Source, object: ObjectNode, codes: readonly stri
   return [...breaks, ...comma, [tail, end - 1, `${added}\n${outer}`]];
 }
 
-/** The imports and constants that the new code needs. Imports that only the replaced code has used are dropped. */
+/** Returns edits that add the imports and constants which the new code needs, and drop imports that are no longer used. */
 export function declarationsFor(edited: Source, before: Source, next: Source): Edit[] {
   const [used, usedBefore] = [edited.usedNames(), before.usedNames()];
   const isPackage = (node: Node | undefined): boolean =>

@@ -1,4 +1,4 @@
-/** Notes in a machine file how many writes work and are searched. That is known only after the file has been written and tried. */
+/** Adds the minimum counts of working and searched writes to a machine file. They are known only after a trial run of the file. */
 import { type Change, merge } from "./merge.ts";
 import { Source } from "./source.ts";
 
@@ -16,7 +16,7 @@ const systemWith = (fields: string): string => `export const system = defineSyst
 export const hasGuard = (file: string, text: string, guard: Guard): boolean =>
   new Source(file, text).field(guard) !== undefined;
 
-/** A count of 0 leaves its setting as it is. */
+/** Writes the counts into the machine file's text. A count of 0 leaves that setting unchanged. */
 export function withGuards(
   file: string,
   text: string,

@@ -1,4 +1,4 @@
-/** Finds the routes for signing up, confirming an address and signing in, and the bodies that they take. */
+/** Finds the routes for sign-up, email confirmation and sign-in, and the request bodies that they take. */
 import { fieldsOf, isObject, leavesOf, mapFields } from "../../workloads/openapi/json.ts";
 import { fullPath, type Route, routesOf, SLOT } from "../../workloads/openapi/routes.ts";
 import { createSchemaCheck } from "../../workloads/openapi/schema-check.ts";
@@ -10,7 +10,7 @@ import type { Caller } from "./caller.ts";
 import { learnBody, shapeOf } from "./learn-body.ts";
 import { PASSWORD } from "./schema-shape.ts";
 
-/** Libraries mount these as middleware, which no framework lists. */
+/** Authentication libraries serve these paths from middleware, so they do not appear in a framework's route list. */
 const USUAL_PATHS = [
   "/api/auth/sign-in/email",
   "/api/auth/sign-up/email",
@@ -24,12 +24,12 @@ const ROUTES_MAX = 3;
 export const IDENTITY =
   /^(?:e?mail(?:_?address)?|user(?:_?(?:name|email|id))?|login(?:_?\w+)?|ident\w+|account|\w+_?or_?\w+)$/i;
 
-/** As `passwordLogin` names it. */
+/** Returns the string that identifies a route in `passwordLogin` settings. */
 const targetOf = (route: Route): string => (route.procedure === undefined ? fullPath(route) : route.label);
 export const routeAt = (request: string): Route => routesOf(descriptionOf({ [request]: null }))[0] as Route;
 export const isAboutAccounts = ({ path }: Route): boolean =>
   [...SIGN_IN_PATHS, ...SET_UP_PATHS, ...SIGN_UP_PATHS].some((pattern) => pattern.test(path));
-/** A body with only a user and a password signs in, unless the path says otherwise. */
+/** Whether a request is a sign-in. A body with at most two fields counts as one, unless the path suggests otherwise. */
 export const signsIn = (path: string, body: object): boolean =>
   SIGN_IN_PATHS.some((pattern) => pattern.test(path)) ||
   (leavesOf(body).length <= 2 &&
@@ -37,7 +37,7 @@ export const signsIn = (path: string, body: object): boolean =>
 export const hasPassword = (body: unknown): boolean =>
   leavesOf(body).some(([name]) => /pass|pwd/i.test(name));
 
-/** Whether it may end the session of the one user, or lock that user out. */
+/** Whether calling the route could end the test user's session or lock that user out. */
 export function changesAccount({ method, path }: Route): boolean {
   if (says("sign-out", path) || /revoke/i.test(path)) return true;
   if (method === "GET") return false;
@@ -53,7 +53,7 @@ export function postsLike(routes: readonly Route[], patterns: readonly RegExp[])
   return [...new Map(found.map((route) => [targetOf(route), route])).values()].slice(0, ROUTES_MAX);
 }
 
-/** The routes, and if none of them signs in, those at the usual paths that answer otherwise than a made-up one. */
+/** If `routes` has no sign-in route, adds the common sign-in and sign-up paths that respond differently from a nonexistent path. */
 export async function withUsualPaths(caller: Caller, routes: readonly Route[]): Promise<readonly Route[]> {
   if (postsLike(routes, SIGN_IN_PATHS).length > 0) return routes;
   const unknown = await caller.call(routeAt("POST /no-such-path"), {});
@@ -65,7 +65,7 @@ export async function withUsualPaths(caller: Caller, routes: readonly Route[]): 
 
 export interface SignIn {
   readonly path: string;
-  /** With made-up values. */
+  /** The request body, filled with made-up values. */
   readonly body: object;
   readonly isForm: boolean;
 }
@@ -75,14 +75,14 @@ export async function findSignIns(caller: Caller, routes: readonly Route[]): Pro
   for (const route of postsLike(routes, SIGN_IN_PATHS)) {
     const { shape } = await learnBody(shapeOf(route.body?.media["schema"]), async (body) => {
       const given = await caller.call(route, body);
-      // "Wrong email or password" is no complaint about their types.
+      // Report a complete body as 403, so that "Wrong email or password" is not mistaken for a validation error.
       const isComplete = hasPassword(body) && leavesOf(body).length > 1;
       return isComplete || isAccepted(given) ? { ...given, status: 403 } : given;
     });
     const [path, isForm] = [targetOf(route), route.body?.type.includes("urlencoded") === true];
     const completed = hasPassword(shape) ? shape : withPassword(shape);
     if (hasPassword(completed)) found.push({ path, body: caller.draw(completed) as object, isForm });
-    // A library may have copied the body before it was read, or the route takes only forms.
+    // No password field was found: a library may have copied the body, or the route may take only forms. Try the common bodies.
     else if (SIGN_IN_PATHS.slice(0, -1).some((pattern) => pattern.test(path)))
       for (const asForm of [false, true])
         for (const name of ["email", "username"])
@@ -91,7 +91,7 @@ export async function findSignIns(caller: Caller, routes: readonly Route[]): Pro
   return found;
 }
 
-/** A handler may read the password only once it has found the user. */
+/** Adds a password field next to each user field, since a handler may read the password only after it has found the user. */
 function withPassword(shape: Shape): Shape {
   if (!isObject(shape)) return shape;
   const fields = mapFields(shape, (field) => withPassword(field as Shape));
@@ -99,7 +99,7 @@ function withPassword(shape: Shape): Shape {
   return hasUser ? { ...fields, password: PASSWORD } : fields;
 }
 
-/** @param keepsOthers whether fields stay that say nothing about the account */
+/** @param keepsOthers whether to keep the fields that are unrelated to the account */
 export function asAccount(body: unknown, account: KnownAccount, keepsOthers = false): object {
   const { email, name, password } = account;
   const fields = mapFields(body, (field, key) => {
@@ -117,20 +117,20 @@ export interface KnownAccount {
   readonly email?: string | undefined;
   readonly name?: string | undefined;
   readonly password: string;
-  /** It must not reach the machine file. */
+  /** Whether the credentials must be kept out of the machine file. */
   readonly isPrivate?: boolean;
 }
 
 export interface SignUp {
   readonly path: string;
   readonly body: object;
-  /** The body for another account, with newly drawn values. */
+  /** Returns the sign-up body for another account, with fresh random values. */
   readonly bodyFor: (account: KnownAccount) => object;
-  /** The fields that the program has read besides. */
+  /** Fields that the program read but that the body did not contain. */
   readonly optional: readonly string[];
 }
 
-/** Takes the drawn value wherever the pattern or length of a schema rules out that of the account. */
+/** Returns `wanted`, but uses the random value from `drawn` for each field that violates the schema's pattern or length limits. */
 function withinShape(wanted: unknown, drawn: unknown, shape: unknown): unknown {
   if (isObject(wanted))
     return mapFields(wanted, (field, key) => withinShape(field, fieldsOf(drawn)[key], fieldsOf(shape)[key]));
@@ -139,19 +139,19 @@ function withinShape(wanted: unknown, drawn: unknown, shape: unknown): unknown {
   return isLimited && createSchemaCheck()(schema, wanted) !== undefined ? drawn : wanted;
 }
 
-/** A field that both the sign-up and the sign-in take identifies the account, whatever its name is. */
+/** Fills a sign-in body for the account. Any field that the sign-up body also had gets the same value, whatever its name. */
 export function asSignedUp(signIn: object, account: KnownAccount, signUp: object): object {
   const given = new Map(leavesOf(signUp).toReversed());
   const usual = fieldsOf(asAccount(signIn, account));
   const fields = mapFields(signIn, (field, key) => {
     if (isObject(field)) return asSignedUp(field, account, signUp);
-    // A constant such as a grant type belongs to its own route.
+    // Do not copy a constant such as a grant type from the sign-up, because it is specific to each route.
     return usual[key] === field && field !== PASSWORD ? field : (given.get(key) ?? usual[key]);
   });
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }
 
-/** Creates the account while it learns the body, since the first user is often the administrator. */
+/** Learns the sign-up body using the real account in every attempt, because the first user created is often the administrator. */
 export async function learnSignUp(
   caller: Caller,
   route: Route,
@@ -169,13 +169,13 @@ export async function learnSignUp(
     const body = bodyFor(account);
     const answer = await caller.call(route, body as Shape);
     const isSure = isAccepted(answer) || answer.status === 302 || answer.status === 303;
-    // It may fail after it has stored the user, as when it cannot send a mail.
+    // A 5xx may come after the user was stored, for example if the confirmation email could not be sent.
     if (isSure || (best === undefined && answer.status >= 500))
       best = { path: targetOf(route), body, bodyFor, optional: answer.reads, isSure };
     return isSure ? { ...answer, status: 200, reads: [] } : answer;
   }
   await learnBody(shapeOf(route.body?.media["schema"]), ask);
-  // A server for one user asks only for a password, and may test for that field without reading it.
+  // A single-user server asks only for a password, and may check for that field without a read that we can observe.
   if (!hasSentPassword && SET_UP_PATHS.some((pattern) => pattern.test(route.path)))
     await learnBody({ password: PASSWORD }, ask);
   return best;
@@ -183,7 +183,7 @@ export async function learnSignUp(
 
 type Confirmation = NonNullable<PasswordLoginSettings["confirm"]>["request"];
 
-/** The link of a mail may lead to a front end, which passes its token on to one of these. */
+/** Finds requests that may confirm an email address. The emailed link may open a front end, which then sends such a request. */
 export async function findConfirmations(
   caller: Caller,
   routes: readonly Route[],

@@ -1,12 +1,12 @@
-/** The answer to a request of an exploration, and what it says about the fields of that request. */
+/** Extracts hints about a request's fields from the response that the program gave during exploration. */
 import type { Observed } from "./body-reads.ts";
 
 export interface ObservedResponse extends Observed {
-  /** 0 without one. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number;
   readonly text: string;
   readonly location?: string | undefined;
-  /** Of server-sent events. */
+  /** Whether the response is a stream of server-sent events. */
   readonly isStream?: boolean;
 }
 
@@ -14,11 +14,11 @@ export const isAccepted = ({ status }: ObservedResponse): boolean => status >= 2
 export const isAboutBody = ({ status }: ObservedResponse): boolean =>
   [0, 400, 406, 409, 412, 422, 500].includes(status);
 
-/** Some services answer 401 for all that they refuse, also after their validator has run. */
+/** Whether a validator may have rejected the request. 401 counts too, because some services use it for every rejection. */
 export const mayBeInvalid = (answer: ObservedResponse): boolean =>
   answer.hasUnknownInput === true && (isAboutBody(answer) || answer.status === 401);
 
-/** How checks that are written by hand, express-validator, Sequelize and the databases name a field. */
+/** Patterns that extract a field name from the errors of hand-written checks, express-validator, Sequelize and databases. */
 const COMPLAINTS = [
   /["'`]([a-z][\w.]*)["'`]? (?:is (?:a )?required|is missing|must |should |cannot be|can't be|doesn't have a default)/g,
   /"([A-Z][a-z]+(?: [A-Za-z]+)?) is required/g,
@@ -30,7 +30,7 @@ const COMPLAINTS = [
 const CHOICES = /one of:? \[?((?:["']?[\w-]+["']?(?:, ?| ?\| ?))+["']?[\w-]+)/g;
 
 export const lastName = (path: string): string => path.replace(/.*\./, "");
-/** Without escapes, and without a stack trace, whose names are no fields. */
+/** Returns the response text with quotes unescaped and stack traces removed, so function names are not mistaken for fields. */
 export const plain = ({ text }: ObservedResponse): string =>
   text.replaceAll(/\\+"|&quot;|&#39;/g, '"').replaceAll(/(?:\\n|\n|<br>)(?: |&nbsp;)+at [^"\n]*/g, "");
 export const mentions = (answer: ObservedResponse, path: string): boolean =>
@@ -45,14 +45,14 @@ const camelCase = (words: string): string =>
     .replace(/^./, (first) => first.toLowerCase())
     .replaceAll(/ (.)/g, (_, first: string) => first.toUpperCase());
 
-/** The fields that an answer names. */
+/** Returns the names of the fields that an error response complains about. */
 export const complaintsIn = (answer: ObservedResponse): string[] =>
   (isAboutBody(answer) ? COMPLAINTS : [])
     .flatMap((pattern) => [...plain(answer).matchAll(pattern)])
     .map(([, one, path = one ?? ""]) => camelCase(path.replace(/^body\./, "")))
     .filter((path) => !/^(?:body|value|params|query)\b/.test(path));
 
-/** Each list of allowed values that it names, as a shape. */
+/** Returns each list of allowed values in an error response, as a shape such as `a|b|c`. */
 export const choicesIn = (answer: ObservedResponse): (string | undefined)[] =>
   [...plain(answer).matchAll(CHOICES)].map(([, list = ""]) =>
     list

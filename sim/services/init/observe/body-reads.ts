@@ -1,34 +1,34 @@
 /**
- * Shows which fields of a request a program reads, and which schemas it applies to them. Every framework parses bodies with
- * `JSON.parse`, so while this is on, that returns a proxy for a text that ends with `MARK`.
+ * Observes which request fields a program reads, and which schemas it validates them with. Every framework parses bodies with
+ * `JSON.parse`, so that function is patched to return a proxy for any text that ends with `MARK`.
  */
 import { replaceMethod } from "../../nodejs/replacement.ts";
 import type { Fields } from "../../workloads/openapi/json.ts";
 import { schemaAt } from "./schema-shape.ts";
 
-/** White space, so the text stays valid JSON. */
+/** The marker is whitespace, so that the body stays valid JSON. */
 export const MARK = " \t \t";
-/** A field whose value is the path of its object. It identifies a copy of that object, and the query. */
+/** The name of an extra field that holds its object's path, so that copies of the object and the parsed query can be recognized. */
 export const PROBE = "simulatedProbe";
 
-/** What libraries ask of any object. */
+/** Matches properties that libraries read from any object, and that are therefore not request fields. */
 const NO_FIELD =
   /^[_$@]|^(?:then|length|inspect|nodeType|prototype|(?:to|as)[A-Z]\w*|is(?:Joi|Immutable|Mongoose|Sequelize|Raw)\w*)$|\W/;
-/** Drawn texts have this length or more, and do not occur by chance. */
+/** Generated strings are at least this long, so they can be recognized without accidental matches. */
 const DISTINCT_LENGTH = 8;
 
-/** Paths end with a dot here, and that of the body is empty. */
+/** What the program did with one request. A `prefix` is a field path with a trailing dot, or empty for the whole body. */
 export interface Observed {
-  /** The missing fields that were read, such as `user.email`. */
+  /** The fields that the program read but the request lacked, such as `user.email`. */
   readonly reads: readonly string[];
-  /** The JSON Schemas that parts of the request have met, in that order. */
+  /** The JSON Schemas that parts of the request were validated against, in order. */
   readonly schemas?: readonly { readonly prefix: string; readonly schema: Fields }[];
-  /** Whether a validator got an object of unknown origin, which `PROBE` may explain. */
+  /** Whether a validator received an object that could not be traced to the request. Resending with `PROBE` may identify it. */
   readonly hasUnknownInput?: boolean;
 }
 
 export interface RequestWatch {
-  /** Before each request. */
+  /** Discards the observations. Call this before each request. */
   clear(): void;
   observed(): Observed;
 }
@@ -37,14 +37,14 @@ const newRequest = () => ({
   reads: new Set<string>(),
   schemas: [] as { prefix: string; schema: Fields }[],
   hasUnknownInput: false,
-  /** Of the objects and texts in the body. */
+  /** Maps each object and string in the request body to its path. */
   prefixes: new Map<unknown, string>(),
 });
 let request = newRequest();
 
 export const noteRead = (path: string): void => void request.reads.add(path);
 
-/** Runs no getter of the program. */
+/** Reads an own property without triggering the program's getters. */
 const ownValue = (owner: unknown, name: string): unknown =>
   Object.getOwnPropertyDescriptor(Object(owner), name)?.value;
 
@@ -54,16 +54,16 @@ function prefixOf(value: unknown): string | undefined {
 }
 
 /**
- * A validator is about to check `value`: a part of the request, an object with such parts as its fields, or something else.
+ * Records that a validator is about to check `value`: part of the request, a wrapper around such parts, or something else.
  *
- * @param convert gives its JSON Schema
+ * @param convert returns the validator's JSON Schema
  */
 export function noteValidation(value: unknown, convert: () => unknown): void {
   const names = typeof value === "object" && !ArrayBuffer.isView(value) ? Object.keys(value ?? {}) : [];
   function note(prefix: string | undefined, path: readonly string[]): boolean {
     if (prefix === undefined) return false;
     const schema = schemaAt(convert(), path);
-    // The program has added these to its copy.
+    // If the program validates a copy of the body, it may have added fields that clients do not send.
     const isCopy = path.length === 0 && !request.prefixes.has(value);
     const added = isCopy ? names.filter((name) => ownValue(value, name) !== undefined) : [];
     if (schema !== undefined) request.schemas.push({ prefix, schema: withoutFields(schema, added, prefix) });
@@ -74,7 +74,7 @@ export function noteValidation(value: unknown, convert: () => unknown): void {
   request.hasUnknownInput ||= typeof value === "object" && value !== null;
 }
 
-/** Marks those of the fields as `readOnly` that the request does not have. */
+/** Marks the fields in `names` that the request did not contain as `readOnly`. */
 function withoutFields(schema: Fields, names: readonly string[], prefix: string): Fields {
   const [sent] = [...request.prefixes].find(([, each]) => each === prefix) ?? [];
   const others = names.filter((name) => name !== PROBE && ownValue(sent, name) === undefined);

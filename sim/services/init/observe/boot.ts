@@ -1,4 +1,4 @@
-/** Starts the machines of a draft in the simulator, without faults, and calls the first program. */
+/** Runs one boot: starts the draft's machines in the simulator, without faults, and sends requests to the first program. */
 import { stripVTControlCharacters } from "node:util";
 import type { BackendMachine } from "../../backends/backend-machine.ts";
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
@@ -33,47 +33,46 @@ import { isAbsolute, join, relative } from "../../nodejs/host/paths.ts";
 export interface Boot<T> {
   readonly seen: ReadonlyMap<App, Seen>;
   readonly record: RunRecord;
-  /** Without colours. Lines that were printed together are one entry. */
+  /** The log output without colour codes. Lines that were printed at the same instant form one entry. */
   readonly logs: readonly LogLine[];
-  /** The draft without the migrations, seeds and backends that have failed. Another boot tries them again. */
+  /** A copy of the draft without the migrations, seeds and backends that failed. The next boot tries them again. */
   readonly working: Draft;
-  /** The fields that programs have missed in the answers of each stand-in. */
+  /** For each HTTP stub, the fields that programs read from its responses but did not find. */
   readonly missed: ReadonlyMap<string, ReadonlySet<string>>;
-  /** What to say of a program that keeps repeating a command which `cache()` refuses. */
+  /** A message for the user, set if a program keeps retrying a command that `cache()` rejects. */
   readonly refusalLoop: string | undefined;
-  /** Undefined if clients could not reach the program. */
   readonly result: T | undefined;
 }
 
-/** The function `cache()` of machine files. */
+/** The type of the `cache()` function that machine files call. */
 export type CacheMaker = (settings: object) => Machine;
 
 export type Visit<T> = (client: Client, seen: Seen, port: number, seeds: Seeds) => Promise<T | undefined>;
 
-/** A program that has ended so often will not start. */
+/** Give up on a program that has exited this many times. */
 const STARTS_MAX = 2;
 const STEP_MS = 50;
-/** For connections that a program makes after it listens, and for its background work. */
+/** How long to wait for a program's background work, and for connections that it opens after it starts listening. */
 const SETTLE_MS = 1000;
-/** Long enough for a loop of commands that `cache()` refuses to show. */
+/** Long enough to detect a program that keeps retrying commands which `cache()` rejects. */
 const LOOP_MS = 10_000;
 
-/** Preparing a database takes seconds, so it is kept while its settings stay the same. */
+/** Preparing a database takes seconds, so the result is reused across boots while its settings stay the same. */
 const prepared = new Map<string, Promise<BackendMachine | undefined>>();
 
-/** What stays the same in all boots. */
+/** The inputs that are the same for every boot. */
 export interface Setting {
-  /** The machine file, absolute. */
+  /** The absolute path of the machine file. */
   readonly file: string;
   readonly cache: CacheMaker;
   readonly existing: Existing | undefined;
-  /** The one that the user has answered. */
+  /** The port that the user gave with `--port`. */
   readonly port: number | undefined;
-  /** When the recording ended, if there is one that says so. */
+  /** The time at which the recording ended, if known. */
   readonly recordedMs?: number | undefined;
 }
 
-/** With a machine file of the user's, its login and its stand-ins are functions of that. */
+/** Builds the system definition for a boot. An existing machine file is evaluated too, as it defines the login and stub functions. */
 function definitionOf(
   { existing, ...setting }: Setting,
   draft: Draft,
@@ -93,7 +92,7 @@ function definitionOf(
   };
 }
 
-/** As the user has written it, with what `init` has found since. */
+/** Returns the machine as the user's file defines it, plus the changes that `init` has made to the draft. */
 function machineOf({ cache, existing }: Setting, draft: Draft, name: string): Machine {
   function made(of: Draft): Machine {
     const app = of.apps.find((each) => each.name === name);
@@ -106,12 +105,12 @@ function machineOf({ cache, existing }: Setting, draft: Draft, name: string): Ma
   const own = existing?.machines[name];
   if (own !== undefined && "named" in own) return own;
   const machine = existing && own ? (overlay(own, made(existing.base), made(draft)) as Machine) : made(draft);
-  // One instance of a program shows all there is to see.
+  // One instance of each program is enough for discovery.
   if ("program" in machine) return { ...machine, count: 1 };
   return existing && own ? withNewVariables(machine, existing.base.apps[0], draft.apps[0]) : machine;
 }
 
-/** The setup of a database shares the settings of the first program, so it gets the variables that are new to that. */
+/** Passes the first program's new variables to a database's setup steps, which share that program's settings. */
 function withNewVariables(machine: Machine, base: App, app: App): Machine {
   const added = Object.entries(app.env).filter(([name, value]) => base.env[name] !== value);
   const [[kind, settings]] = Object.entries(machine) as [
@@ -130,7 +129,7 @@ const namesStep = ({ root }: Draft, steps: Setup["steps"], problem: string): boo
 const isOfSetup = (draft: Draft, { schema, steps }: Setup, problem: string): boolean =>
   (schema !== undefined && /^schema|\.sql\b|has a command/.test(problem)) || namesStep(draft, steps, problem);
 
-/** Gives up an answered setup that fails, seeds that fail, one way to migrate after another, then the backend itself. */
+/** Loads a backend. After each failure, retries without the failing part: the user's setup, the seeds, a migration or the backend. */
 async function prepare(
   draft: Draft,
   backend: Backend,
@@ -149,7 +148,7 @@ async function prepare(
     backend.answer,
     backend.kind === "http" && setting.existing?.text,
   ]);
-  // An installed server is prepared once for each name of a file.
+  // Use a new file name for each configuration, because an installed server is prepared only once per file name.
   const file = join(draft.root, `draft-${prepared.size}.sim.ts`);
   if (!prepared.has(key))
     prepared.set(
@@ -188,7 +187,7 @@ async function prepare(
       return undefined;
     }
     const [first = []] = migrations;
-    // One tool may both migrate and seed.
+    // The same tool may run both migrations and seeds, so its name in the error does not prove that the migration failed.
     const isOfFirst =
       typeof first === "string" ? !problem.startsWith("setup") : namesStep(draft, first, problem);
     const isOfSeeds = seeds.length > 0 && (!isOfFirst || namesStep(draft, seeds, problem));
@@ -202,7 +201,6 @@ async function prepare(
   }
 }
 
-/** @throws ProgramError, SystemFileError if a program cannot be loaded */
 export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): Promise<Boot<T>> {
   const { file } = setting;
   await dropBrokenWorkers(draft, setting);
@@ -285,7 +283,7 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
   return { seen, record, logs: logsOf(record), working, missed, refusalLoop, result };
 }
 
-/** The first program may well work without another that cannot be loaded. */
+/** Drops the additional programs that cannot be loaded, since the first program may work without them. */
 async function dropBrokenWorkers(draft: Draft, setting: Setting): Promise<void> {
   const { file, existing } = setting;
   for (const app of draft.apps.slice(1).filter(({ name }) => existing?.machines[name] === undefined)) {
@@ -302,7 +300,7 @@ async function dropBrokenWorkers(draft: Draft, setting: Setting): Promise<void> 
   }
 }
 
-/** The last words of a program that has ended, or that stays without listening. */
+/** Returns the last output of a program that exited or never started listening, and otherwise an empty string. */
 export function troubleOf({ record, logs, seen }: Boot<unknown>, app: App): string {
   const ending = record.endings?.findLast(({ machine }) => machine === app.name);
   if (ending !== undefined || seen.get(app)?.listening.size !== 0) return ending?.lastWords ?? "";
@@ -320,7 +318,7 @@ function logsOf({ logs = [] }: RunRecord): LogLine[] {
       });
     }
   } catch {
-    // They were too long to be kept.
+    // The logs were too long to be kept, so return the entries collected so far.
   }
   return [...entries.values()];
 }

@@ -1,4 +1,4 @@
-/** Sends the requests with which `init` explores a simulated program. They are drawn and encoded as those of `routes()` will be. */
+/** Sends the requests with which `init` explores a simulated program. They are generated and encoded just as `routes()` does it. */
 import { hasEffect, hasEffectInDatabase, type SeenChange } from "../../effects/has-effect.ts";
 import type { SeenQuery } from "../../effects/query-log.ts";
 import type { Client } from "../../workloads/generated-workload.ts";
@@ -20,7 +20,7 @@ import { IDEMPOTENCY_KEY, idempotencyKeyOf } from "../../workloads/openapi/idemp
 import { isOnSocket } from "../../workloads/sockets/methods.ts";
 
 export interface Explored extends Exchange {
-  /** The input before it got its ids. */
+  /** The generated input, before known ids were filled in. */
   readonly drawn: Input;
   readonly answer: ObservedResponse;
   readonly queries: readonly SeenQuery[];
@@ -31,37 +31,36 @@ export interface Caller {
   readonly client: Client;
   readonly url: string;
   readonly port: number;
-  /** Sent with each request. */
+  /** The headers that are sent with each request. */
   credentials: Readonly<Record<string, string>>;
-  /** All but the successful ones. */
+  /** The failed requests so far: error statuses and missing responses. */
   readonly refusals: readonly ObservedResponse[];
-  /** Waits for rate limits too, but adds no credentials. */
+  /** Like `call`, this waits and retries when rate-limited, but it adds no credentials. */
   readonly fetch: typeof fetch;
-  /** For a path that may not exist: its answer is none of the `refusals`. */
+  /** Requests a path that may not exist. A failure is not added to `refusals`. */
   readonly ask: Ask;
   get(path: string): Promise<ObservedResponse>;
-  /** @param shape of the body and the query, in place of the route's own */
+  /** @param shape overrides the route's own shape for the body and the query */
   call(route: Route, shape?: Shape): Promise<ObservedResponse>;
-  /** Those of `call`. */
+  /** The requests made through `call`, with their responses. */
   readonly exchanges: readonly Explored[];
-  /** Later calls get their ids as with that option. */
+  /** Makes later calls fill in ids as the `ids` option of a machine file would. */
   useIds(routes: readonly Route[], ids: Overrides["ids"]): void;
-  /** A new value of a shape. */
+  /** Generates a random value of the given shape. */
   draw(shape: Shape): unknown;
 }
 
 export const TIMEOUT_MS = 3000;
-/** All waits for rate limits together. A boot lasts an hour at most. */
+/** The limit on the total time spent waiting for rate limits. A boot may last at most an hour. */
 const WAIT_MS_MAX = 35 * 60_000;
-/** A restart loads all modules again, so a route that kills the program or hangs gets few requests. More, while it shows missing fields. */
+/** The limit on unanswered requests per route, since each crash reloads all modules. Those that reveal a field count for less. */
 const SILENCES_MAX = 4;
 
 export function createCaller(client: Client, machine: string, port: number, reads: RequestWatch): Caller {
   let ids = createKnownIds(new Set());
-  /** The routes that `useIds` has changed, by their labels. */
   let linked = new Map<string, Route>();
   const exchanges: Explored[] = [];
-  /** As they were before `useIds`. */
+  /** The original routes by label, without the changes from `useIds`. */
   const unlinked = new Map<string, Route>();
   const refusals: ObservedResponse[] = [];
   const ofReads: SeenChange[][] = [];
@@ -92,7 +91,7 @@ export function createCaller(client: Client, machine: string, port: number, read
 
   async function send(request: EncodedRequest): Promise<ObservedResponse> {
     const answer = await ask(request);
-    // A socket is found by trying, and a message need not be answered.
+    // Socket failures are expected: sockets are found by trial and error, and a message may get no reply.
     if ((answer.status === 0 || answer.status >= 400) && !isOnSocket(request.method))
       refusals.push({ ...answer, reads: [] });
     return { ...answer, ...reads.observed() };
@@ -121,13 +120,13 @@ export function createCaller(client: Client, machine: string, port: number, read
     async call(given, shape) {
       unlinked.set(given.label, given);
       const route = withShape(linked.get(given.label) ?? given, shape);
-      // It may be a made-up id that kills the program.
+      // Count crashes separately for each source of ids, because a made-up id may be what crashed the program.
       const request = [given.label, ...(route.idKinds?.keys() ?? [])].join();
       const silent = silences.get(request) ?? 0;
       if (silent >= SILENCES_MAX) return { status: 0, text: "", reads: [] };
       const operation = String((seed += 4));
       const drawn = drawInput(route, new Map(), seed);
-      // Older resources may have gone with their parents, so this takes what the last request has created.
+      // A DELETE uses the resource from the last request, since older ones may have been deleted along with their parents.
       const isOnTrial = route.method === "DELETE" && route.idKinds !== undefined;
       const input = ids.fill(route, drawn, (isOnTrial && exchanges.at(-1)?.operation) || operation);
       const { method, target, headers, body } = encodeRequest(route, input);
@@ -173,6 +172,6 @@ function decoded({ procedure }: Route, answer: ObservedResponse): ObservedRespon
   return { ...answer, status, text: JSON.stringify(body) };
 }
 
-/** Spread evenly, for requests that would take too long together. */
+/** Picks at most `countMax` evenly spaced items, for when sending every request would take too long. */
 export const sample = <T>(all: readonly T[], countMax: number): T[] =>
   all.filter((_, at) => at % Math.ceil(all.length / countMax) === 0);

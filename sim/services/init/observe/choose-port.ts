@@ -1,4 +1,4 @@
-/** Finds which of a program's ports serves the requests that are to be tested. */
+/** Finds which of a program's ports serves the routes under test. */
 import { isLoopback } from "../../nodejs/net/addressing.ts";
 import type { Client } from "../../workloads/generated-workload.ts";
 import { sample, TIMEOUT_MS } from "./caller.ts";
@@ -9,7 +9,7 @@ const PROBES_MAX = 12;
 const READS_MIN = 3;
 const PARAMETER = /\{\{.*?\}\}|:\w+/g;
 
-/** They change nothing. Express answers `OPTIONS` for each path that it has. */
+/** Returns probe requests without side effects. Express responds to `OPTIONS` on every path that has a route. */
 function probesFor(requests: readonly Registered[]): Registered[] {
   const reads = requests.filter(({ method, path }) => method === "GET" && path.search(PARAMETER) < 0);
   const others = requests
@@ -18,7 +18,7 @@ function probesFor(requests: readonly Registered[]): Registered[] {
   return sample([...reads, ...others], PROBES_MAX);
 }
 
-/** From 0 to 1. A port that answers all paths alike may still have them, behind a login. */
+/** Scores from 0 to 1 how many probes the port serves. A catch-all response scores a little, as a login may hide the routes. */
 async function shareServed(client: Client, origin: string, probes: readonly Registered[]): Promise<number> {
   async function ask(method: string, path: string): Promise<string | undefined> {
     try {
@@ -39,7 +39,7 @@ async function shareServed(client: Client, origin: string, probes: readonly Regi
   return score / probes.length;
 }
 
-/** @returns undefined if a port has to be exposed first */
+/** @returns the best port, or undefined if the program has a localhost-only port that must be exposed first */
 export async function choosePort(
   client: Client,
   { machine, usual }: { readonly machine: string; readonly usual: number },

@@ -1,4 +1,4 @@
-/** Looks for an OpenAPI description, among the project's files and at the running program. */
+/** Looks for an OpenAPI description in the project's files and on the running program. */
 import { textsInPackages } from "../../nodejs/program/sources.ts";
 import { WorkloadError } from "../../workloads/generated-workload.ts";
 import { readDescription } from "../../workloads/openapi/read-description.ts";
@@ -10,10 +10,10 @@ import type { Frameworks } from "./frameworks.ts";
 import type { Registered } from "./registered.ts";
 
 export interface Description {
-  /** The first argument of `openapi()`. */
+  /** The file path or request to pass as the first argument of `openapi()`. */
   readonly source: string;
   readonly routes: readonly Route[];
-  /** If the description's own is not where the program has the routes. */
+  /** Set if the program serves the routes under a different base path than the description states. */
   readonly basePath?: string;
 }
 
@@ -21,12 +21,12 @@ const FILE = /(?:openapi|swagger|^api(?:-?(?:docs?|spec))?\.).*(?:json|ya?ml)$/i
 export const ABOUT_DOCS = /swagger|openapi|\b(?:docs?|documentation|reference|specs?|oas)\b|-(?:json|yaml)$/i;
 const PATH = /^\/\w[\w./-]*$/;
 const VIEWER_NAME = /redoc|scalar|explorer/i;
-/** Of the routes and mounts whose names say nothing. */
+/** The maximum number of paths to try from each group of less likely candidates. */
 const OTHERS_MAX = 100;
 
 export const descriptionFiles = (folder: string): string[] => findNamed(folder, FILE);
 
-/** Empty if it is none. @param file the machine file */
+/** Parses `content` as an OpenAPI description, or returns an empty list if it is not one. `file` is the machine file. */
 export function tryDescription(
   source: string,
   content: string | Uint8Array,
@@ -42,7 +42,7 @@ export function tryDescription(
   }
 }
 
-/** Those that the program has registered, and those that its middleware may compare a request with. The likely ones are first. */
+/** Yields paths that may serve the description, likeliest first: registered routes, and string literals that middleware may match. */
 function* pathsOf(frameworks: Frameworks, texts: readonly string[]): Generator<string> {
   const isLikely = (path: string): boolean => ABOUT_DOCS.test(path) || VIEWER_NAME.test(path);
   const mounts = frameworks.mounts().filter((path) => path !== "/");
@@ -60,7 +60,7 @@ function* pathsOf(frameworks: Frameworks, texts: readonly string[]): Generator<s
   yield* below([...unregistered.filter(isLikely), ...ofPackages]);
 }
 
-/** @param texts the string literals of the program */
+/** @param texts the string literals in the program's source code */
 export async function servedDescription(
   ask: Ask,
   frameworks: Frameworks,
@@ -74,7 +74,7 @@ export async function servedDescription(
     asked.add(path);
     const found = await findDescription(ask, path);
     if (!("description" in found)) continue;
-    // A script may get the description only when its page is asked for.
+    // If the description is in a script, name its page, since the script may be filled in only once the page is requested.
     return tryDescription(
       `GET ${found.path.endsWith(".js") ? path : found.path}`,
       Buffer.from(found.description),
@@ -85,11 +85,11 @@ export async function servedDescription(
   return [];
 }
 
-/** Without its query, and the names of its parameters. */
+/** Normalizes a route path by removing its query and the names of its parameters. */
 export const patternOf = (path: string): string =>
   path.replace(/\/?(?:\?.*)?$/, "").replaceAll(/\{[^}]*\}|:\w+/g, ":");
 
-/** The first that has most of the program's routes, and says what they take. */
+/** Returns the first description that covers at least half of the program's routes and describes request bodies. */
 export function chooseDescription(
   descriptions: readonly Description[],
   registered: readonly Registered[],
@@ -113,7 +113,7 @@ export function chooseDescription(
     const hasBodies =
       posts.length === 0 || posts.some(({ body }) => body !== undefined && !isBlank(body.media["schema"]));
     if (routes.length > 0 && (known.size === 0 || (2 * matches(best) >= known.size && hasBodies))) {
-      // It may have been shorter before the login.
+      // Withdraw any earlier rejection note: the description may have been incomplete before the login.
       for (const note of notes) if (note.startsWith(`${source} is not used`)) notes.delete(note);
       return best;
     }
@@ -124,7 +124,7 @@ export function chooseDescription(
   return undefined;
 }
 
-/** NestJS writes such schemas if its compiler plugin has not run. */
+/** Whether an object schema has no properties. NestJS emits such schemas if its compiler plugin has not run. */
 function isBlank(schema: unknown): boolean {
   const { properties } = Object(schema) as { readonly properties?: object };
   return properties !== undefined && Object.keys(properties).length === 0;

@@ -1,4 +1,4 @@
-/** Finds out what clients can ask of a running program, and calls each route once, so that the program shows whom it calls. */
+/** Discovers the API of a running program and calls each route, which also reveals the services that the program depends on. */
 import { isUnavailable, waitUntil } from "../../workloads/listening.ts";
 import { matching } from "../../workloads/openapi/load-openapi.ts";
 import { fieldsOf, textsIn } from "../../workloads/openapi/json.ts";
@@ -34,18 +34,18 @@ import { SocketExplorer } from "./explore-sockets.ts";
 
 export interface Api extends Partial<Overrides> {
   readonly port: number;
-  /** Whether the machine file names it even if it is the usual one. */
+  /** Whether the machine file should state the port even if it is the default. */
   readonly namesPort?: boolean;
   readonly description: Description | undefined;
   readonly procedures: ProcedureApi | undefined;
-  /** For `routes()`. Beside a description, the writing routes that it lacks. */
+  /** The route table for `routes()`. If there is an OpenAPI description, this holds only the writing routes that it omits. */
   readonly table: Readonly<Record<string, Shape>>;
-  /** For `recorded()`: its file, and the values that it needs. `isPrivate` is about the password among them. */
+  /** The file and variables for `recorded()`. `isPrivate` says whether the password among the variables is secret. */
   readonly recorded?: {
     readonly source?: string;
     readonly variables: Readonly<Variables>;
     readonly isPrivate: boolean;
-    /** The routes that the program has registered, and that write. */
+    /** The program's registered routes that write data. */
     readonly writing?: readonly string[];
   };
   readonly login: Login | undefined;
@@ -57,16 +57,16 @@ export interface Api extends Partial<Overrides> {
 export interface Leads extends OperationLeads {
   readonly healthPath: string | undefined;
   readonly login: LoginLeads;
-  /** What the machine file has already. */
+  /** The operations that the existing machine file already defines. */
   readonly given: GivenOperations | undefined;
   readonly example: ExampleRequest | undefined;
-  /** The bodies of routes, from one boot to the next. */
+  /** The request bodies learned for each route, kept from one boot to the next. */
   readonly learned: Map<string, Attempt>;
-  /** A recording has the requests, and lacks only that. */
+  /** Whether to look only for the login, because a recording supplies all other requests. */
   readonly isForLogin: boolean;
 }
 
-/** Without a login, further routes would only be refused too. */
+/** If no login works, call only this many routes, since the rest would be rejected too. */
 const VISITS_WITHOUT_LOGIN_MAX = 60;
 
 export const waitUntilReady = (caller: Caller, healthPath = "/"): Promise<boolean> =>
@@ -116,7 +116,7 @@ export async function exploreApi(
       description === undefined
         ? []
         : operations.registered.flatMap((route) => routesOfTable(tableOf(route), ""));
-    // The login may need the routes of a library, so they are left out only after it.
+    // Routes that a library registered are removed only after the login search, which may need them.
     const mounted = below(basePath, registered).filter(
       (route) =>
         route.library !== undefined &&
@@ -136,7 +136,7 @@ export async function exploreApi(
   }
   const open = await list();
   const login = await findLogin(caller, open.routes, open.all, leads.login);
-  // A description or a schema may be behind the login.
+  // The OpenAPI description or GraphQL schema may require a login, so list the routes again once signed in.
   const isHidden =
     open.wasRefused &&
     open.description?.source.startsWith("GET /") !== false &&
@@ -158,7 +158,7 @@ export async function exploreApi(
     method === "DELETE" &&
     !isItem &&
     (procedure !== undefined || routes.some((each) => each.path === path && each.creates !== undefined));
-  // The user has decided about the routes that the file has, unless the login is new.
+  // Do not exclude routes that the user's file already has, unless the login is new.
   const isNew = (route: Route): boolean =>
     given === undefined || (entryOf(route, table) !== undefined && entryOf(route, own) === undefined);
   const hasLogin = (login?.settings ?? login?.headers) !== undefined || given?.hasLogin === true;
@@ -187,7 +187,7 @@ export async function exploreApi(
   const stays = ({ label }: Route): boolean => !apart.includes(label);
   for (const request of Object.keys(table)) if (!stays(routeAt(request))) delete table[request];
   const paths = [...leads.paths, ...registered.flatMap(({ method, path }) => (method === "GET" ? path : []))];
-  // What the machine file has stays. Its `basePath` would stand before these too.
+  // Add the socket routes that the table lacks. Skip them if there is a `basePath`, which would be prefixed to them too.
   const added = Object.entries(isForLogin || basePath !== "" ? {} : await sockets.explore(paths)).filter(
     ([request]) => !(request in table),
   );
@@ -218,7 +218,7 @@ function requestOf({ method, path, schema }: Registered): string {
   return `${method} ${path}${query.length === 0 ? "" : `?${query.join("&")}`}`;
 }
 
-/** Keeps the requests that are answered otherwise than one for a made-up path. */
+/** Tries each path, and returns the routes that respond differently from a nonexistent path. */
 async function tryPaths(caller: Caller, paths: readonly string[]): Promise<Registered[]> {
   const found: Registered[] = [];
   const ask = (method: string, path: string): Promise<ObservedResponse> =>
@@ -230,7 +230,7 @@ async function tryPaths(caller: Caller, paths: readonly string[]): Promise<Regis
       "/",
     ])) {
       const answer = await ask(method, path);
-      // A site may answer all that it does not know with its front page.
+      // A web app may respond to every unknown path with its front page.
       const isFallback = method === "POST" && [answer, unknown].every(({ text }) => /^\s*</.test(text));
       const isOwn =
         answer.status !== unknown.status ||

@@ -1,4 +1,4 @@
-/** Finds the sockets that a program serves, connects to each, and learns the events of socket.io. The result is a part of `routes()`. */
+/** Finds a program's socket endpoints, connects to each one, and learns its socket.io events. The result is added to `routes()`. */
 import { REFERENCE } from "../../workloads/openapi/ids.ts";
 import { fieldsOf } from "../../workloads/openapi/json.ts";
 import { type Route, SLOT, fullPath } from "../../workloads/openapi/routes.ts";
@@ -12,27 +12,27 @@ import type { SocketWatch } from "./watch-sockets.ts";
 
 type Table = Record<string, Shape>;
 
-/** Where clients put a token, since a browser cannot set the headers of a socket. */
+/** The usual ways to pass a token, since a browser cannot set headers on a WebSocket. */
 const IN_QUERY = { $query: { token: TOKEN } };
 const IN_AUTH = [{ auth: { token: TOKEN } }, { auth: { token: `Bearer ${TOKEN}` } }];
-/** An argument that can be recognized in the name of a room. */
+/** A distinctive event argument that can be recognized if it ends up in the name of a socket.io room. */
 const PROBE_ID = 987_654;
 const PATHS_MAX = 60;
 
 export class SocketExplorer {
   private readonly caller: Caller;
-  /** Of the program's latest start. */
+  /** Returns the socket observations since the program last started. */
   private readonly watch: () => SocketWatch;
   private readonly notes: Set<string>;
   private readonly table: Table = {};
-  /** By each room that a request has broadcast to, the field for the resource that it named, such as `roomId`. */
+  /** Maps each socket.io room that a request broadcast to, to the request's resource id field, such as `roomId`. */
   private readonly rooms = new Map<string, string>();
 
   constructor(caller: Caller, watch: () => SocketWatch, notes: Set<string>) {
     [this.caller, this.watch, this.notes] = [caller, watch, notes];
   }
 
-  /** Call it after each visit of a route. */
+  /** Call this after each request to a route, to record event streams and broadcasts. */
   visited(route: Route, shape: Shape | undefined, { isStream }: ObservedResponse): void {
     if (isStream === true && route.method === "GET")
       this.table[`SSE ${fullPath(route).replaceAll(SLOT, ":$1")}`] = shape ?? null;
@@ -40,7 +40,7 @@ export class SocketExplorer {
     this.noteRooms(kind === undefined ? referenceIn(shape) : `${kind}Id`);
   }
 
-  /** @param paths where a WebSocket may be served, if its server does not say */
+  /** @param paths the paths to try if a WebSocket server does not declare its own */
   async explore(paths: readonly string[]): Promise<Table> {
     const { servers, webSockets } = this.watch();
     for (const server of servers)
@@ -71,14 +71,14 @@ export class SocketExplorer {
     for (const room of this.watch().addressed.splice(0)) if (field !== undefined) this.rooms.set(room, field);
   }
 
-  /** The first way that is accepted. @param others are tried if the login's headers are not enough */
+  /** Returns the first accepted handshake. The login's headers alone are tried first, and then each of `others`. */
   private async handshakeOf(request: string, others: readonly Table[]): Promise<Table | undefined> {
     for (const each of [{}, ...("authorization" in this.caller.credentials ? others : [])])
       if (isAccepted(await this.caller.call(routeAt(request), each))) return each;
     return undefined;
   }
 
-  /** One that is refused is listed too, so that it counts as not tested. */
+  /** Tries to connect to a socket. It is added to the table even if it rejects the handshake, so it is reported as untested. */
   private async connect(request: string, others: readonly Table[]): Promise<Table | undefined> {
     const handshake = await this.handshakeOf(request, others);
     this.table[request] = handshake ?? {};
@@ -93,7 +93,7 @@ export class SocketExplorer {
     }
   }
 
-  /** An event whose handler joins a room is a subscription. Each connection sends those first. */
+  /** Learns a namespace's events. Those whose handlers join a room are subscriptions, which each connection sends first. */
   private async exploreNamespace(path: string, namespace: string): Promise<void> {
     const handshake = await this.connect(`SOCKETIO ${path}`, [...IN_AUTH, IN_QUERY]);
     if (handshake === undefined) return;
@@ -123,14 +123,14 @@ export class SocketExplorer {
     for (const [request, message] of messages) this.table[request] = { ...opening(), ...message };
   }
 
-  /** @param joined the rooms that the last message has joined */
+  /** @param joined returns the socket.io rooms that the last message caused the client to join */
   private async learnMessage(
     parameterCount: number,
     send: (message: Table) => Promise<ObservedResponse>,
     joined: () => readonly string[],
   ): Promise<Table> {
     const first = await send({ data: {}, ack: true });
-    // A handler may have failed on the empty object before it could answer.
+    // Keep requesting an acknowledgement if the handler has a second parameter: it may just have failed on the empty object.
     let ack = first.status !== 0 || parameterCount > 1 ? { ack: true } : {};
     if (
       first.reads.length > 0 ||
@@ -139,7 +139,7 @@ export class SocketExplorer {
       const { shape, answer } = await learnAgain(undefined, {}, (data) => send({ data, ...ack }));
       return { data: shape, ...(answer.status !== 0 && ack) };
     }
-    // It has read no field, so it takes an id, a text, or only its callback.
+    // The handler read no fields, so its argument must be an id, a string, or just the callback.
     if ((await send({ data: PROBE_ID, ...ack })).status === 0) ack = {};
     const [prefix] = joined().flatMap((room) =>
       room.includes(String(PROBE_ID)) ? room.split(String(PROBE_ID), 1) : [],

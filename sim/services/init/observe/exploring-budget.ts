@@ -1,13 +1,13 @@
-/** Decides whether a program is explored again after a correction. It counts calls, so that each computer writes the same file. */
+/** Decides whether to explore a program again after a correction. It counts calls, not time, so that the result is deterministic. */
 import type { Boot } from "./boot.ts";
 import type { Api } from "./explore-api.ts";
 
-/** Requests and queries, in all boots together. Below this, exploring takes seconds. */
+/** Below this total of requests and queries across all boots, exploring takes only seconds and is always repeated. */
 const CALLS_MAX = 2000;
-/** Of a larger program. Each may be the one that gets past its login. */
+/** The exploration limit for a large program that still rejects our login or recording. Any retry may be the one that works. */
 const EXPLORATIONS_MAX = 4;
 
-/** @returns a function that hears of each exploration, and says whether another is worth its time */
+/** @returns a function to call after each exploration, which returns whether another one is worthwhile */
 export function createExploringBudget(): (booted: Boot<Api>, hasNewVariables: boolean) => boolean {
   let [callCount, explorationCount] = [0, 0];
   return ({ record, result }, hasNewVariables) => {
@@ -16,7 +16,7 @@ export function createExploringBudget(): (booted: Boot<Api>, hasNewVariables: bo
     if (result === undefined || callCount <= CALLS_MAX) return true;
     const { login, recorded, refusals, count } = result;
     const isStuck = login?.problem !== undefined || (recorded !== undefined && 2 * refusals.length > count);
-    // A recording is short, and a new machine may be all that it lacks.
+    // Replaying a recording is quick, and a newly added machine may be all that it needs to succeed.
     const mayHelp = hasNewVariables || (isStuck && recorded !== undefined);
     return mayHelp && explorationCount < (isStuck ? EXPLORATIONS_MAX : 2);
   };

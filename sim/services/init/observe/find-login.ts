@@ -1,4 +1,4 @@
-/** Tries one way to log in after another, and keeps the one that opens most of the guarded routes. */
+/** Tries several ways to log in, and keeps the one that unlocks the most protected routes. */
 import { credentialsOf } from "../../workloads/credentials.ts";
 import { fieldsOf } from "../../workloads/openapi/json.ts";
 import { fullPath, type Route, SLOT } from "../../workloads/openapi/routes.ts";
@@ -27,9 +27,9 @@ const KEY_HEADERS = [
   "apikey: *",
 ];
 /**
- * On success, the caller keeps the credentials.
+ * On success, the credentials are stored in `caller.credentials`.
  *
- * @param all also the routes that a description lacks
+ * @param all every route, including those that the OpenAPI description omits
  */
 export async function findLogin(
   caller: Caller,
@@ -56,7 +56,7 @@ export async function findLogin(
   if (best !== undefined) return { ...best.login, ...facts };
   const [useless] = search.tried;
   const problem = `${guards[0]?.route.label} answers HTTP ${guards[0]?.status}`;
-  // A route may refuse everybody, as one for webhooks does. Then a sign-in that succeeds is still worth having.
+  // Keep a successful sign-in even if it unlocked nothing, since some routes, such as webhooks, reject every user.
   if (
     useless?.login.settings !== undefined ||
     (useless !== undefined && leads.own !== undefined && !isAnswered)
@@ -72,7 +72,7 @@ export async function findLogin(
     : { problem: `${problem}, and no route for signing in was found`, ...facts };
 }
 
-/** Adds the likely headers if they help, and the names of those that browsers are allowed to send. */
+/** Extends the login hints with `likelyHeaders` if those unlock a route, and with the header names that CORS allows. */
 async function withHeaders(search: Search): Promise<LoginLeads> {
   const { caller, leads, guards } = search;
   const { likelyHeaders, headers, texts } = leads;
@@ -104,7 +104,7 @@ async function tryOwn(search: Search, own: NonNullable<LoginLeads["own"]>): Prom
   }
 }
 
-/** `x-shop-application-id` is named after `APP_ID`. */
+/** Whether a header's name matches a variable's name. For example, `x-shop-application-id` matches `APP_ID`. */
 function isNamedAfter(header: string, variable: string): boolean {
   const words = variable.toLowerCase().split("_");
   const ends = header.toLowerCase().split("-").slice(-words.length);
@@ -114,7 +114,7 @@ function isNamedAfter(header: string, variable: string): boolean {
 async function tryKeys(search: Search): Promise<void> {
   const { texts } = search.leads;
   const variables = search.guards.length === 0 ? [] : Object.entries(search.leads.variables);
-  // A program may want several at once.
+  // Collect all headers that match a variable, because a program may require several at once.
   const all = texts
     .filter((text) => /^x(?:-[a-z]+)*-(?:key|token|secret|id)$/i.test(text))
     .flatMap((header) =>
@@ -124,7 +124,7 @@ async function tryKeys(search: Search): Promise<void> {
     );
   for (const some of all.length > 1 ? [all, ...all.map((one) => [one])] : all.map((one) => [one]))
     await rate(search, { headers: Object.fromEntries(some) }, Object.fromEntries(some));
-  // They may only let a client in, whose user still has to sign in.
+  // Keep sending these headers: they may only identify the client app, in which case a user still has to sign in.
   search.leads = { ...search.leads, headers: bestOf(search)?.login.headers };
   for (const [variable, list] of variables.filter(([name]) => KEY_VARIABLE.test(name))) {
     const [key] = list.split(",");
@@ -144,7 +144,7 @@ async function tryBasic(search: Search): Promise<void> {
     });
     const headers = headersWith(password);
     const { score } = await rate(search, { headers, isPrivate }, headers);
-    // Any such header may change an answer, so a wrong password has to do worse.
+    // Any Authorization header may change the response, so check that a wrong password scores lower.
     const control =
       score === 0 ? 0 : (await rate({ ...search, tried: [] }, {}, headersWith(`${password}x`))).score;
     if (score <= control) search.tried.pop();

@@ -1,4 +1,4 @@
-/** Finds where the operations of a running program are listed: in a description, a GraphQL schema, a tRPC router, or its framework. */
+/** Finds a running program's operations in an OpenAPI description, a GraphQL schema, a tRPC router or its web framework. */
 import type { Ask } from "../../workloads/openapi/served-description.ts";
 import type { Caller } from "./caller.ts";
 import { ABOUT_DOCS, chooseDescription, type Description, servedDescription } from "./descriptions.ts";
@@ -7,12 +7,12 @@ import { findProcedureApi, type ProcedureApi, type SourceLeads } from "./procedu
 import type { Registered } from "./registered.ts";
 
 export interface Operations {
-  /** At most one of these two. */
+  /** At most one of `description` and `procedures` is set. */
   readonly description: Description | undefined;
   readonly procedures: ProcedureApi | undefined;
-  /** The framework's routes, without those that serve the other two. */
+  /** The web framework's routes, except those that serve the API documentation, GraphQL or tRPC. */
   readonly registered: readonly Registered[];
-  /** Whether a login may show more. */
+  /** Whether signing in might reveal more operations. */
   readonly wasRefused: boolean;
 }
 
@@ -22,7 +22,7 @@ export interface OperationLeads extends SourceLeads {
   readonly frameworks: () => Frameworks;
 }
 
-/** @param chosen the path of the GraphQL or tRPC API that the machine file has already */
+/** @param chosen the path of the GraphQL or tRPC API that the machine file already uses */
 export async function findOperations(
   caller: Caller,
   leads: OperationLeads,
@@ -41,9 +41,9 @@ export async function findOperations(
   const hasOthers =
     api === undefined || all.filter(({ method }) => method !== "GET").length > api.routes.length;
   const served = hasOthers ? await servedDescription(ask, frameworks, leads.login.texts, file, notes) : [];
-  // A description may list only what its reader is allowed to do.
+  // A served description may list only the operations that the current user is allowed to call.
   wasRefused ||= served.length > 0;
-  // `/docs` may also be a collection.
+  // Drop documentation routes, but keep a path like `/docs` if it has writing routes, since it is then a real resource.
   const registered = all.filter(
     ({ path }) =>
       !served.some(({ source }) => source === `GET ${path}`) &&

@@ -1,4 +1,4 @@
-/** Asks Express, Fastify, Koa, Hono, AdonisJS and Next.js for the routes that a running program has registered. NestJS uses one of the first two. */
+/** Collects the routes that a program registers with Express, Fastify, Koa, Hono, AdonisJS or Next.js, also through NestJS. */
 import type * as channels from "node:diagnostics_channel";
 import type { CommonModule, ModuleClass } from "../../nodejs/program/common-modules.ts";
 import type { Modules } from "../../nodejs/program/module-access.ts";
@@ -15,20 +15,20 @@ import { SocketWatch } from "./watch-sockets.ts";
 
 export interface Frameworks {
   readonly routes: () => Registered[];
-  /** The paths of middleware, and of routes with a wildcard or for all methods. */
+  /** Returns the paths of middleware, wildcard routes and routes that accept all methods. */
   readonly mounts: () => string[];
   readonly router: RouterWatch;
   readonly schema: SchemaWatch;
   readonly sockets: SocketWatch;
 }
 
-/** Of a router of Express or Koa. */
+/** An entry in an Express or Koa router's stack. */
 interface Layer {
   readonly path?: unknown;
   readonly methods?: readonly string[];
   readonly route?: { readonly path: unknown; readonly methods: object };
   readonly handle?: Router;
-  /** The handlers, in Koa. */
+  /** The route's handlers (Koa only). */
   readonly stack?: readonly unknown[];
 }
 interface Router {
@@ -41,7 +41,7 @@ interface ExpressApp {
   path(): string;
 }
 interface AdonisRouter {
-  /** By domain. */
+  /** Returns the routes, grouped by domain. */
   toJSON(): Record<string, readonly { readonly pattern: string; readonly methods: readonly string[] }[]>;
 }
 interface Fastify {
@@ -51,17 +51,17 @@ interface Fastify {
   ): void;
 }
 
-/** The first to match a request is the application's: `hono/tiny` and the option `router` choose another than the usual one. */
+/** An app may use any of Hono's routers, so all are watched. The first one to match a request is the app's. */
 const HONO_ROUTERS = ["smart", "pattern", "linear", "reg-exp", "trie"].map(
   (name) => `hono/router/${name}-router`,
 );
-/** Of middleware. */
+/** The pseudo-method under which middleware is listed. */
 const ANY_METHOD = "ALL";
 
 /**
- * Call it before the program starts, and wait for `ready` if there is one. The routes of Hono and Next.js are known after the first request.
+ * Call this before the program starts, and await `ready` if set. Hono and Next.js routes appear after the first request.
  *
- * @param file of the program
+ * @param file the program's entry file
  */
 export function watchFrameworks(
   modules: Modules,
@@ -69,7 +69,7 @@ export function watchFrameworks(
 ): Frameworks & { readonly ready: Promise<unknown> | undefined } {
   const readers: (() => Registered[])[] = [];
   const mounts = new WeakMap<object, unknown>();
-  /** By layer or handler. Mounting a router may register its handlers again, so the first time counts. */
+  /** Maps each layer or handler to the package that first registered it. Mounting a router may register its handlers again. */
   const registrars = new Map<unknown, string | undefined>();
   const registrarOf = (key: unknown): string | undefined =>
     (registrars.has(key) ? registrars : registrars.set(key, registeringPackage())).get(key);
@@ -122,7 +122,7 @@ export function watchFrameworks(
   function loaded(module: CommonModule, path: string): void {
     const exports = module.exports as new (...args: unknown[]) => object;
     if (/\/(?:express\/lib\/router|node_modules\/router\/lib)\/layer\.js$/.test(path)) {
-      // A layer keeps only a regular expression of the path at which it is mounted.
+      // Record each layer's mount path, because Express itself keeps only a regular expression for it.
       module.exports = new Proxy(exports, {
         construct(target, args: unknown[]) {
           const layer = new target(...args);
@@ -141,7 +141,7 @@ export function watchFrameworks(
       );
     else if (/\/(?:@koa\/|koa-)router\/(?:lib\/router|dist\/index)\.js$/.test(path)) watchKoaRouter(exports);
     else if (isNextServer(path)) watchNext(module, (routes) => readers.push(() => routes));
-    // AdonisJS 5 is CommonJS.
+    // AdonisJS 5 is CommonJS, so it is hooked here as it loads.
     else if (path.endsWith("/@adonisjs/http-server/build/src/Router/index.js")) watchAdonis(exports);
     else if (validatorAt(path) !== undefined) module.exports = validatorAt(path)?.(exports);
     else sockets.loaded(module, path);
@@ -193,13 +193,13 @@ export function watchFrameworks(
   };
 }
 
-/** Hono wraps the handlers of an application that it mounts, if that has its own error handler. */
+/** Unwraps a handler. Hono wraps the handlers of a mounted sub-app that has its own error handler. */
 function innermost(handler: unknown): unknown {
   const { __COMPOSED_HANDLER: inner } = Object(handler) as { __COMPOSED_HANDLER?: unknown };
   return inner === undefined ? handler : innermost(inner);
 }
 
-/** AdonisJS copies the body before a handler reads it. */
+/** Records field reads through `request.input()` and `only()`, since AdonisJS copies the body before a handler sees it. */
 function watchAdonisInput(exports: unknown): void {
   const { Request, HttpRequest = Request } = exports as Record<string, { prototype: object }>;
   function note(request: { all(): object }, names: string | string[]): void {
@@ -223,7 +223,7 @@ function routesIn(
           { method: ANY_METHOD, path: prefix + path },
           ...routesIn(layer.handle, prefix + path, seen),
         ]);
-    // `all` is for middleware.
+    // A route with this many methods was registered with `all()`, so treat it as middleware.
     const own = methods.length > 2 * METHODS.length ? [ANY_METHOD] : methods;
     return texts((layer.route ?? layer).path).flatMap((path) =>
       own.map((method) => ({
@@ -235,7 +235,7 @@ function routesIn(
   });
 }
 
-/** Without wildcards, and without the patterns and optional marks of parameters. */
+/** Drops wildcard routes and duplicates, and strips regex constraints and optional markers from path parameters. */
 function callable(routes: readonly Registered[]): Registered[] {
   const plain = routes
     .map((route) => ({

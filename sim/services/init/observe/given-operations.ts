@@ -1,4 +1,4 @@
-/** Relates the operations of the user's machine file to what a program serves. */
+/** Matches the operations in the user's machine file with the routes that the program serves. */
 import type { Overrides } from "../../workloads/openapi/overrides.ts";
 import { fullPath, type Route, routesOf } from "../../workloads/openapi/routes.ts";
 import { findDescription } from "../../workloads/openapi/served-description.ts";
@@ -9,21 +9,21 @@ import { patternOf, tryDescription } from "./descriptions.ts";
 import type { Operations } from "./find-operations.ts";
 import type { Registered } from "./registered.ts";
 
-/** What a machine file says about its generated operations. */
+/** The settings that an existing machine file passes to `routes()`, `openapi()` or a similar function. */
 export interface GivenOperations extends Partial<Overrides> {
-  /** Of `routes()`, or the option `routes` beside a description. */
+  /** The route table of `routes()`, or the `routes` option that accompanies an API description. */
   readonly table: Readonly<Record<string, Shape>> | undefined;
-  /** Of `openapi()`. */
+  /** The first argument of `openapi()`. */
   readonly description: unknown;
   readonly basePath: string | undefined;
   readonly port: number | undefined;
   readonly exclude: readonly string[];
   readonly hasLogin: boolean;
-  /** Of `graphql()` and `trpc()`. */
+  /** The endpoint path given to `graphql()` or `trpc()`. */
   readonly procedurePath: string | undefined;
 }
 
-/** The kind of operations that the user has chosen stays. */
+/** Adapts the discovered operations to the kind that the user's machine file already uses, such as `routes()` or `openapi()`. */
 export async function asGiven(
   caller: Caller,
   found: Operations,
@@ -50,17 +50,17 @@ export async function asGiven(
   return { ...found, description: routes && { source, routes }, procedures: undefined };
 }
 
-/** What stands before the paths of its table. */
+/** Returns the prefix for the paths in the machine file's route table. */
 export const tablePathOf = (given: GivenOperations | undefined): string =>
   given?.table === undefined || given.description !== undefined ? "" : (given.basePath ?? "");
 
 export const routesOfTable = (table: Readonly<Record<string, Shape>>, basePath: string): Route[] =>
   routesOf(descriptionOf(table)).map((route) => ({ ...route, basePath }));
 
-/** Whatever their parameters are called. @param one such as `GET /notes/:id` */
+/** Compares two routes such as `GET /notes/:id`, ignoring the names of their parameters. */
 export const isSameRoute = (one: string, other: string): boolean => patternOf(one) === patternOf(other);
 
-/** The route that serves a request, such as `PUT /notes/:slug` for `PUT /notes/first`, or else the request itself. */
+/** Returns the route that serves a request, such as `PUT /notes/:slug` for `PUT /notes/first`, or else the request itself. */
 export function routeFor(request: string, routes: readonly string[]): string {
   const parts = patternOf(request).split("/");
   const serves = (route: string): boolean => {
@@ -70,7 +70,7 @@ export function routeFor(request: string, routes: readonly string[]): string {
   return routes.find((route) => isSameRoute(route, request)) ?? routes.find(serves) ?? request;
 }
 
-/** The project's own writing routes that serve no operation of a description. */
+/** Returns the project's own writing routes that the API description omits. */
 export function undescribed(registered: readonly Registered[], described: readonly Route[]): Registered[] {
   const labelOf = ({ method, path }: Registered): string => `${method} ${path}`;
   const all = registered.map(labelOf);
@@ -83,7 +83,7 @@ export function undescribed(registered: readonly Registered[], described: readon
   );
 }
 
-/** The routes under a path, without it. */
+/** Returns the routes under `basePath`, with that prefix removed. */
 export function below(basePath: string, routes: readonly Registered[]): Registered[] {
   const prefix = basePath.replace(/\/$/, "");
   return routes.flatMap((route) =>

@@ -1,6 +1,6 @@
 /**
- * Finds a request that a route accepts. It takes the schemas that the request meets. For a program that checks by hand, it adds the
- * fields that are read or asked for, and changes those that it complains of.
+ * Finds a request body that a route accepts. It uses the schemas that the program validates the request against. If the program
+ * validates by hand, it adds the fields that the program reads or demands, and varies those that are rejected.
  */
 import { REFERENCE } from "../../workloads/openapi/ids.ts";
 import { fieldsOf, isObject, listOf, mapFields, plainName } from "../../workloads/openapi/json.ts";
@@ -23,11 +23,11 @@ import { demandsIn } from "./validator-issues.ts";
 const REQUESTS_MAX = 50;
 const DEPTH_MAX = 4;
 const PROBES_MAX = 3;
-/** That are tried one by one. */
+/** The maximum number of optional fields to try individually. */
 const OPTIONAL_MAX = 16;
 
 const BY_NAME: readonly (readonly [RegExp, Shape])[] = [
-  // The same in a field and in its confirmation.
+  // Use a constant, so that a password and its confirmation field match.
   [/password/i, PASSWORD],
   [/(?:^|_)(?:amount|price|count|quantity|qty|total|age|cents|stock|year|rating|score|id)$/, "integer"],
   [/^(?:is|has)_|^(?:done|completed|published|active|enabled)$/, "boolean"],
@@ -50,7 +50,7 @@ const OTHERS: readonly (Shape | undefined)[] = [
   undefined,
 ];
 
-/** An id is usually refused since there is no such resource, whatever its type is. */
+/** The shapes to try for an id. There are few, since an id is usually rejected for a missing resource and not for its type. */
 const OF_IDS: typeof OTHERS = ["string", "uuid", ["string"], undefined];
 
 function guess(path: string): Shape {
@@ -61,7 +61,7 @@ function guess(path: string): Shape {
   return BY_NAME.find(([test]) => test.test(name))?.[1] ?? "string";
 }
 
-/** Undefined removes the field. */
+/** Returns the shape with the field at the given path set, or removed if `field` is undefined. */
 function withField(
   shape: Shape | undefined,
   [name, ...rest]: readonly string[],
@@ -73,7 +73,7 @@ function withField(
   return Object.fromEntries(Object.entries(fields).filter(([, each]) => each !== undefined)) as Shape;
 }
 
-/** A program that reads `items.map` wants a list. */
+/** Adds a field that the program tried to read. A read such as `items.map` means that `items` must be an array. */
 function withMissing(shape: Shape | undefined, path: string): Shape | undefined {
   const names = path.split(".");
   const isList =
@@ -94,7 +94,7 @@ const shapeAt = (shape: unknown, names: readonly string[]): unknown =>
 
 type Optional = readonly [path: readonly string[], shape: Shape];
 
-/** @param found gets the optional fields. Without it, they become required */
+/** @param found receives the optional fields, which are removed. If it is omitted, they become required instead */
 function withoutOptional(shape: Shape, found?: Optional[], path: readonly string[] = []): Shape {
   if (Array.isArray(shape)) return shape.map((each: Shape) => withoutOptional(each, found, [...path, "0"]));
   if (!hasFields(shape)) return shape;
@@ -106,22 +106,22 @@ function withoutOptional(shape: Shape, found?: Optional[], path: readonly string
   );
 }
 
-/** The required part of a JSON schema, or all of it if nothing is required. */
+/** Converts the required part of a JSON Schema to a shape, or the whole schema if nothing is required. */
 export function shapeOf(schema: unknown): Shape {
   const whole = wholeShapeOf(schema);
   const needed = withoutOptional(whole, []);
   return pathsIn(needed).length > 0 ? needed : withoutOptional(whole);
 }
 
-/** Without the values that it quotes. */
+/** Returns the response text without numbers and generated strings, so that error messages can be compared. */
 const saidIn = ({ answer }: Attempt): string => plain(answer).replaceAll(/\d+|\b[a-z]{8}\b/g, "");
 
 type Ask = (shape: Shape) => Promise<ObservedResponse>;
 
 /**
- * As `learnBody`, and with the optional fields that the service accepts.
+ * Like `learnBody`, but also adds the optional fields that the service accepts.
  *
- * @param earlier its last result for this route. It stays if the service accepts it, or answers as it did then
+ * @param earlier the previous result for this route. It is reused if the service accepts it or responds as it did before
  */
 export async function learnAgain(earlier: Attempt | undefined, start: Shape, ask: Ask): Promise<Attempt> {
   if (earlier !== undefined) {
@@ -136,7 +136,7 @@ export async function learnAgain(earlier: Attempt | undefined, start: Shape, ask
   return withOptional(await learnBody(start, ask, optional), optional, ask);
 }
 
-/** A schema does not show all rules, so each field has to be accepted once. */
+/** Adds the optional fields. Each is tested against the service first, because a schema does not show every rule. */
 async function withOptional(least: Attempt, all: readonly Optional[], ask: Ask): Promise<Attempt> {
   const open = all.filter(
     ([path]) =>
@@ -153,7 +153,7 @@ async function withOptional(least: Attempt, all: readonly Optional[], ask: Ask):
   if (open.length === 0) return least;
   let [kept, answer] = [open, await ask(withAll(open, true))];
   if (!isAccepted(answer)) {
-    // It was refused for something else, such as a missing resource.
+    // The request failed for a reason other than its body, such as a missing resource, so the fields cannot be tested.
     if (!isAboutBody(answer) && !isAccepted(least.answer)) return { shape: withAll(open, false), answer };
     [kept, answer] = [[], least.answer];
     for (const each of open.slice(0, OPTIONAL_MAX)) {
@@ -161,7 +161,7 @@ async function withOptional(least: Attempt, all: readonly Optional[], ask: Ask):
       if (isAccepted(next)) [kept, answer] = [[...kept, each], next];
     }
   }
-  // The service may want at least one of them.
+  // If the minimal body was rejected, the service may need at least one of these fields, so none is reported as optional.
   const optional = (isAccepted(least.answer) ? open : [])
     .slice(0, OPTIONAL_MAX)
     .map((each): OptionalField => {
@@ -176,13 +176,12 @@ async function withOptional(least: Attempt, all: readonly Optional[], ask: Ask):
   return { shape: withAll(kept, !isAccepted(least.answer)), answer, optional };
 }
 
-/** An optional field of a schema, which may turn out to take ids. */
+/** An optional schema field, which may turn out to hold the id of another resource. */
 export interface OptionalField {
-  /** Its name, and those of the fields inside it. */
+  /** The field's name, and the names of its nested fields. */
   readonly names: readonly string[];
-  /** Whether the service rejected a made-up value. */
   readonly isRejected: boolean;
-  /** The smallest body that has the field. */
+  /** The smallest body that includes the field. */
   readonly required: Shape;
   readonly addTo: (shape: Shape) => Shape;
 }
@@ -193,12 +192,12 @@ export interface Attempt {
   readonly answer: ObservedResponse;
 }
 
-/** @param start null if the route takes no body @param optional gets the optional fields of the schemas, which are not sent */
+/** `start` is the initial shape, or null for no body. The schemas' optional fields are added to `optional` and not sent. */
 export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = []): Promise<Attempt> {
   let requests = 0;
   const known = new Set(pathsIn(start));
   const varied = new Set<string>();
-  /** By the prefix of the paths that they describe. */
+  /** The schemas seen so far, keyed by the path prefix of the object that each describes. */
   const schemas = new Map<string, unknown>();
   const probed = new Set<string>();
   const demandedBefore = new Set<string>();
@@ -210,7 +209,7 @@ export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = [
         schemaAt(schema, namesOf(prefix.slice(outer.length))) !== undefined,
     );
 
-  /** Undefined if the answer shows no new schema. */
+  /** Updates the shape from the schemas that the program applied to the request. Returns undefined if none of them is new. */
   function asDescribed(shape: Shape, answer: ObservedResponse): Shape | undefined {
     let described: Shape | undefined;
     for (const { prefix, schema } of answer.schemas ?? []) {
@@ -227,13 +226,13 @@ export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = [
     return described;
   }
 
-  /** Marks the query and the objects that have no schema yet, in case the validator has got one of them, or a copy. */
+  /** Resends the request with a marker field in the query and each object without a schema, to see which one gets validated. */
   async function probe({ shape, answer }: Attempt): Promise<Shape | undefined> {
     const open = ["$query.", "", ...pathsIn(shape).map((path) => `${path}.`)].filter(
       (prefix) =>
         !isDescribed(prefix) && (prefix === "$query." || hasFields(shapeAt(shape, namesOf(prefix)))),
     );
-    // A second success could create something twice.
+    // Do not repeat an accepted request that has fields, because it could create a duplicate.
     const isWanted = isAccepted(answer) ? pathsIn(shape).length === 0 : mayBeInvalid(answer);
     if (!isWanted || answer.hasUnknownInput !== true || probed.has(open.join()) || probed.size >= PROBES_MAX)
       return undefined;
@@ -259,19 +258,19 @@ export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = [
     const named = complaintsIn(answer).filter((path) => !names.has(plainName(lastName(path))));
     const isNew = (path: string): boolean =>
       !known.has(path) && !isDescribed(`${path}.`) && !isDescribed(`$query.${path}.`);
-    // A message may word a field otherwise than the code does.
+    // Prefer the names that the code read, because an error message may spell a field differently.
     return (answer.reads.some(isNew) ? answer.reads : named).filter(
       (path) => isNew(path) && path.split(".").length <= DEPTH_MAX,
     );
   }
 
-  /** For a validator that was not seen, as in a bundle. Undefined if the answer demands nothing new. */
+  /** Updates the shape from validation errors, for validators that cannot be hooked (bundled ones). Undefined if nothing changes. */
   function asDemanded({ shape, answer }: Attempt): Shape | undefined {
     let demanded: Shape | undefined = shape;
     for (const { path: whole, shape: field } of isAboutBody(answer) && schemas.size === 0
       ? demandsIn(answer.text)
       : []) {
-      // A middleware may validate all parts of a request at once.
+      // Middleware may validate the body, params and query as one object, so the path may start with one of those names.
       const isPart =
         whole.length > 1 &&
         /^(?:body|params|query)$/.test(whole[0] ?? "") &&
@@ -316,7 +315,7 @@ export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = [
     if (!isAboutBody(answer) || path === undefined) break;
     varied.add(path);
     const isNamed = mentions(answer, path);
-    // Without a hint, only the likeliest are worth a request. A body with one field is often an envelope.
+    // If the error does not name the field, try only the likeliest shapes. A body's only field is often a wrapper object.
     for (const field of [
       ...choicesIn(answer),
       ...(REFERENCE.test(lastName(path))
@@ -349,8 +348,8 @@ export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = [
 const REQUIRED_MAX = 6;
 
 /**
- * For a program that names only its first complaint, and in words of its own. Optional fields may be what it refuses, so this
- * begins with none, and adds one whenever that changes the answer.
+ * A fallback for programs that report only their first validation error, in free text. An optional field may be the cause, so
+ * this starts with an empty body and keeps each field that changes the response.
  */
 async function withFewestFields(
   { shape: full, answer }: Attempt,
@@ -379,7 +378,7 @@ async function withFewestFields(
       const tried = [first];
       for (const field of ["string", "url", "email", "integer", "boolean", "date-time"])
         if (!tried.some((each) => isAccepted(each.answer))) tried.push(await withValue(field));
-      // Most values are wrong in the same way, and the right one leads to another complaint.
+      // Most wrong values cause the same error and the right one causes a different error, so prefer the rarest response.
       const rarity = (each: Attempt): number =>
         tried.filter((other) => saidIn(other) === saidIn(each)).length;
       const [next = before] = tried

@@ -1,6 +1,6 @@
 /**
- * Finds where ids come from if their names do not say, as in `PUT /edit/:id`. It sends the ids of other answers, first those of the
- * table in which the service has looked for the value. A source stays only if the request does better with it, and is accepted.
+ * Finds which route supplies an id when the parameter's name does not say, as in `PUT /edit/:id`. It tries ids from other
+ * responses, starting with the table that the service queried. A source is kept only if it makes the request succeed.
  */
 import { isSuccess } from "../../workloads/openapi/exchange.ts";
 import { findId, itemsIn, REFERENCE } from "../../workloads/openapi/ids.ts";
@@ -19,34 +19,34 @@ type Sources = Overrides["ids"][string];
 interface Source {
   readonly route: Route;
   readonly tables: readonly string[];
-  /** Tables count their rows alike, so such an id may be accepted in place of another. */
+  /** Whether the ids are numeric. Tables number their rows alike, so an id from the wrong table may be accepted by accident. */
   readonly isNumeric: boolean;
-  /** It lists the account of the clients, which they must not change. */
+  /** Whether the route lists the account that the clients sign in with, which they must not modify. */
   readonly hasOwnAccount: boolean;
 }
 
 export interface IdSearch {
   readonly caller: Pick<Caller, "exchanges" | "useIds">;
-  /** Each was called before. */
+  /** The routes to examine. Each has already been called at least once. */
   readonly routes: readonly Route[];
   readonly given: Overrides["ids"];
-  /** The texts with which the clients sign in. */
+  /** The strings in the clients' sign-in request, such as the email address. */
   readonly account: readonly string[];
-  /** Once, by default with the best body so far. */
+  /** Sends one request to the route, by default with the best body found so far. */
   readonly send: (route: Route, shape?: Shape) => Promise<unknown>;
   readonly optionalFieldsOf: (route: Route) => readonly OptionalField[];
-  /** Adds a field to the route's body, once its ids have a source. */
+  /** Adds an optional field to the route's body, after a source for its ids has been found. */
   readonly keep: (route: Route, field: OptionalField) => void;
-  /** A handler may look at the body only when it has found the resource. */
+  /** Learns the route's body again, since a handler may validate the body only after it has found the resource. */
   readonly learnBody: (route: Route) => Promise<unknown>;
 }
 
-/** A route may need the id of a later one. */
+/** Several rounds are needed because a route may depend on an id from a route that comes later. */
 const ROUNDS_MAX = 3;
 const REQUESTS_MAX = 800;
-/** For one parameter. */
+/** The maximum number of id sources to try for one parameter. */
 const SOURCES_MAX = 8;
-/** No id helps against these. */
+/** HTTP statuses that a different id cannot fix. */
 const HOPELESS = new Set([401, 405, 429, 501]);
 
 export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
@@ -71,7 +71,7 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
     !callsOf(route).some((call) => isSuccess(call) && !hasMadeUpPath(call)) &&
     callsOf(route).some((call) => suspectsIn(call).length > 0);
 
-  /** This also replaces the resources that the exploration has deleted. */
+  /** Calls a route again to see whether it can supply ids. This also recreates resources that exploration has deleted. */
   async function addSource(route: Route): Promise<void> {
     const earlier = callsOf(route).findLast(isSuccess);
     if (earlier === undefined || !canGiveIds(route) || sources.get(route) !== undefined) return;
@@ -83,7 +83,7 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
       caller.useIds(search.routes, { ...ids, [requestOf(route.label)]: own });
     const first = await bestOf(route, search.learnBody);
     let [best, found, silences] = [first, {} as Sources, 0];
-    // Each silence costs a restart.
+    // Stop after two requests without a response, because each one costs a restart of the program.
     while (caller.exchanges.length < end && silences < 2) {
       const keyOf = (name: string, { route: { label } }: Source): string =>
         JSON.stringify([route.label, { ...found, [name]: "" }, name, label]);
@@ -107,14 +107,14 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
       const relearned = route.body === undefined ? call : await bestOf(route, search.learnBody);
       [best, found] = [isSuccess(call) && !isFurther(relearned, call, next.name) ? call : relearned, own];
     }
-    // Many handlers answer 200 if they find nothing. Of a service that keeps its state in memory, no write is seen.
+    // Many handlers return 200 even if they find nothing, so require a write, unless none was ever seen (in-memory state).
     const isIdle =
       route.method !== "GET" && !best.hasWritten && caller.exchanges.some((each) => each.hasWritten);
     if (best !== first && isSuccess(best) && !isIdle) ids[requestOf(route.label)] = found;
     caller.useIds(search.routes, ids);
   }
 
-  /** A request works without an optional reference, but then misses the code that links the two resources. */
+  /** Finds an id source for an optional field. The request works without it, but skips the code that links the two resources. */
   async function findOptionalSource(route: Route, field: OptionalField): Promise<void> {
     const candidatesIn = (call: Explored) =>
       leavesOf([call.input.query, call.input.body]).filter(
@@ -123,7 +123,7 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
           (field.isRejected || (!REFERENCE.test(name) && tablesWith(call, value).length > 0)),
       );
     const first = callsOf(route).findLast((call) => candidatesIn(call).length > 0);
-    // A field that ends the program would cost a restart for each source.
+    // Skip a field that crashes the program, since trying each source would cost a restart.
     if (first === undefined || first.status === 0) return;
     const send = (): Promise<Explored> => bestOf(route, () => search.send(route, field.required));
     const insertsOf = ({ queries }: Explored): number => queries.filter(({ isInsert }) => isInsert).length;
@@ -131,7 +131,7 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
     for (const each of routes) if (caller.exchanges.length < end) await addSource(each);
     const request = requestOf(route.label);
     const known = [...sources.values()].flatMap((each) => (each?.route === route ? [] : (each ?? [])));
-    // Where queries are seen, a value that none of them looks up is no id.
+    // If queries are visible, a value counts as an id only if some query looks it up.
     const lookedUp = candidatesIn(madeUp).filter(
       ([, value]) =>
         tablesWith(madeUp, value).length > 0 || (madeUp.status === 404 && madeUp.queries.length === 0),
@@ -156,7 +156,7 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
     if (open.length === 0 || open.length === openCount) break;
     openCount = open.length;
     for (const route of routes) if (caller.exchanges.length < end) await addSource(route);
-    // What a POST creates, the others need.
+    // Handle POST routes first, because the other routes need the resources that they create.
     for (const route of open.toSorted((a, b) => Number(b.method === "POST") - Number(a.method === "POST"))) {
       if (caller.exchanges.length >= end) return ids;
       await findSources(route);
@@ -169,7 +169,7 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
   return ids;
 }
 
-/** Undefined unless two calls of a route show that it lists resources, or creates a new one each time. */
+/** Returns the route as an id source if two calls show that it lists resources, or creates a new one each time. */
 function sourceOf(
   route: Route,
   earlier: Explored,
@@ -199,7 +199,7 @@ function sourceOf(
 const hasMadeUpPath = ({ drawn, input }: Explored): boolean =>
   leavesOf(input.path).some(([name, value]) => drawn.path?.[name] === value);
 
-/** Those in which the service has looked for a value. */
+/** Returns the database tables in which the service looked up `value`. */
 function tablesWith({ queries }: Explored, value: Id): string[] {
   const words = (text: string): string => ` ${text.replaceAll(/[^\w$]+/g, " ")} `;
   return queries.flatMap(({ text, tables, isInsert, missingIn }) =>
@@ -207,7 +207,7 @@ function tablesWith({ queries }: Explored, value: Id): string[] {
   );
 }
 
-/** The parameters and fields that may lack an id. */
+/** Returns the path parameters and fields of a request that may need a real id. */
 function suspectsIn(call: Explored): (readonly [name: string, value: Id])[] {
   const { input, drawn, answer, route, hasWritten } = call;
   if (HOPELESS.has(call.status)) return [];
@@ -226,7 +226,7 @@ function suspectsIn(call: Explored): (readonly [name: string, value: Id])[] {
   return [...leavesOf(input.path), ...fields];
 }
 
-/** The likeliest first. */
+/** Returns the candidate id sources for a parameter, likeliest first. */
 function ranked(sources: readonly Source[], call: Explored, name: string, value: Id): Source[] {
   const { method, path, slots } = call.route;
   const lookedIn = new Set(tablesWith(call, value).map(plainName));
@@ -252,7 +252,7 @@ function ranked(sources: readonly Source[], call: Explored, name: string, value:
 const lackOf = ({ queries }: Explored): string | undefined =>
   queries.find(({ missingIn }) => missingIn)?.missingIn;
 
-/** Whether a request has come further with another value for `name`. */
+/** Whether `call`, which used a different value for `name`, got further in the handler than `before` did. */
 function isFurther(call: Explored, before: Explored, name: string): boolean {
   const progress = (each: Explored): number[] =>
     isSuccess(each)
@@ -265,7 +265,7 @@ function isFurther(call: Explored, before: Explored, name: string): boolean {
           Number(each.status !== 0),
           each.answer.reads.length + (each.answer.schemas?.length ?? 0),
           each.queries.length,
-          // A database names one foreign key at a time.
+          // A database reports one violated foreign key at a time, so a different violation counts as progress.
           Number(lackOf(each) !== undefined && lackOf(each) !== lackOf(before)),
           Number(each.status !== 404),
           Number(!mentions(each.answer, name)),

@@ -1,4 +1,4 @@
-/** Calls each route until it has a body and ids that the service accepts. */
+/** Calls each route repeatedly to find a body and ids that the service accepts. */
 import { isSuccess } from "../../workloads/openapi/exchange.ts";
 import {
   inputNames,
@@ -19,20 +19,20 @@ import { learnIds } from "./learn-ids.ts";
 import type { watchMethods } from "./served-methods.ts";
 
 export interface RequestLeads {
-  /** Gets the bodies of its routes. */
+  /** The route table. The learned bodies are written into it. */
   readonly table: Record<string, Shape>;
-  /** Its entries whose bodies are the user's. */
+  /** The keys of `table` whose bodies the user supplied. */
   readonly written: ReadonlySet<string>;
   readonly given: Pick<GivenOperations, "table" | "bodies" | "ids"> | undefined;
-  /** From one boot to the next. */
+  /** The bodies learned so far, kept from one boot to the next. */
   readonly learned: Map<string, Attempt>;
-  /** The texts with which the clients sign in. */
+  /** The strings in the clients' sign-in request, such as the email address. */
   readonly account: readonly string[];
   readonly methods: ReturnType<typeof watchMethods>;
   readonly sockets: Pick<SocketExplorer, "visited">;
 }
 
-/** Undefined for a route of another source. */
+/** Returns a route's key in the table, or undefined if the route comes from elsewhere, such as an OpenAPI description. */
 export const entryOf = ({ label }: Route, table: Readonly<Record<string, Shape>>): string | undefined =>
   Object.keys(table).find((each) => each.split("?")[0] === requestOf(label));
 
@@ -52,7 +52,7 @@ export async function learnRequests(
     return attempt;
   }
 
-  /** A validator is believed before a description. */
+  /** Calls a route from the API description. If the program's validator rejects the described body, the validator's schema wins. */
   async function learnDescribed(route: Route): Promise<ObservedResponse> {
     const { body, label, procedure } = route;
     const first = await caller.call(route);
@@ -73,7 +73,7 @@ export async function learnRequests(
     const isWritten = written.has(request);
     const asWritten = isWritten ? await caller.call(route, start) : undefined;
     if (asWritten !== undefined && isAccepted(asWritten)) return asWritten;
-    // An update that reads no field by name usually takes those of the creation.
+    // An update route with no known fields usually takes the same body as the POST route that creates the resource.
     const created =
       route.isItem && start !== null && Object.keys(start).length === 0
         ? table[request.replace(/^\w+ (.*)\/:\w+$/, "POST $1")]
@@ -91,7 +91,7 @@ export async function learnRequests(
 
   caller.useIds(routes, ownIds);
   const again: Route[] = [];
-  // A creation may need the id of a later one.
+  // A route that creates a resource may need an id from a later route, so retry those that fail.
   for (const route of routes)
     if (route.creates !== undefined && !isAccepted(await visit(route))) again.push(route);
   for (const route of routes) if (route.creates === undefined || again.includes(route)) await visit(route);
@@ -120,7 +120,7 @@ export async function learnRequests(
     const request = requestOf(route.label);
     if (!accepted.has(route.label) && !(request in ownBodies)) delete bodies[request];
     if (!(request in ids) || request in ownIds) continue;
-    // Its body may have lost a field since.
+    // Drop the id sources of fields that have since been removed from the body.
     const names = inputNames(withShape(route, shapeFor(route)));
     ids[request] = Object.fromEntries(
       Object.entries(ids[request] ?? {}).filter(([name]) => names.includes(name)),

@@ -1,4 +1,4 @@
-/** Tells the routes that a library mounts, such as those of Bull Board, from the project's own. */
+/** Distinguishes routes that a library mounts, such as those of Bull Board, from the project's own routes. */
 import type { existsSync, readFileSync } from "node:fs";
 import { counted } from "../../../engine/check/wording.ts";
 import { framesAbove } from "../../calls/user-stack.ts";
@@ -6,15 +6,15 @@ import type { Modules } from "../../nodejs/program/module-access.ts";
 import { placesByFile } from "../../nodejs/program/places.ts";
 import type { Registered } from "./registered.ts";
 
-/** They register routes for whoever calls them. */
+/** Web frameworks register routes on behalf of their callers, so they are never the owner of a route. */
 const FRAMEWORK =
   /^(?:express|router|fastify|avvio|hono|koa-router|@koa\/router|@nestjs\/(?:core|platform-\w+)|@(?:adonisjs|trpc)\/.*)$/;
 
-/** The installed package that a path or a frame of a stack trace lies in. */
+/** Returns the name of the installed package that contains a path or stack frame. */
 export const packageIn = (path: string): string | undefined =>
   /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1];
 
-/** The package that is registering a route now. Undefined for the project's own code. */
+/** Returns the package that is currently registering a route, or undefined if the project's own code is. */
 export function registeringPackage(): string | undefined {
   return framesAbove(registeringPackage)
     .map((frame) => frame.getFileName() ?? "")
@@ -23,7 +23,7 @@ export function registeringPackage(): string | undefined {
     .find((name) => !FRAMEWORK.test(name ?? ""));
 }
 
-/** The loaded files of a package, and of the others in its scope. */
+/** Returns the source of all loaded files from a package and from other packages in the same npm scope. */
 export function codeOf(name: string, modules: Modules): string {
   const files = modules.builtIn("fs") as { existsSync: typeof existsSync; readFileSync: typeof readFileSync };
   const own = [...placesByFile.keys()].filter(
@@ -32,21 +32,22 @@ export function codeOf(name: string, modules: Modules): string {
   try {
     return own.map((file) => (files.existsSync(file) ? files.readFileSync(file, "utf8") : "")).join("\n");
   } catch {
-    // The program has ended.
+    // The program has exited, so its files can no longer be read.
     return "";
   }
 }
 
 /**
- * A package may also register the project's handlers: one of decorators, or a tracer that wraps the router. So its routes count as
- * its own only if its code has most of their paths. If the project has no writing route besides, they are what there is to test.
+ * Clears `library` on routes that really belong to the project. A decorator or tracing package may register the project's
+ * handlers, so a package owns its routes only if its code contains at least half of their paths. If the project has no writing
+ * route of its own, the library routes are tested instead.
  *
- * @param routes with the package that has registered each
+ * @param routes each with the package that registered it
  */
 export function withLibraries(routes: readonly Registered[], codeOf: (name: string) => string): Registered[] {
   function hasPaths(name: string): boolean {
     const code = codeOf(name);
-    // The first parts of a path say where the project has mounted it.
+    // Compare only the last path segment, because the earlier ones depend on where the project mounted the library.
     const ends = routes.flatMap(({ library, path }) =>
       library === name ? (path.match(/\/[\w-]+(?=\/|$)/g)?.at(-1) ?? []) : [],
     );
@@ -59,7 +60,7 @@ export function withLibraries(routes: readonly Registered[], codeOf: (name: stri
   return routes.map((route) => (hasOwn && !isOwn(route) ? route : { ...route, library: undefined }));
 }
 
-/** Such as `9 writing routes of @bull-board/express`. Undefined if there are none. */
+/** Returns a phrase such as `9 writing routes of @bull-board/express`, or undefined if libraries have no writing routes. */
 export function libraryWrites(routes: readonly Registered[]): string | undefined {
   const names = routes.flatMap(({ method, library }) => (method === "GET" ? [] : (library ?? [])));
   if (names.length === 0) return undefined;

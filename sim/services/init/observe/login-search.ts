@@ -1,4 +1,4 @@
-/** The state of the search for a login, and how an attempt is rated: by the guarded routes that it opens. */
+/** Holds the state of the search for a working login, and scores each attempt by the protected routes that it unlocks. */
 import type { OpenapiSettings } from "../../workloads/declarations.ts";
 import { loginFetch } from "../../workloads/openapi/login-fetch.ts";
 import type { Route } from "../../workloads/openapi/routes.ts";
@@ -10,44 +10,44 @@ import { type Caller, sample, TIMEOUT_MS } from "./caller.ts";
 
 export type Headers = Readonly<Record<string, string>>;
 
-/** With neither `settings` nor `headers`, it is that of the machine file, or none was found. */
+/** The result of the login search. Without `settings` and `headers`, it is the machine file's own login, or none was found. */
 export interface Login {
   readonly settings?: PasswordLoginSettings;
-  /** All that is needed, such as an API key. */
+  /** Set if fixed headers, such as an API key, are enough to authenticate. */
   readonly headers?: Headers;
-  /** Whether the password or the headers must not reach the machine file. */
+  /** Whether the password or the headers must be kept out of the machine file. */
   readonly isPrivate?: boolean | undefined;
-  /** The machine file's own, as it is written there, for operations that take the place of its present ones. */
+  /** The source code of the machine file's existing login, so that it survives when the file's operations are replaced. */
   readonly code?: string | undefined;
-  /** Why it does not work yet. */
+  /** Why the login does not work yet. */
   readonly problem?: string;
-  /** Whether the service has refused it, or all guarded routes have refused what it returns. */
+  /** Whether the service rejected the sign-in, or every protected route rejected the resulting credentials. */
   readonly isRefused?: boolean;
-  /** Whether an account that was signed up may work once its mail is read. */
+  /** Whether a newly registered account may work once its confirmation email is read. */
   readonly needsMail?: boolean;
 }
 
 export interface LoginLeads {
-  /** That of the machine file. */
+  /** The login that the machine file already defines. */
   readonly own: OpenapiSettings["login"];
-  /** What the user has answered. It is tried alone. */
+  /** The account that the user supplied. If it is set, no other account is tried. */
   readonly account: KnownAccount | undefined;
   readonly headers: Headers | undefined;
   readonly signIn: SignIn | undefined;
-  /** Those of a request that has worked elsewhere, which may have expired. */
+  /** Headers from a request that worked outside the simulator. Their credentials may have expired. */
   readonly likelyHeaders: Headers | undefined;
-  /** Those of variables and of seeds. */
+  /** The accounts found in environment variables and seed data. */
   readonly accounts: readonly KnownAccount[];
   readonly variables: Headers;
-  /** The string literals of the program. */
+  /** The string literals in the program's source code. */
   readonly texts: readonly string[];
-  /** The host and port at which mails can be read. */
+  /** The host and port at which the simulated mail server's messages can be read. */
   readonly mailbox: string | undefined;
 }
 
 const ASKS_FOR_LOGIN = /\btoken\b|unauthori[sz]ed|authenticat|\blog(?:ged)? ?in\b/i;
 const UNCONFIRMED = /verif|confirm|activat/i;
-/** Hashing a password takes real time, and many programs lock an address out. */
+/** Try only a few accounts, because password hashing is slow and many programs block an address after failed logins. */
 export const ACCOUNTS_MAX = 6;
 const GUARDS_MAX = 16;
 const PROBES_MAX = 100;
@@ -59,32 +59,31 @@ const isGuarded = ({ status, text, location = "" }: ObservedResponse): boolean =
 
 interface Guard {
   readonly route: Route;
-  /** Without a login. */
+  /** The HTTP status that the route returns without a login. */
   readonly status: number;
 }
 
 export interface Tried {
   readonly login: Login;
   readonly credentials: Headers;
-  /** 2 for each guarded route that it opens, and 1 for each that answers otherwise, as with 403 in place of 401. */
+  /** 2 points for each protected route that the login unlocks, and 1 for each whose status merely changes, as from 401 to 403. */
   readonly score: number;
   readonly isUnconfirmed: boolean;
 }
 
-/** What the steps of the search share. */
 export interface Search {
   readonly caller: Caller;
   readonly routes: readonly Route[];
   leads: LoginLeads;
   readonly guards: readonly Guard[];
-  /** What the service has let in. */
+  /** The login attempts that produced credentials, with their scores. */
   readonly tried: Tried[];
-  /** The first attempt that it has refused. */
+  /** The first sign-in attempt that the service rejected. */
   refused?: Login;
   needsMail?: boolean;
 }
 
-/** Of equals, the first. */
+/** Returns the login attempt with the highest score. Ties go to the earliest. */
 export const bestOf = ({ tried, guards }: Search): Tried | undefined =>
   tried.filter(({ score }) => score > 0 || guards.length === 0).toSorted((a, b) => b.score - a.score)[0];
 export const isDone = (search: Search): boolean => (bestOf(search)?.score ?? -1) >= 2 * search.guards.length;
@@ -113,7 +112,7 @@ export async function rate(
   let [score, isUnconfirmed] = [0, false];
   for (const { route, status } of guards) {
     const answer = await caller.call(route);
-    // A 500 may be about the header, or come from behind the guard.
+    // A 500 does not count as unlocked, because the authentication check itself may have failed on the header.
     if (!isGuarded(answer) && answer.status !== 0 && answer.status !== 500) score += 2;
     else if (answer.status !== status && answer.status !== 401) score += 1;
     isUnconfirmed ||=
@@ -131,7 +130,7 @@ export const callOf = ({ caller: { url, client, fetch }, routes }: Search) => ({
   signal: client.timeout(3 * TIMEOUT_MS),
 });
 
-/** Such as `x-admin-token: *`. */
+/** Returns a header template, such as `x-admin-token: *`, for each string that looks like an authentication header's name. */
 export const headersIn = (texts: readonly string[]): string[] =>
   texts
     .filter((text) => /^x(?:-[a-z]+)*-(?:key|token|secret|auth)$/i.test(text) && !/[cx]srf/i.test(text))

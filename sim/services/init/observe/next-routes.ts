@@ -1,9 +1,9 @@
-/** Asks the server of Next.js for the route handlers and API routes of its build. */
+/** Gets the route handlers and API routes of a Next.js build from the running Next.js server. */
 import type { CommonModule } from "../../nodejs/program/common-modules.ts";
 import { wrapMethod } from "../../nodejs/replacement.ts";
 import { METHODS, type Registered } from "./registered.ts";
 
-/** The built file of each page or route, from `distDir/server`. */
+/** Maps each page or route to its built file, relative to `distDir/server`. */
 type Manifest = Readonly<Record<string, string>> | undefined;
 
 export interface NextServer {
@@ -20,7 +20,7 @@ interface Built {
 
 export const isNextServer = (file: string): boolean => file.endsWith("/next/dist/server/next-server.js");
 
-/** @param found is called before the first request is answered */
+/** @param found receives the routes before the server responds to its first request */
 export function watchNext(module: CommonModule, found: (routes: Registered[]) => void): void {
   wrapMethod<() => Promise<void>>(
     (module.exports as { default: { prototype: object } }).default.prototype,
@@ -34,7 +34,7 @@ export function watchNext(module: CommonModule, found: (routes: Registered[]) =>
 }
 
 export async function nextRoutes(server: NextServer, load: (file: string) => unknown): Promise<Registered[]> {
-  /** Undefined if it cannot be loaded, which its requests will show. */
+  /** Returns the HTTP methods that a route file exports, or undefined if the file cannot be loaded. */
   async function exportedBy(file: string): Promise<string[] | undefined> {
     try {
       const { routeModule } = (await load(`${server.distDir}/server/${file}`)) as Built;
@@ -50,7 +50,7 @@ export async function nextRoutes(server: NextServer, load: (file: string) => unk
     for (const method of methods ?? METHODS)
       routes.push({ method, ...place, ...(methods === undefined && { takesAnyMethod: true }) });
   }
-  // These run in a sandbox, and are no modules of Node.js.
+  // Edge routes run in a sandbox and cannot be loaded as Node.js modules.
   const onEdge = server.getMiddlewareManifest()?.functions ?? {};
   for (const [page, file] of Object.entries(server.getAppPathsManifest() ?? {}))
     if (page.endsWith("/route"))
@@ -63,12 +63,12 @@ export async function nextRoutes(server: NextServer, load: (file: string) => unk
   return routes;
 }
 
-/** `/notes/[note-id]/[[...rest]]` is `/notes/:note_id`. */
+/** Converts a Next.js page name to a route path: `/notes/[note-id]/[[...rest]]` becomes `/notes/:note_id`. */
 function pathOf(page: string, { basePath = "", trailingSlash }: NextServer["nextConfig"]): string {
   const path = page
     .replace(/\/\[\[.*\]\]$/, "")
     .replaceAll(/\[(?:\.{3})?([^\]]+)\]/g, (_, name: string) => `:${name.replaceAll(/\W/g, "_")}`)
     .replaceAll("%5F", "_");
-  // Next.js redirects to the form with a slash, except for the name of a file.
+  // With `trailingSlash`, Next.js redirects every path except file names to the form that ends in a slash.
   return basePath + path + (trailingSlash === true && !/\.\w+$/.test(path) ? "/" : "") || "/";
 }

@@ -1,4 +1,4 @@
-/** Looks for a GraphQL endpoint or a tRPC router in a running program. Both are mounted as middleware, so no framework lists them. */
+/** Looks for a GraphQL endpoint or tRPC router in a running program. Both are middleware, so route lists omit them. */
 import { WorkloadError } from "../../workloads/generated-workload.ts";
 import { type Procedure, procedureRoutes } from "../../workloads/openapi/procedures.ts";
 import type { Route } from "../../workloads/openapi/routes.ts";
@@ -10,19 +10,19 @@ import type { Frameworks } from "./frameworks.ts";
 import { dirname } from "../../nodejs/host/paths.ts";
 
 export interface ProcedureApi {
-  /** The function of the machine file. */
+  /** The function that the machine file calls for this API. */
   readonly maker: "graphql" | "trpc";
   readonly path: string;
-  /** Files, if the service does not give its schema. */
+  /** The GraphQL schema files, set if the service does not serve its schema. */
   readonly schema?: readonly string[];
-  /** Empty if no schema was found. */
+  /** The API's operations. Empty if no schema was found. */
   readonly routes: readonly Route[];
 }
 
 export interface SourceLeads {
-  /** The machine file. */
+  /** The path of the machine file. */
   readonly file: string;
-  /** The paths in the program's sources. */
+  /** The URL paths that appear in the program's source code. */
   readonly paths: readonly string[];
   readonly usesGraphql: boolean;
   readonly notes: Set<string>;
@@ -30,7 +30,7 @@ export interface SourceLeads {
 
 interface Leads extends SourceLeads {
   readonly frameworks: Frameworks;
-  /** The path that the machine file has already. */
+  /** The API path that the machine file already uses. */
   readonly chosen: string | undefined;
 }
 
@@ -49,7 +49,7 @@ const SCHEMA_FILE = /\.(?:graphqls?|gql)$/;
 
 const routesOf = (procedures: readonly Procedure[]): Route[] => procedureRoutes(procedures, new Set());
 
-/** Of several, the one with the most operations. */
+/** Finds the program's GraphQL or tRPC API. Of several, it prefers the machine file's, then the one with the most operations. */
 export async function findProcedureApi(ask: Ask, leads: Leads): Promise<ProcedureApi | undefined> {
   const found = [
     ...(await trpcApis(ask, leads)),
@@ -60,7 +60,7 @@ export async function findProcedureApi(ask: Ask, leads: Leads): Promise<Procedur
       Number(b.path === leads.chosen) - Number(a.path === leads.chosen) || b.routes.length - a.routes.length,
   );
   const labelsOf = ({ routes }: ProcedureApi): string => routes.map(({ label }) => label).join();
-  // A server may answer at any path.
+  // A server may serve the same API at every path, so mention only APIs with different operations.
   for (const other of others.filter((each) => largest && labelsOf(each) !== labelsOf(largest)))
     leads.notes.add(
       `${other.path} is not called: give ${other.maker}("${other.path}") a machine file of its own`,

@@ -1,22 +1,21 @@
-/** A route that a running program has registered. */
 import { isWriteKind } from "../../workloads/request-names.ts";
 export interface Registered {
   readonly method: string;
-  /** Such as `/notes/:id`. */
+  /** The path pattern, such as `/notes/:id`. */
   readonly path: string;
-  /** Fastify's. */
+  /** The route's validation schema (Fastify only). */
   readonly schema?: { readonly body?: unknown; readonly querystring?: unknown } | undefined;
-  /** Whether it also serves the paths below its own. */
+  /** Whether the route also serves every path below its own. */
   readonly hasRest?: boolean;
-  /** One handler gets all methods, so it is listed with each. Only its answers show which it serves. */
+  /** Whether one handler receives all HTTP methods. The route is then listed once per method, though it may not support them all. */
   readonly takesAnyMethod?: boolean;
-  /** The package that has mounted it, if it is not the project's own. */
+  /** The package that registered the route, unless the project did so itself. */
   readonly library?: string | undefined;
 }
 
 export const METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 
-/** The project's own, such as `PUT /notes/:id`, `ANY /api/tags` or `PUT /files/*`. */
+/** Lists the project's own writing routes, such as `PUT /notes/:id`, `ANY /api/tags` or `PUT /files/*`. */
 export const writingRoutes = (routes: readonly Registered[]): string[] => [
   ...new Set(
     routes

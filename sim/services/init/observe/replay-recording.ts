@@ -1,4 +1,4 @@
-/** Sends a recording to a booted program, so that it shows whom it calls, and whether the recorded account exists. */
+/** Replays a recording against a booted program, to reveal which services it calls and whether the recorded account exists. */
 import {
   type Client,
   type GeneratedWorkload,
@@ -17,28 +17,27 @@ import type { Login, LoginLeads } from "./login-search.ts";
 import { PASSWORD } from "./schema-shape.ts";
 
 export interface Recording {
-  /** The arguments of `recorded()`. */
   readonly settings: { readonly source: unknown; readonly variables?: object };
-  /** Whether the machine file has it already. */
+  /** Whether the machine file already uses this recording. */
   readonly isGiven: boolean;
-  /** The machine file, absolute. */
+  /** The absolute path of the machine file. */
   readonly file: string;
   readonly machine: string;
   readonly port: number;
   readonly env: Variables;
   readonly load: Loader;
-  /** Some frameworks know their routes only after a request. */
+  /** Returns the program's writing routes. It is a function because some frameworks know their routes only after a request. */
   readonly writing: () => readonly string[];
-  /** The account that it signs in with, if that existed before. */
+  /** The account that the recording signs in with, unless the recording creates that account itself. */
   readonly user: { readonly name: string; readonly password: string } | undefined;
 }
 
 type Loader = (given: object, context: WorkloadContext) => Promise<GeneratedWorkload>;
 
 /**
- * Call it before the boot: a run does not wait for files to be read.
+ * Call this before the boot, because a running simulation cannot wait for files to be read.
  *
- * @param file the machine file, absolute
+ * @param file the absolute path of the machine file
  */
 export async function loaderOf(
   { source, host }: { source: string; host: string | undefined },
@@ -63,7 +62,7 @@ export function userOf({ variables }: Script): Recording["user"] {
   return password === undefined ? undefined : { name: variables.get("CACHE_SIM_USER") ?? "", password };
 }
 
-/** @param login one that was found for a recording that does not sign in. The caller has its credentials */
+/** @param login the login found for a recording that does not sign in. Its credentials are already in `caller` */
 export async function replayRecording(
   caller: Caller,
   { settings, isGiven, file, machine, port, env, load, user, writing }: Recording,
@@ -99,14 +98,14 @@ export async function replayRecording(
       const { label, refusal } = outcomes.find((each) => each.isSignIn === true) ?? {};
       problem = refusal && `${label} got ${refusal.text}`;
     } catch (error) {
-      // Other mistakes show when the file is tried.
+      // Only sign-in errors matter here. Other workload errors are reported later, in the trial run of the machine file.
       if (!(error instanceof WorkloadError)) throw error;
       if (/\b(?:log|sign)(?:ing)?[ -]?in\b/.test(error.message)) problem = error.message;
     }
     return { as, outcomes, problem };
   }
   const others = account !== undefined || isGiven ? [] : accounts.slice(0, ACCOUNTS_MAX);
-  // The simulated database has the account that was made up for it, and hardly the recorded one.
+  // Try the account that `init` made up first, since the simulated database is unlikely to contain the recorded one.
   const madeUp = user && others.find(({ password }) => password === PASSWORD);
   let best = await replay(madeUp ?? account);
   for (const other of others.map((each) => (each === madeUp ? undefined : each))) {

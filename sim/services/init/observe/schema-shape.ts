@@ -1,4 +1,4 @@
-/** Writes a JSON Schema as a shape of `routes()`. */
+/** Converts a JSON Schema to a shape, the short notation for request bodies that `routes()` uses. */
 import fc from "fast-check";
 import { type Fields, fieldsOf, isObject, listOf, mapFields } from "../../workloads/openapi/json.ts";
 import { numberOr, textArbitrary } from "../../workloads/openapi/scalar-arbitraries.ts";
@@ -7,15 +7,15 @@ import { applicable, isMarked, partsOf } from "../../workloads/openapi/schema-ke
 import { FORMATS, schemaOf, type Shape } from "../../workloads/route-table.ts";
 
 export const PASSWORD = "Simulated-1!";
-/** Below the first depth optional fields are left out, and below the second all. That ends recursive schemas. */
+/** Optional fields are omitted beyond depth `optional`, and all fields beyond `max`. This cuts off recursive schemas. */
 const DEPTH = { optional: 3, max: 8 };
-/** Drawn texts are shorter, so a higher limit is not worth writing. */
+/** Generated strings are shorter than this, so a higher `maxLength` can be omitted. */
 const LENGTH_MAX = 99;
-/** Nested objects and unions share this number of optional fields and alternatives, so that the file stays readable. */
+/** A budget of optional fields and union alternatives, divided among nested objects, that keeps the machine file readable. */
 const ROOM = 1000;
 const ALTERNATIVES_MAX = 8;
 
-/** Undefined if the schema does not name that field. `0` stands for the items of a list. */
+/** Returns the schema of the field at a path, or undefined if there is none. The path segment `0` selects an array's items. */
 export function schemaAt(schema: unknown, [name, ...rest]: readonly string[]): Fields | undefined {
   if (name === undefined) return isObject(schema) ? schema : undefined;
   return applicable([schema])
@@ -48,7 +48,7 @@ export function shapeOf(given: unknown, name = "", depth = 0, room = ROOM): Shap
   return type === "boolean" ? type : textShape(schema, name);
 }
 
-/** The plain form if it means the same. A word such as `email` does not stand for itself. */
+/** Returns the shorthand `plain` if it means the same as `schema`. It may not: the string `email` denotes a format, not a literal. */
 function orSchema(plain: Shape, schema: Fields): Shape {
   const written = JSON.stringify(schema);
   return JSON.stringify(schemaOf(plain)) === written ? plain : { $schema: JSON.parse(written) as Shape };
@@ -78,7 +78,7 @@ function objectShape({ properties, required }: Fields, depth: number, room: numb
   return { ...shapesOf(true), ...(Object.keys($optional).length > 0 && { $optional }) };
 }
 
-/** A plain list has one to three items. */
+/** Uses the `[item]` shorthand, which generates one to three items, if the schema allows those lengths. */
 function listShape(
   { prefixItems, items, minItems, maxItems, uniqueItems }: Fields,
   name: string,
@@ -118,7 +118,7 @@ function textShape({ format: given, pattern, minLength, maxLength }: Fields, nam
   const [min, max] = [numberOr(minLength, 0), numberOr(maxLength, Infinity)];
   const fits = (text: string): boolean =>
     text.length >= min && text.length <= max && (typeof pattern !== "string" || matches(pattern, text));
-  // The same in a field and in its confirmation.
+  // Use a constant, so that a password and its confirmation field match.
   if (/password/i.test(name) && format === undefined && fits(PASSWORD)) return PASSWORD;
   if (typeof format === "string" && FORMATS.includes(format))
     if (fc.sample(textArbitrary({ format }, ""), { seed: 1, numRuns: 3 }).every(fits)) return format;

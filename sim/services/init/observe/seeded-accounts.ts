@@ -1,4 +1,4 @@
-/** The accounts that a system has made for itself: the rows of its stores that hold the hash of a text which a program was seen to hash. */
+/** Finds seeded accounts by looking for stored rows that contain a hash which a program was observed to compute. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { isRandom } from "../../../engine/text/secret-names.ts";
 import type { Description } from "../../effects/store.ts";
@@ -9,18 +9,18 @@ const EMAIL = /^[\w.+-]+@[\w-]+(?:\.[\w-]+)*$/;
 const HASH_LENGTH_MAX = 2048;
 const ACCOUNTS_MAX = 20;
 
-/** What a boot has shown before its first request. */
+/** The hashes and stored rows observed during a boot, before its first request. */
 export interface Seeds {
-  /** By the setups of databases. */
+  /** The hashes computed by database setup scripts. */
   readonly ofSetup: readonly Hashed[];
-  /** By programs and their steps. */
+  /** The hashes computed by programs and their startup steps. */
   readonly ofStart: readonly Hashed[];
   readonly rows: readonly Description[];
 }
 
 type Field = readonly [name: string, value: unknown];
 
-/** With those of inner objects, as in `{ local: { email, password } }`. */
+/** Lists all leaf fields, including those of nested objects such as `{ local: { email, password } }`. */
 const fieldsIn = (value: unknown, name = ""): Field[] =>
   typeof value === "object" && value !== null
     ? Object.entries(value).flatMap(([key, inner]) => fieldsIn(inner, Array.isArray(value) ? name : key))
@@ -29,14 +29,14 @@ const textsIn = (row: object): string[] =>
   fieldsIn(row).flatMap(([, value]) => (typeof value === "string" && value !== "" ? value : []));
 const emailIn = (row: object): string | undefined => textsIn(row).find((text) => EMAIL.test(text));
 
-/** A file or a key may hold a whole list of users. */
+/** Returns the objects in any nested arrays, since a single file or key may hold a whole list of users. */
 function itemsIn(value: unknown): object[] {
   if (typeof value !== "object" || value === null) return [];
   const inner = Object.values(value).flatMap(itemsIn);
   return Array.isArray(value) ? [...value.filter((each) => Object(each) === each), ...inner] : inner;
 }
 
-/** @returns the accounts that differ most from the others first, since an administrator is such a one */
+/** @returns the accounts, most unusual first, since an administrator tends to differ from the other users */
 function accountsInRows(hashed: readonly Hashed[], rows: readonly Description[]): KnownAccount[] {
   const byMark = new Map(hashed.flatMap((each) => each.marks.map((mark) => [mark, each] as const)));
   function hashIn(text: string): Hashed | undefined {
@@ -47,11 +47,11 @@ function accountsInRows(hashed: readonly Hashed[], rows: readonly Description[])
     }
     return undefined;
   }
-  /** Without the salt, which the row has too. Some programs hash a digest. */
+  /** Recovers the password from a hash's input, by removing any salt stored in the row and following a hash of a hash. */
   function passwordOf({ texts }: Hashed, stored: readonly string[]): string | undefined {
     const parts = stored.flatMap((each) => [each, ...each.split(/[:$]/)]);
     const salts = parts.filter(isRandom);
-    // A checksum of another field, as for a Gravatar, is no password. But that of `admin` may well be `admin`.
+    // A hash of another field, as for a Gravatar, is not a password. However, the user `admin` may have the password `admin`.
     const text =
       texts.find((each) => !parts.includes(each)) ??
       texts.find((each) => !EMAIL.test(each) && !isRandom(each));
@@ -72,7 +72,7 @@ function accountsInRows(hashed: readonly Hashed[], rows: readonly Description[])
     rows.filter(({ row, keyFields }) => keyFields.length === 1 && emailIn(row) !== undefined),
     ({ row, keyFields: [key = ""] }) => row[key],
   );
-  /** Credentials may have a table of their own, which refers to the user. */
+  /** Finds the user row that this row refers to, since credentials may be stored in a separate table. */
   function ownerOf({ row, table, keyFields }: Description): object | undefined {
     const names = [...Object.keys(row).filter((name) => !keyFields.includes(name)), ...keyFields];
     return names.flatMap((name) => users.get(row[name]) ?? []).find((each) => each.table !== table)?.row;
@@ -93,7 +93,7 @@ function accountsInRows(hashed: readonly Hashed[], rows: readonly Description[])
       return (account.email ?? name) === undefined ? [] : { account, traits };
     });
   });
-  // What two rows share, such as a role, makes a kind of account. One of each kind comes first, and the rarest kind before the others.
+  // Group the accounts by shared values, such as a role. Return one from each group first, starting with the smallest group.
   const holders = groupBy(
     found.flatMap(({ traits }) => traits),
     (trait) => trait,
@@ -112,15 +112,15 @@ const isUserName = ([name, value]: Field): boolean =>
   IDENTITY.test(name) && typeof value === "string" && value !== "" && !EMAIL.test(value) && !isRandom(value);
 
 /**
- * @param texts the string literals of the program. One that keeps its users in memory has no rows, so its addresses are tried
- * @param isPublic whether git has a text. An account from elsewhere must not reach the machine file
+ * @param texts the program's string literals. Their email addresses are tried if no stored row holds an account
+ * @param isPublic whether a string is committed to git. Other credentials must be kept out of the machine file
  */
 export function seededAccounts(
   { ofSetup, ofStart, rows }: Seeds,
   texts: readonly string[],
   isPublic: (text: string) => boolean,
 ): KnownAccount[] {
-  // A password that is drawn at the start is another in each run.
+  // Ignore passwords that are generated randomly at startup, because they differ in each run.
   const lasting = ofStart.filter(
     (each) => !each.isSlow || each.texts.some((text) => !isRandom(text) || isPublic(text)),
   );

@@ -1,4 +1,4 @@
-/** Finds the methods that a handler serves if it gets all of them, as an API route of Next.js does. */
+/** Finds which HTTP methods a handler really supports when it receives all of them, as a Next.js API route does. */
 import { type Route, SLOT } from "../../workloads/openapi/routes.ts";
 import { type ObservedResponse, isAccepted } from "./answer.ts";
 import type { Caller } from "./caller.ts";
@@ -10,17 +10,17 @@ export interface Outcome {
   readonly hasChanged: boolean;
 }
 
-/** Of WebDAV: every server parses it, and an API has no use for it. */
+/** A WebDAV method that serves as a baseline: every server parses it, but no API implements it. */
 const CONTROL_METHOD = "PROPPATCH";
 const NOT_ALLOWED = 405;
 
-/** @param control how a method fares that the handler does not know */
+/** @param control the outcome for a method that the handler does not implement */
 export function isServed(method: string, own: Outcome, control: Outcome): boolean {
   if (own.status === NOT_ALLOWED) return false;
-  // It writes whatever the method is, so one of them will do.
+  // The handler writes regardless of the method, so testing POST alone is enough.
   if (control.hasChanged) return method === "POST";
   if (own.status !== control.status || own.hasChanged) return true;
-  // What is refused alike, as without a login, has shown nothing: one read and one write stand for it.
+  // The method behaved like the baseline. Keep GET, and keep POST if it was rejected, since a login may hide the difference.
   return method === "GET" || (method === "POST" && !isAccepted({ ...own, text: "", reads: [] }));
 }
 
@@ -47,7 +47,7 @@ export function watchMethods(caller: Caller, registered: readonly Registered[], 
     return own;
   }
 
-  /** Call it last: it also tries the routes that were not visited, which may delete everything. */
+  /** Returns the routes whose method is unsupported. Call this last: it also tries unvisited routes, which may delete all data. */
   async function unserved(routes: readonly Route[]): Promise<Route[]> {
     for (const route of routes)
       if (isOpen(route) && !verdicts.has(route)) await visit(route, (each) => caller.call(each));

@@ -1,10 +1,10 @@
-/** Shows which fields a program misses in the answers of stand-ins. In a boot, these name their machine in a field of their own. */
+/** Detects fields that a program expects but does not find in a stub's responses, which are tagged with the stub's name. */
 import { replaceMethod } from "../../nodejs/replacement.ts";
 import { isObject } from "../../workloads/openapi/json.ts";
 
 export const STAND_IN_FIELD = "$standIn";
 
-/** @returns the fields that were read and not there, by the name of the stand-in */
+/** @returns the result of `work`, and for each stub the fields that were read but missing */
 export async function withStandInReads<T>(
   work: () => Promise<T>,
 ): Promise<{ value: T; reads: Map<string, Set<string>> }> {

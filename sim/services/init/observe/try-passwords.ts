@@ -1,4 +1,4 @@
-/** Tries to log in with a password: as an account that is known, or as one that it signs up. */
+/** Tries to log in with a password, using either a known account or a newly registered one. */
 import { isDeepStrictEqual } from "node:util";
 import { cookiesOf, withCookies } from "../../workloads/cookies.ts";
 import { createLoginVisit } from "../../workloads/login-visit.ts";
@@ -46,7 +46,7 @@ const USUAL_ACCOUNTS = ["admin", "password"].map((password) => ({
   name: "admin",
   password,
 }));
-/** Signs in once, since that is often limited, and looks for the header that the token belongs in. */
+/** Signs in only once, since sign-ins are often rate-limited, and then tries the token in different headers. */
 async function trySettings(
   search: Search,
   settings: PasswordLoginSettings,
@@ -57,7 +57,7 @@ async function trySettings(
     given = await passwordLogin({ ...settings, header: "token: *" })(callOf(search));
   } catch (error) {
     const refused = { settings, isPrivate, problem: (error as Error).message };
-    // An account that was signed up says more than one that was guessed.
+    // Prefer to report the failure of a newly registered account, which is more informative than that of a guessed one.
     if (search.refused === undefined || (settings.signUp && !search.refused.settings?.signUp))
       search.refused = refused;
     return undefined;
@@ -93,7 +93,7 @@ export async function tryPasswords(search: Search): Promise<void> {
     ...(csrf !== undefined && { csrf }),
     ...(isForm && { isForm }),
   });
-  /** @param second makes the sign-up of a second user */
+  /** @param second builds the sign-up body for a second user */
   async function tryAccount(
     account: KnownAccount,
     more?: Pick<PasswordLoginSettings, "signUp" | "confirm">,
@@ -105,14 +105,14 @@ export async function tryPasswords(search: Search): Promise<void> {
         signIn === leads.signIn || more?.signUp === undefined
           ? usual
           : asSignedUp(signIn.body, account, more.signUp[1]);
-      // The default second user only changes names and addresses, and knows no schema.
+      // Build the second user here if needed, because the default one only varies names and emails and ignores the schema.
       const other = { ...account, email: `second.${account.email}`, name: `${account.name}b` };
       const secondUser =
         second && !isDeepStrictEqual(body, usual) && asSignedUp(signIn.body, other, second(other));
       const settings = { ...more, ...settingsOf(signIn, body), ...(secondUser && { secondUser }) };
       const tried = await trySettings(search, settings, account.isPrivate);
       if (tried === undefined) continue;
-      // Other accounts sign in the same way.
+      // This sign-in route works, so use only this one for the remaining accounts.
       if (tried.score > search.guards.length) signIns.splice(0, Infinity, signIn);
       return tried;
     }
@@ -132,7 +132,7 @@ export async function tryPasswords(search: Search): Promise<void> {
 
   const first = leads.account ?? SIMULATED;
   let count = 0;
-  /** An account exists once it was tried. */
+  /** Returns a new account for each sign-up attempt, because an earlier attempt may already have created the last one. */
   const fresh = (): KnownAccount =>
     count++ === 0 || leads.account
       ? first
@@ -180,7 +180,7 @@ export async function tryPasswords(search: Search): Promise<void> {
     await tryAccount(account);
 }
 
-/** Of seeded accounts, another one is the second user of the search for races. */
+/** Gives each working seeded login another seeded account as its second user, which the race search needs. */
 function addSecondUser({ tried }: Search, seeded: readonly Tried[]): void {
   for (const each of seeded) {
     const { settings } = each.login;
@@ -197,7 +197,7 @@ function addSecondUser({ tried }: Search, seeded: readonly Tried[]): void {
 
 type Role = (signUpBody: object) => object;
 
-/** The ways to ask for more rights, if signing up reads a role. */
+/** Returns variants of the sign-up body that request admin rights, if the route reads a role field. */
 function asAdministrator({ body, optional }: SignUp): Role[] {
   const present = Object.entries(body).flatMap(([name, field]) =>
     isObject(field) ? Object.keys(field).map((inner) => `${name}.${inner}`) : name,
@@ -212,7 +212,7 @@ function asAdministrator({ body, optional }: SignUp): Role[] {
   return values.map((value) => (own) => withValue(own, path.split("."), value) as object);
 }
 
-/** If there is one, the caller keeps its token. */
+/** Returns the path that supplies a CSRF token, if any, and stores the token in `caller.credentials`. */
 async function findCsrf(search: Search, routes: readonly Route[]): Promise<string | undefined> {
   const { caller } = search;
   const pages = routes
@@ -225,6 +225,6 @@ async function findCsrf(search: Search, routes: readonly Route[]): Promise<strin
     caller.credentials = visit.headers();
     return path;
   }
-  // It may answer only those who have signed in.
+  // Fall back to a route with CSRF in its name, which may respond only after a sign-in.
   return named[0];
 }

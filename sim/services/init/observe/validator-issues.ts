@@ -1,10 +1,10 @@
-/** Reads the issues of Zod and Ajv in an answer: each names a field and what it has to be. A bundled validator shows nothing else. */
+/** Parses Zod and Ajv errors in a response to learn each field's required shape. For a bundled validator, this is the only clue. */
 import { type Fields, fieldsOf, isObject, jsonOf, listOf, textOf } from "../../workloads/openapi/json.ts";
 import { type Shape, TEXT_LENGTH } from "../../workloads/route-table.ts";
 
 export interface Demand {
   readonly path: readonly string[];
-  /** Undefined removes the field. */
+  /** The shape that the field must have, or undefined if the field must be removed. */
   readonly shape: Shape | undefined;
 }
 
@@ -35,17 +35,17 @@ const OWN_FORMATS: readonly (readonly [RegExp, Shape])[] = [
 ];
 const LENGTH_MAX = 500;
 
-/** @param text the body of an answer */
+/** @param text the response body */
 export function demandsIn(text: string): Demand[] {
   const all = [jsonOf(text)];
   const demands: Demand[] = [];
   for (const value of all) {
-    // The message of an error may be its issues as JSON.
+    // An error's message may itself be a JSON array of validation issues.
     if (typeof value === "string" && /^\s*\[/.test(value)) all.push(...listOf(jsonOf(value)));
     else if (isObject(value) && Array.isArray(value["path"]) && "code" in value)
       demands.push(...demandsOf(value));
     else if (isObject(value) && "keyword" in value && isObject(value["params"])) {
-      // ajv-errors wraps them.
+      // The ajv-errors plugin nests the original errors in `params`.
       if (value["keyword"] === "errorMessage") all.push(value["params"]);
       else demands.push(...demandsOfAjv(value));
     } else if (typeof value === "object" && value !== null) all.push(...(Object.values(value) as unknown[]));
@@ -61,7 +61,7 @@ function demandsOf(issue: Fields): Demand[] {
   return shape === undefined || path.length === 0 ? [] : [{ path, shape }];
 }
 
-/** Version 6 has `dataPath`, as a pointer or as code. A missing field is left to the guess by its name. */
+/** Ajv 6 uses `dataPath`, in pointer or JavaScript syntax. Missing fields are skipped, as their shape is guessed from the name. */
 function demandsOfAjv({ keyword, instancePath, dataPath, params }: Fields): Demand[] {
   const path = (textOf(instancePath ?? dataPath).match(/[\w$-]+/g) ?? []).map((name) =>
     name.replace(/^\d+$/, "0"),
@@ -85,11 +85,11 @@ function demandsOfAjv({ keyword, instancePath, dataPath, params }: Fields): Dema
   return shape === undefined || path.length === 0 ? [] : [{ path, shape }];
 }
 
-/** Programs add formats of their own. */
+/** Returns the shape for a standard string format, or guesses it from the name of a custom format. */
 const formatShape = (format: string): Shape | undefined =>
   FORMATS[format.replace("-", "")] ?? OWN_FORMATS.find(([test]) => test.test(format))?.[1];
 
-/** Zod 3 and 4 have other names for the same. */
+/** Returns the shape that a Zod issue asks for. Zod 3 and Zod 4 name the same properties differently. */
 function shapeFor({
   code,
   expected,

@@ -1,4 +1,4 @@
-/** JSON Schemas for validators that have no converter of their own, or one that leaves out their rules. */
+/** Builds JSON Schemas for validation libraries that have no converter of their own, or whose converter drops constraints. */
 import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "../../workloads/openapi/json.ts";
 
 type Rule = readonly [name: unknown, ...args: unknown[]];
@@ -10,8 +10,8 @@ const bounds = (side: "min" | "max", limit: unknown): Fields =>
     : {};
 
 /**
- * The types and rules of Joi, Yup, Valibot, class-validator and Mongoose, by their names in those libraries, in lower case and
- * without `is` and `_`. A bound gets the keywords of all types, of which only one applies.
+ * Maps type and rule names from Joi, Yup, Valibot, class-validator and Mongoose to JSON Schema keywords. Names are in lower case,
+ * without `is` and `_`. A bound sets the number, string and array keywords at once, and only the relevant one applies.
  */
 const KEYWORDS: Readonly<Record<string, (first: unknown, second: unknown) => Fields>> = {
   string: text({}),
@@ -47,7 +47,7 @@ const KEYWORDS: Readonly<Record<string, (first: unknown, second: unknown) => Fie
   "multiple multipleof divisibleby": (step) => ({ multipleOf: step }),
   "unique arrayunique": () => ({ uniqueItems: true }),
   "literal equals": (value) => ({ const: value }),
-  // An enum of numbers also maps them back to their names.
+  // Skip the reverse (number to name) entries of a numeric TypeScript enum.
   "enum in picklist": (values) => ({
     enum: Object.values(Object(values) as Fields).filter(
       (each) => typeof fieldsOf(values)[String(each)] !== "number",
@@ -77,10 +77,10 @@ function objectOf(
   return { type: "object", properties: mapFields(fields, (each) => convert(fieldsOf(each))), required };
 }
 
-/** Of lazy schemas within each other. */
+/** The maximum nesting depth of lazy (recursive) schemas. */
 const RECURSIONS_MAX = 2;
 
-/** @param described what `describe()` returns */
+/** Converts the result of a Joi schema's `describe()` to a JSON Schema. */
 export function ofJoi(described: unknown): Fields {
   const { type, flags, allow, rules, keys, items, ordered, matches, dependencies } = fieldsOf(described);
   const { only, presence } = fieldsOf(flags);
@@ -109,7 +109,7 @@ export function ofJoi(described: unknown): Fields {
   };
 }
 
-/** @param described what `describe()` returns */
+/** Converts the result of a Yup schema's `describe()` to a JSON Schema. */
 export function ofYup(described: unknown): Fields {
   const { type, oneOf, tests, fields, innerType } = fieldsOf(described);
   const values = listOf(oneOf).filter((each) => !isObject(each));
@@ -120,7 +120,7 @@ export function ofYup(described: unknown): Fields {
       ([name]) => name !== "matches",
     ) as Rule[];
   });
-  // Formats are patterns too, from which nothing plain can be drawn.
+  // Yup implements formats as complex patterns that generate unreadable values, so drop the pattern if there is a format.
   const { pattern, ...keywords } = keywordsOf([[type === "tuple" ? "array" : type], ...own]);
   const isRequired = (field: Fields): boolean =>
     field["optional"] === false ||
@@ -138,7 +138,7 @@ export function ofValibot(schema: unknown, depth = 0): Fields {
   const { type, pipe, wrapped, getter, entries, item, items, options, literal } = fieldsOf(schema);
   const of = (each: unknown): Fields => ofValibot(each, depth);
   if (Array.isArray(pipe)) {
-    // What follows a transformation is about its output.
+    // Rules after a transformation apply to its output rather than to the request, so stop there.
     const end = pipe
       .map(fieldsOf)
       .findIndex((each) => each["kind"] === "transformation" && !/^trim|_case$/.test(textOf(each["type"])));
@@ -157,7 +157,7 @@ export function ofValibot(schema: unknown, depth = 0): Fields {
   return { ...keywordsOf([[type, options ?? literal]]), items: item && of(item) };
 }
 
-/** @param isUpdate then nothing is required */
+/** @param isUpdate whether the schema validates an update, in which case no field is required */
 export function ofMongoose(schema: unknown, isUpdate: boolean, outer: readonly unknown[] = []): Fields {
   const { paths, options, $timestamps } = fieldsOf(schema);
   const automatic = new Set([
@@ -199,11 +199,11 @@ export function ofMongoose(schema: unknown, isUpdate: boolean, outer: readonly u
   return { type: "object", allOf: parts };
 }
 
-/** What class-validator and class-transformer know of a class. */
+/** The metadata that class-validator and class-transformer hold about a class. */
 export interface Decorators {
-  /** Each has `name`, `propertyName`, `constraints` and `each`. */
+  /** Returns the class's validation rules, each with `name`, `propertyName`, `constraints` and `each`. */
   of(target: unknown): readonly Fields[];
-  /** The class that `@Type` or TypeScript gives a property, and whether TypeScript says that it is a list. */
+  /** Returns a property's class, from `@Type` or TypeScript's metadata, and whether the property is declared as an array. */
   typeOf(target: unknown, property: string): { readonly type: unknown; readonly isList: boolean };
 }
 
@@ -219,7 +219,7 @@ export function ofClass(target: unknown, decorators: Decorators, around: readonl
         .map(({ name, constraints }) => [name, ...listOf(constraints)]);
     const base = has("nestedValidation")
       ? ofClass(type, decorators, [...around, target])
-      : // TypeScript writes `Object` for what it cannot name.
+      : // TypeScript's metadata says `Object` for any type that it cannot name, so ignore that.
         keywordsOf([[(type as { name?: string } | undefined)?.name?.replace(/^(?:Object|Array)$/, "")]]);
     const outer = keywordsOf(rulesOf(false));
     const schema =
@@ -231,7 +231,7 @@ export function ofClass(target: unknown, decorators: Decorators, around: readonl
   return { type: "object", allOf: parts };
 }
 
-/** Follows references. @param find gives the schema with an id */
+/** Copies a JSON Schema with its `$ref`s resolved. `find` looks up another schema by its id. */
 export function ofJsonSchema(root: unknown, find: (id: string) => unknown): unknown {
   const copies = new Map<unknown, object>();
   function copy(value: unknown, document: unknown): unknown {

@@ -1,4 +1,4 @@
-/** Notes where a simulated program listens and connects, and which variables it misses. */
+/** Records where a simulated program listens and connects, and which unset environment variables it reads. */
 import { plainHost } from "../../nodejs/net/addressing.ts";
 import type { Program } from "../../nodejs/program/program.ts";
 import { runningInstance } from "../../nodejs/program-instance.ts";
@@ -11,33 +11,33 @@ import { packageIn } from "./library-routes.ts";
 export interface Seen {
   starts: number;
   isRunning: () => boolean;
-  /** The address for each port. Null is every address. */
+  /** The bind address of each listening port. Null means all addresses. */
   readonly listening: Map<number, string | null>;
   readonly targets: Map<string, Target>;
-  /** Variables that were read and had no value. True if the project's own code asked. */
+  /** The variables that were read but had no value. The flag is true if the project's own code read the variable. */
   readonly unset: Map<string, boolean>;
-  /** The frame of a stack trace at which each of them was read last. */
+  /** The stack frame that last read each unset variable. */
   readonly readAt: Map<string, string>;
   readsHome?: boolean;
-  /** Whether the port that clients may need is open only to localhost. */
+  /** Whether a port that clients may need is bound only to localhost. */
   needsExposing?: boolean;
-  /** Those that a server has read which the project installs as a package. */
+  /** The unset variables read by a product, meaning a ready-made server that the project installs as a package. */
   readonly ofProduct: Set<string>;
-  /** The command lines that it has tried to run in vain, the latest last. */
+  /** The shell commands that the program tried to run and that had no stub, oldest first. */
   readonly commands: string[];
-  /** Keeps it from loading its modules again, once nobody waits for it. */
+  /** Set once the boot has given up on the program, so that restarts do not load its modules again. */
   isGivenUp?: boolean;
-  /** Of its last start. */
+  /** The framework observations from the program's most recent start. */
   frameworks?: Frameworks;
 }
 
 const FRAMES_MAX = 30;
-/** A stack trace is slow, and packages read some variables for each request. */
+/** Limits the stack traces captured per variable, because they are slow and some packages read variables on every request. */
 const READS_MAX = 200;
-/** These read variables on behalf of the project. */
+/** Packages that read environment variables on behalf of the project. */
 const CONFIGURATION = /^(?:@nestjs\/config|lodash|envalid|envsafe|env-var|zod|valibot|convict|@t3-oss\/.*)$/;
 
-/** Innermost first, from the caller of `callee`. */
+/** Returns the stack frames, innermost first, starting at the caller of `callee`. */
 function framesAbove(callee: (...args: never[]) => unknown): string[] {
   const [holder, limit] = [{} as { stack?: unknown }, Error.stackTraceLimit];
   Error.stackTraceLimit = FRAMES_MAX;
@@ -46,14 +46,14 @@ function framesAbove(callee: (...args: never[]) => unknown): string[] {
   return String(holder.stack).replaceAll("\\", "/").split("\n").slice(1);
 }
 
-/** Nobody answers yet, and MySQL and SMTP clients wait for the server. So the client that connects identifies the protocol. */
+/** Infers the protocol from the client library on the stack, since no traffic has been exchanged yet. */
 function kindOf(frames: readonly string[], host: string, port: number): Kind | undefined {
   const kind = frames.map((frame) => kindBy("client", packageIn(frame) ?? "")).find(Boolean);
   if (/(?:^|\.)s3[.-].*amazonaws\.com$/.test(host)) return "s3";
   return kind ?? (frames.some((frame) => /undici|node:_?http/.test(frame)) ? "http" : kindAt(port));
 }
 
-/** @param isProduct whether a package is the server that the project installs */
+/** @param isProduct whether a package belongs to a ready-made server that the project installs */
 export function watchProgram(
   program: Program,
   isProduct: (name: string) => boolean,
@@ -126,7 +126,7 @@ export function watchProgram(
       const process = modules.builtIn("process") as NodeJS.Process;
       process.env = new Proxy(process.env, { get, set: (env, name, value) => Reflect.set(env, name, value) });
       const instance = runningInstance();
-      // The simulator recognizes `process.env` by its identity.
+      // The simulator recognizes `process.env` by identity, so it must be given the proxy too.
       Object.assign(instance ?? {}, { env: process.env });
       const { ready, ...frameworks } = watchFrameworks(modules, program.file);
       Object.assign(seen, {

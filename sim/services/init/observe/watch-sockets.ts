@@ -1,4 +1,4 @@
-/** Sees the servers of socket.io and `ws` in a running program, and what the handlers of socket.io do. */
+/** Observes the socket.io and `ws` servers in a running program, and what its socket.io handlers do. */
 import type { CommonModule } from "../../nodejs/program/common-modules.ts";
 import { onCall } from "../../workloads/watch-package.ts";
 import { MARK } from "./body-reads.ts";
@@ -14,12 +14,12 @@ interface WsServer {
 
 export class SocketWatch {
   readonly servers = new Set<IoServer>();
-  /** By namespace and event, how many parameters the handler has. Known once a client has connected. */
+  /** Each handler's parameter count, by namespace and event. Filled in once a client has connected. */
   readonly handlers = new Map<string, Map<string, number>>();
-  /** The rooms that handlers have joined, and those that were broadcast to. Whoever reads them empties them. */
+  /** The rooms that handlers have joined, and (`addressed`) the rooms that were broadcast to. Readers clear these lists. */
   readonly joined: string[] = [];
   readonly addressed: string[] = [];
-  /** Without those that carry socket.io. */
+  /** The options of each `ws` server, except the servers that socket.io uses internally. */
   readonly webSockets: WsServer["options"][] = [];
 
   loaded(module: CommonModule, path: string): void {
@@ -52,7 +52,7 @@ export class SocketWatch {
     });
     onCall(prototype, "dispatch", (socket: object, packet: unknown[]) => {
       hasMessage.add(socket);
-      // So that the fields which the handler reads are seen, as those of a body are.
+      // Parse the payload again with `MARK`, so that the handler's field reads are recorded as they are for HTTP bodies.
       if (typeof packet[1] === "object") packet[1] = JSON.parse(JSON.stringify(packet[1]) + MARK);
     });
     onCall(prototype, "join", (socket: object, rooms: unknown) => {
@@ -61,7 +61,7 @@ export class SocketWatch {
   }
 }
 
-/** socket.io emits these itself. */
+/** The events that socket.io emits itself. */
 const RESERVED = new Set([
   "connect",
   "connect_error",

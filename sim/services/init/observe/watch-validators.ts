@@ -1,4 +1,4 @@
-/** Reports each value that a validator of a simulated program checks, with its schema. */
+/** Hooks the validation libraries in a simulated program, to report each validated value along with its schema. */
 import { wrapMethod } from "../../nodejs/replacement.ts";
 import { type Fields, fieldsOf, listOf, mapFields } from "../../workloads/openapi/json.ts";
 import { inputSchema } from "../../workloads/trpc/input-schema.ts";
@@ -35,23 +35,23 @@ interface TypeStorage {
 }
 
 /**
- * @param global of the program
- * @returns for the path of a module, what changes its exports and returns them. It serves CommonJS and ES modules alike
+ * @param global the program's global object
+ * @returns a lookup from a module's path to a function that patches and returns its exports, for CommonJS and ES modules
  */
 export function watchValidators(global: Fields): (path: string) => ((exports: object) => object) | undefined {
   const converted = new WeakMap<object, unknown>();
   let isConverting = false;
   let types: TypeStorage | undefined;
 
-  /** @param key under which the result of `convert` is kept */
+  /** @param key the key under which the result of `convert` is memoized */
   function check(value: unknown, key: object, convert: () => unknown): void {
-    // `describe()` of Joi validates its own result.
+    // Avoid re-entry: Joi's `describe()` validates its own result.
     if (isConverting) return;
     isConverting = true;
     try {
       noteValidation(value, () => converted.get(key) ?? converted.set(key, convert()).get(key));
     } catch {
-      // The program must not notice a schema that cannot be read.
+      // A schema that we cannot convert must not cause an error in the program.
     } finally {
       isConverting = false;
     }
@@ -63,7 +63,7 @@ export function watchValidators(global: Fields): (path: string) => ((exports: ob
       (init: Init): Init =>
       (schema, def) => {
         init(schema, def);
-        // `run` exists only once the constructor has ended.
+        // Defer the hook, because `run` exists only after the constructor has finished.
         (schema._zod.deferred ??= []).push(() =>
           onCall(schema._zod, "run", (_, { value }: Fields) =>
             check(value, schema, () => inputSchema(schema)),
@@ -87,7 +87,7 @@ export function watchValidators(global: Fields): (path: string) => ((exports: ob
         );
   }
 
-  /** Its schemas share no prototype, so each one is changed as it is made. */
+  /** Valibot schemas share no prototype, so each one is patched as it is created. */
   function valibot(exports: Exports): void {
     for (const name of Object.keys(exports))
       if (
@@ -136,7 +136,7 @@ export function watchValidators(global: Fields): (path: string) => ((exports: ob
 
   function classValidator(executor: Executor, value: object): void {
     const { metadataStorage: storage, validatorOptions: { groups, always } = {} } = executor;
-    // Version 0.13 has added two parameters in the middle.
+    // class-validator 0.13 inserted two parameters before `groups`.
     const options = storage.getTargetValidationMetadatas.length > 3 ? [always, false, groups] : [groups];
     const reflect = global["Reflect"] as { getMetadata?(...args: unknown[]): unknown };
     const decorators: Decorators = {
@@ -216,7 +216,7 @@ export function watchValidators(global: Fields): (path: string) => ((exports: ob
     [
       /^mongoose\/lib\/document\.js$/,
       ({ prototype }) => {
-        // The first is the constructor's.
+        // `$__buildDoc` receives the values that are passed to the document's constructor.
         for (const method of ["$__buildDoc", "set"])
           onCall(prototype, method, (self: Fields, value) =>
             check(value, self, () => ofMongoose(self["$__schema"] ?? self["schema"], method === "set")),
@@ -236,12 +236,12 @@ export function watchValidators(global: Fields): (path: string) => ((exports: ob
     const [, patch] = patches.find(([file]) => file.test(inPackage)) ?? [];
     if (patch === undefined) return undefined;
     return (given) => {
-      // Zod freezes its exports.
+      // Zod freezes its exports, so patch a copy.
       const exports = Object.isFrozen(given) ? (Object.create(null, unfrozen(given)) as object) : given;
       try {
         patch(exports as Parameters<Patch>[0]);
       } catch {
-        // A version that does not fit is not watched.
+        // If this version of the library has different internals, leave it unobserved.
       }
       return exports;
     };

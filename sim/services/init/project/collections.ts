@@ -1,11 +1,11 @@
-/** The Postman collections that git has, whatever their names. */
+/** Finds the Postman collections in the repository by their content, regardless of file name. */
 import { readFileSync, statSync } from "node:fs";
 import { hostPath, relative } from "../../nodejs/host/paths.ts";
 import { fieldsOf, jsonOf } from "../../workloads/openapi/json.ts";
 import { filesIn } from "../../workloads/recorded/script/project-sources.ts";
 
 const BYTES_MAX = 20_000_000;
-/** Each collection names the address of its format. */
+/** Every Postman collection contains the URL of its format's schema. */
 const FORMAT = /postman\.com\\?\/[^"]*collection/;
 
 function isCollection(path: string): boolean {
@@ -15,7 +15,6 @@ function isCollection(path: string): boolean {
     const { info, item } = fieldsOf(jsonOf(text.trimStart()));
     return FORMAT.test(String(fieldsOf(info)["schema"])) && Array.isArray(item);
   } catch {
-    // What cannot be read cannot be offered.
     return false;
   }
 }

@@ -1,13 +1,13 @@
-/** Tells the options of a command from its operands. */
+/** Splits a command's arguments into options and operands. */
 
 interface Options {
-  /** The values of the options whose name matches. One without a value gives "". */
+  /** Returns the values of all options whose name matches. An option without a value yields "". */
   readonly all: (name: RegExp) => string[];
   readonly given: readonly (readonly [name: string, value: string | undefined])[];
   readonly operands: readonly string[];
 }
 
-/** Options end at `--`, and at the first operand unless they may stand `anywhere`. */
+/** Option parsing stops at `--`, and also at the first operand unless `anywhere` is set. */
 export function optionsOf(words: readonly string[], takesValue = /^$/, anywhere = false): Options {
   const given: [string, string | undefined][] = [];
   const [rest, operands] = [[...words], [] as string[]];

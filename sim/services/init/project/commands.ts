@@ -10,19 +10,19 @@ import { newShell, runScript, setVariable, type Shell } from "./shell.ts";
 import { workspaceOf } from "./workspace.ts";
 import { basename, join } from "../../nodejs/host/paths.ts";
 
-/** A line for a shell, or its words. */
+/** A shell command line, or a command that is already split into words. */
 export type Command = string | readonly string[];
 
-/** Commands of packages that serve or migrate. */
+/** Matches package commands that start a server or run migrations. */
 export const TOOLS =
   /^(?:fastify|next|typeorm|knex|sequelize(?:-cli)?|node-pg-migrate|db-migrate|migrate-mongo|mikro-orm|postgrator|kysely)$/;
 const RUNNERS =
   /^(?:node|node-dev|tsx|ts-node(?:-dev|-esm|-script)?|tsnd|babel-node|vite-node|esno|forever)$/;
-/** These wait, print, or set permissions. */
+/** Matches commands that can be ignored, because they only wait, print or set permissions. */
 const WITHOUT_BEARING =
   /^(?::|true|echo|printf|sleep|wait|trap|return|break|continue|umask|ulimit|unset|chown|chmod|ls|pwd|id|date|nc|pg_isready|mysqladmin|wait-on|wait-port|corepack)$/;
 
-/** Follows a program. It gets the arguments, a shell of its own, and the name by which it was called. */
+/** Interprets one known command. It receives the arguments, its own copy of the shell state, and the command's name. */
 type Handler = (follower: Follower, rest: readonly string[], shell: Shell, name: string) => void;
 
 const KNOWN: readonly (readonly [RegExp, Handler])[] = [

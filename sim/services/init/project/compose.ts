@@ -11,7 +11,7 @@ import type { MadeUpValues } from "./made-up-values.ts";
 import { wordsOf } from "./shell.ts";
 import { dirname, join, relative, resolve } from "../../nodejs/host/paths.ts";
 
-/** Paths of this computer are absolute. */
+/** A service from a Compose file. All host paths in it are absolute. */
 export interface ComposeService {
   readonly name: string;
   readonly aliases: readonly string[];
@@ -23,40 +23,40 @@ export interface ComposeService {
   readonly environment: Variables;
   readonly envFiles: readonly string[];
   readonly ports: readonly { readonly published: number; readonly target: number }[];
-  /** Files and folders of the project, also as `secrets` and `configs`. */
+  /** The project files and folders that are mounted, including `secrets` and `configs`. */
   readonly mounts: readonly Mount[];
-  /** The other mounts. Only one that services can share has a name. */
+  /** The mounts that are not project files. Only volumes that services can share have a name. */
   readonly volumes: readonly { readonly name: string; readonly target: string }[];
-  /** The condition for each service that it waits for. */
+  /** The `depends_on` condition for each service that this one waits for. */
   readonly dependsOn: Readonly<Record<string, string>>;
   readonly healthPath: string | undefined;
   readonly profiles: readonly string[];
   readonly replicas: number;
   readonly restart: string;
-  /** Its attributes that may change what a program does, and are not read. */
+  /** The attributes that `init` ignores even though they may affect the program. */
   readonly unread: readonly string[];
 }
 
 export interface Interpolation {
   readonly values: Readonly<Variables>;
-  /** Hears of each variable whose value is asked for. */
+  /** Called with the name of each variable that the Compose file references. */
   readonly used?: (name: string) => void;
-  /** For a variable without value and default. */
+  /** Supplies a value for a variable that is unset and has no default. */
   readonly missing: (name: string) => string;
 }
 
 const NAME = /^(?:docker-)?compose(?:[.-](.+))?\.ya?ml$/;
-/** Read here, or about images, logs, privileges and the host's network. */
+/** Service attributes that are either handled here or irrelevant (images, logging, privileges, host networking). */
 const KNOWN =
   /^(?:x-.*|image|build|entrypoint|command|working_dir|environment|env_file|ports|expose|volumes|tmpfs|secrets|configs|depends_on|healthcheck|profiles|scale|deploy|restart|extends|links|networks|container_name|hostname|labels|annotations|logging|platform|pull_policy|develop|init|tty|stdin_open|attach|user|cap_add|cap_drop|security_opt|privileged|shm_size)$/;
-/** Lists the keys of a mapping that have the tag `!reset` or `!override`: they are not merged with those of earlier files. */
+/** A synthetic key that lists a mapping's `!reset` and `!override` keys, which are not merged with those from earlier files. */
 const REPLACED = "!replaced";
 
 /**
- * The main file and its override, as Compose takes them. Any other is an alternative: without a main file, that for development.
+ * Finds the main Compose file and its override file. If there are none, it falls back to a development variant.
  *
- * @param named `COMPOSE_FILE`
- * @returns also the files beside them that are not used
+ * @param named the value of `COMPOSE_FILE`
+ * @returns the chosen files, and the unused Compose files in the same folder
  */
 export function findComposeFiles(root: string, named = ""): { files: string[]; others: string[] } {
   const given = named
@@ -85,7 +85,7 @@ export function findComposeFiles(root: string, named = ""): { files: string[]; o
 }
 
 function parsed(text: string): unknown {
-  // Every scalar stays as it was typed: `1.10` and `0123` are values of variables.
+  // Keep every scalar as a string, so that variable values such as `1.10` and `0123` are not parsed as numbers.
   const document = parseDocument(text, {
     schema: "failsafe",
     customTags: ["null"],
@@ -108,8 +108,8 @@ function parsed(text: string): unknown {
 }
 
 /**
- * @param madeUp replaces the secrets of files that git ignores
- * @returns also the included files that do not exist
+ * @param madeUp replaces the secrets in files that git ignores
+ * @returns the services, and the included files that do not exist
  * @throws InitError
  */
 export function readCompose(
@@ -140,7 +140,7 @@ export function readCompose(
     if (outer.includes(place)) throw new InitError(`${relative(root, place)} includes or extends itself`);
     return [...outer, place];
   }
-  /** @param folder where its paths begin */
+  /** @param folder the base folder for the service's relative paths */
   function serviceIn(file: string, folder: string, name: string, outer: readonly string[]): Fields {
     const own = fieldsOf(fieldsOf(documentOf(file)["services"])[name]);
     const { service = own["extends"], file: written } = fieldsOf(own["extends"]);
@@ -157,7 +157,7 @@ export function readCompose(
     const fields = normalized(own, folder);
     return merged(base, isIgnored(file) ? madeUp.inService(fields) : fields);
   }
-  /** The paths of all its files begin at the folder of the first. */
+  /** Merges Compose files into one project. Relative paths in all of them start from the first file's folder. */
   function projectOf(
     paths: readonly string[],
     outer: readonly string[],
@@ -211,7 +211,7 @@ function interpolated(value: unknown, variables: Interpolation, key = ""): unkno
   if (Array.isArray(value)) return value.map((each) => interpolated(each, variables));
   if (isObject(value)) return mapFields(value, (each, name) => interpolated(each, variables, name));
   if (typeof value !== "string") return value;
-  // `A: ${A}` only passes on what the env files have.
+  // Ignore `A: ${A}`, which only passes on a value from the env files.
   if (/^(\w+)=\$(?:\1|\{\1\})$/.test(key === "" ? value : `${key}=${value}`)) return null;
   return value.replaceAll(
     VARIABLE,
@@ -239,7 +239,7 @@ function merged(earlier: Fields, over: Fields): Fields {
   return { ...base, ...own };
 }
 
-/** In the long syntax, with absolute paths, so that files can be merged. */
+/** Converts a service to Compose's long syntax with absolute paths, so that files can be merged. */
 function normalized(service: Fields, folder: string): Fields {
   const { build, environment, env_file, depends_on, networks, volumes, tmpfs } = service;
   const mapping = (value: unknown): Fields =>
@@ -281,7 +281,7 @@ const textsIn = (fields: unknown): Variables =>
     ),
   );
 
-/** @param links a service and another name for it, of all services */
+/** @param links the `links` entries of all services, as pairs of service name and alias */
 function serviceOf(
   name: string,
   service: Fields,

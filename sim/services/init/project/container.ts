@@ -1,4 +1,4 @@
-/** What a container of the project starts, and which of its paths are which on this computer. */
+/** Works out which program a project's container starts, and how its paths map to paths on this computer. */
 import { existsSync } from "node:fs";
 import posix from "node:path/posix";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
@@ -12,21 +12,21 @@ import { packageOf, pathInBuild } from "./locate.ts";
 import { basename, dirname, join, relative } from "../../nodejs/host/paths.ts";
 
 export interface Container {
-  /** Undefined without Compose. */
+  /** Undefined if the project has no Compose file. */
   readonly service: ComposeService | undefined;
   readonly dockerfile: string;
   readonly image: Image;
   readonly workdir: string;
-  /** What is copied and mounted. */
+  /** The paths that the Dockerfile copies and that Compose mounts. */
   readonly mounts: readonly Mount[];
-  /** The folders of the project in which its command may start, the likeliest first. None if it runs no package of the project. */
+  /** The folders in which the command may start, likeliest first. Empty if the container runs no package from the project. */
   readonly folders: readonly string[];
 }
 
-/** They name tools and folders of the image. */
+/** Matches variables that refer to tools and folders inside the image, and so do not apply in the simulator. */
 const OF_IMAGE =
   /^(?:PATH|NODE_PATH|NODE_EXTRA_CA_CERTS|(?:\w+_)?HOME|(?:NPM|YARN|PNPM|COREPACK|LD|PUPPETEER|PLAYWRIGHT|CHROME)_\w+)$/i;
-/** Every machine has these, or needs none. */
+/** Matches system folders that a simulated machine either already has or does not need. */
 const OF_SYSTEM =
   /^\/(?:tmp$|etc\/(?:localtime|timezone)|dev|proc|sys|(?:var\/)?run\/docker|root|home\/\w+\/?(?:\.|$))|node_modules|\/\.?(?:pnpm|yarn|npm|next)\b/;
 const SETTINGS = /\.(?:[cm]?[jt]s|json5?|ya?ml|toml|ini|conf)$/;
@@ -34,7 +34,7 @@ const SETTINGS = /\.(?:[cm]?[jt]s|json5?|ya?ml|toml|ini|conf)$/;
 export const shortName = (image: string): string => basename(image).replace(/[:@].*/, "");
 const isIn = (folder: string, path: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
-/** @param folder that of the Dockerfile, for a project without Compose */
+/** @param folder the folder that contains the Dockerfile, used if the project has no Compose file */
 export function containerOf(folder: string, service?: ComposeService): Container {
   const build =
     service === undefined
@@ -47,7 +47,7 @@ export function containerOf(folder: string, service?: ComposeService): Container
     ...(service?.mounts ?? []).toSorted((a, b) => a.target.length - b.target.length),
   ];
   const isNode = build !== undefined || /^(?:node|bun)$/.test(shortName(service?.image ?? ""));
-  // If the Dockerfile does not show where the files go, /app/api may be ./api.
+  // If the Dockerfile does not show where files are copied, guess from the working directory: /app/api may be ./api.
   const parts = service?.workingDir?.split("/").filter(Boolean) ?? [];
   const guesses =
     build === undefined ? [] : parts.slice(1).map((_, at) => join(build.context, ...parts.slice(at + 1)));
@@ -59,7 +59,7 @@ export function containerOf(folder: string, service?: ComposeService): Container
     ...[hostPathOf(mounts, workdir) ?? [], guesses]
       .flat()
       .filter((each) => existsSync(each) || pathInBuild(each) !== undefined)
-      // A build that was not made may be a copy of its package, with the scripts that start it.
+      // If the build folder does not exist yet, also try its package, since the build may be a copy with the same start scripts.
       .flatMap((each) => (existsSync(each) ? each : [each, packageOf(each) ?? each])),
     ...packages.filter((each) => isFile(join(each, "package.json"))),
   ].filter((each) => isNode && (packageOf(each) !== undefined || service === undefined));
@@ -84,7 +84,7 @@ export const commandOf = ({ service, image }: Container): readonly string[] => [
   ...(service?.command ?? (service?.entrypoint === undefined ? image.command : [])),
 ];
 
-/** What its command starts, in the first folder where that is a program. */
+/** Follows the container's command in each candidate folder, and returns the first result that starts a program. */
 export function startedIn(container: Container, placeOf: (folder: string) => Place): Started | undefined {
   const { service, image, mounts, folders } = container;
   const hostPath = (path: string): string | undefined => hostPathOf(mounts, path);
@@ -93,7 +93,7 @@ export function startedIn(container: Container, placeOf: (folder: string) => Pla
   const tried = folders.map((folder) => follow(whole, { ...placeOf(folder), hostPath }));
   const found = tried.find(({ launches }) => launches.length > 0);
   if (found !== undefined || entrypoint.length === 0) return found ?? tried[0];
-  // An entrypoint that was not understood most likely runs the command at its end.
+  // If the entrypoint could not be interpreted, assume that it ends by running the container's command.
   const plain = folders
     .map((folder) => follow(whole.slice(entrypoint.length), { ...placeOf(folder), hostPath }))
     .find(({ launches }) => launches.length > 0);
@@ -105,17 +105,17 @@ export const imageVariables = ({ image }: Container): Variables =>
   Object.fromEntries(Object.entries(image.env).filter(([name]) => !OF_IMAGE.test(name)));
 
 export interface Disk {
-  /** Those that the machine needs, and that this computer may not have. */
+  /** The folders that the simulated machine needs, and that may not exist on this computer. */
   readonly folders: string[];
-  /** With the paths of the project's files as they are here. */
+  /** The environment variables, with container paths of project files translated to paths on this computer. */
   readonly env: Variables;
-  /** Files of the project that are mounted where the program will not find them. */
+  /** Descriptions of the mounts that cannot be reproduced, so the program will not find their files. */
   readonly leftOut: string[];
-  /** Files of settings that the image has under another name, each with the path where the program will miss it. */
+  /** Config files that are renamed in the image, each with the path at which the program will look for it in vain. */
   readonly renamed: (readonly [source: string, target: string])[];
 }
 
-/** @param cwd where its program starts on this computer */
+/** @param cwd the program's working directory on this computer */
 export function diskOf(container: Container, cwd: string, variables: Variables): Disk {
   const { service, image, workdir, mounts } = container;
   const isInWorkdir = (path: string): boolean => workdir !== "/" && isIn(workdir, path);
@@ -124,7 +124,7 @@ export function diskOf(container: Container, cwd: string, variables: Variables):
     hostPathOf(above, path) ?? join(cwd, posix.relative(workdir, path));
   const bound = (service?.mounts ?? []).filter(({ target }) => !isIn(target, workdir));
   const ignored = ignoredAmong(bound.map(({ source }) => source));
-  // A folder that git ignores holds the data of somebody's own runs.
+  // Treat a git-ignored folder as empty, since it holds data from a developer's local runs.
   const given = bound.filter(({ source }) => isFile(source) || (existsSync(source) && !ignored.has(source)));
   const empty = [
     ...image.folders,
@@ -137,7 +137,7 @@ export function diskOf(container: Container, cwd: string, variables: Variables):
     const mount = given.findLast(({ target }) => isIn(target, path));
     if (mount !== undefined) used.add(mount);
     const found = mount === undefined ? inProject(path) : (hostPathOf([mount], path) as string);
-    // The prefix of a URL looks the same.
+    // A URL prefix such as `/app` looks like a file path, so require further evidence.
     const isPath =
       mount !== undefined ||
       (isInWorkdir(path) &&

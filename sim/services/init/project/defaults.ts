@@ -1,14 +1,14 @@
-/** Whether code does without a variable, since it has a default for it. */
+/** Detects whether the source code has a default for an environment variable. */
 import { readFileSync } from "node:fs";
 import { type Node, oxc, walk } from "../../nodejs/program/transform/syntax.ts";
 import { isFile } from "../draft.ts";
 import { hostPath } from "../../nodejs/host/paths.ts";
 
-/** An empty text is no value, and another variable may be unset too. */
+/** Whether a node is a usable default. An empty string is not, and neither is another variable, which may be unset too. */
 const isValue = (node: Node): boolean =>
   node.type === "Literal" ? node.value !== "" && node.value !== null : node.type === "BinaryExpression";
 
-/** @param frame of a stack trace, where the variable was read */
+/** @param frame the stack frame in which the variable was read */
 export function hasDefault(name: string, frame: string): boolean {
   const [, shown = ""] = /((?:\b\w:)?\/[^()]*):\d+:\d+\)?$/.exec(frame.replace("file://", "")) ?? [];
   const file = hostPath(shown);

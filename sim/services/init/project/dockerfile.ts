@@ -1,4 +1,4 @@
-/** The image that a Dockerfile builds: its command, its variables, and where its files come from. */
+/** Reads a Dockerfile to find the image's command, its environment variables, and where its files come from. */
 import { existsSync, readdirSync } from "node:fs";
 import posix from "node:path/posix";
 import { readUserText } from "../../../engine/files/env-file.ts";
@@ -7,34 +7,33 @@ import { isFile, type Variables } from "../draft.ts";
 import { commandsIn, expandedWords, matches, UNKNOWN } from "./shell.ts";
 import { basename, dirname, join } from "../../nodejs/host/paths.ts";
 
-/** A file or folder of this computer, and its path in a container. */
 export interface Mount {
   readonly source: string;
   readonly target: string;
 }
 
 export interface Image {
-  /** The image that it starts from. */
+  /** The base image from the `FROM` line. */
   base: string;
   entrypoint: readonly string[];
   command: readonly string[];
   env: Variables;
   workdir: string;
-  /** In the order of `COPY`. A source may not exist, if the image builds it. */
+  /** The copied paths, in `COPY` order. A source may not exist locally if the image build generates it. */
   copies: Mount[];
-  /** Those of `VOLUME` and `RUN mkdir`. */
+  /** The folders that `VOLUME` and `RUN mkdir` create. */
   folders: string[];
 }
 
 export interface Build {
   readonly context: string;
   readonly dockerfile: string;
-  /** A stage; "" for the last. */
+  /** The name of the build stage, or "" for the last stage. */
   readonly target: string;
   readonly args: Readonly<Variables>;
 }
 
-/** Where a path of a container is on this computer, or would be after a build. Later mounts hide earlier ones. */
+/** Maps a container path to where it is on this computer, or would be after a build. Later mounts hide earlier ones. */
 export function hostPathOf(mounts: readonly Mount[], path: string): string | undefined {
   const paths = mounts
     .toReversed()
@@ -43,7 +42,7 @@ export function hostPathOf(mounts: readonly Mount[], path: string): string | und
   return paths.find(existsSync) ?? paths[0];
 }
 
-/** Empty if there is no such file. */
+/** Returns an empty image if the Dockerfile does not exist. */
 export function readDockerfile({ context, dockerfile, target, args }: Build): Image {
   const stages = new Map<string, Image>();
   const from = (base: string): Image =>
@@ -73,7 +72,7 @@ export function readDockerfile({ context, dockerfile, target, args }: Build): Im
       for (const each of source === undefined ? [] : filesLike(source)) {
         const isInto =
           isFile(each) && (/(?:^|\/)\.?$/.test(to) || paths.length > 1 || inImage(to) === image.workdir);
-        // A package is where its package.json is, even if its folders are copied one by one.
+        // Copying package.json maps the whole package folder, even if its subfolders are copied separately.
         if (isInto && basename(each) === "package.json")
           image.copies.push({ source: dirname(each), target: inImage(to) });
         image.copies.push({
@@ -109,7 +108,7 @@ export function readDockerfile({ context, dockerfile, target, args }: Build): Im
     } else if (instruction === "ENV") {
       const pairs = words[0]?.includes("=") === true ? words : [`${words[0]}=${words.slice(1).join(" ")}`];
       for (const [name = "", value = ""] of pairs.map((pair) => pair.split(/=(.*)/s))) {
-        // A build argument that nobody gives leaves its variable to the env files.
+        // Skip a variable that depends on an unset build argument, so that the env files can supply it.
         if (!value.includes(UNKNOWN) && (value !== "" || !rest.includes("$"))) image.env[name] = value;
       }
     }
@@ -117,7 +116,7 @@ export function readDockerfile({ context, dockerfile, target, args }: Build): Im
   return stages.get(target.toLowerCase()) ?? image;
 }
 
-/** Without comments and here-documents. */
+/** Splits a Dockerfile into instructions, dropping comments and here-documents. */
 function instructionsOf(text: string): (readonly [string, string])[] {
   return text
     .replaceAll(/^\s*#.*\n/gm, "")

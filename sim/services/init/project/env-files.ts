@@ -1,4 +1,4 @@
-/** Chooses a program's files of variables. Only a committed example is public: any other file may hold real secrets. */
+/** Chooses a program's env files. Only a committed example file is treated as public: any other may hold real secrets. */
 import { readdirSync } from "node:fs";
 import { readEnvFile } from "../../../engine/files/env-file.ts";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
@@ -13,7 +13,7 @@ const isExample = (name: string): boolean =>
 const KEY_LENGTH_MIN = 100;
 const OTHERS = [".env", ".env.development", ".env.dev", ".env.local", ".env.docker"];
 
-/** Of several, the one that mentions most of these hosts, or else the one with the shortest name. */
+/** Picks the example env file that mentions the most `hosts`. Ties go to the shortest name. */
 function exampleIn(folder: string, root: string, hosts: readonly string[]): string[] {
   const files = readdirSync(folder)
     .toSorted()
@@ -30,10 +30,10 @@ function exampleIn(folder: string, root: string, hosts: readonly string[]): stri
 }
 
 /**
- * An example takes the place of `.env`, so that the machine file works in every checkout, unless it lacks a key pair.
+ * Prefers an example file to `.env`, so that the machine file works in every checkout, unless the example lacks a key pair.
  *
- * @param named the `env_file` of Compose
- * @param hosts the services of Compose
+ * @param named the files from Compose's `env_file`
+ * @param hosts the names of the Compose services
  */
 export function envFilesOf(
   root: string,

@@ -1,4 +1,4 @@
-/** Collects what a command starts, and finds the paths that it names. `commands.ts` says what each program does. */
+/** Collects the programs that a shell command would start, and resolves the paths in it. `commands.ts` interprets each command. */
 import { existsSync } from "node:fs";
 import { isAbsolute, join } from "../../nodejs/host/paths.ts";
 import { isFile, type Launch, type Variables } from "../draft.ts";
@@ -8,35 +8,35 @@ import { type Commands, type Shell, UNKNOWN } from "./shell.ts";
 export interface FoundLaunch extends Launch, Located {
   readonly cwd: string;
   readonly envFiles: readonly string[];
-  /** Whether later commands run beside it. If not, they wait for its end. */
+  /** Whether later commands run concurrently with this program, instead of waiting for it to exit. */
   isBackground?: boolean;
-  /** What a process manager calls it, and how many of it that starts. */
+  /** The program's name and instance count, as configured in a process manager such as PM2. */
   name?: string;
   count?: number;
 }
 
-/** Where a command is given. */
+/** The context in which a shell command is interpreted. */
 export interface Place {
   readonly folder: string;
-  /** `UNKNOWN` for a secret. */
+  /** The environment variables. Secret values are replaced with `UNKNOWN`. */
   readonly variables?: Readonly<Variables>;
-  /** Where a path of the image is on this computer. */
+  /** Maps a path in the Docker image to a path on this computer. */
   readonly hostPath?: (path: string) => string | undefined;
   readonly prefersBuild?: boolean;
-  /** Whether the user has given it as a step of the setup. */
+  /** Whether the user supplied the command with `--setup`. */
   readonly isSetup?: boolean;
 }
 
 export interface Started {
-  /** In the order in which they start. */
+  /** The Node.js programs that the command starts, in order. */
   readonly launches: FoundLaunch[];
-  /** The commands of installed packages that are not known to serve or to migrate. */
+  /** Commands from installed packages that are not recognized as servers or migration tools. */
   readonly others: FoundLaunch[];
-  /** Commands, options and variables that have no counterpart in `launches`. */
+  /** The commands, options and variables that could not be represented in `launches`. */
   readonly leftOut: string[];
-  /** Outputs of a build that do not exist, and whose sources were not found. */
+  /** Build outputs that the command needs but that do not exist, and whose sources were not found. */
   readonly unbuilt: string[];
-  /** The operands of `mkdir`. */
+  /** The folders that the command creates with `mkdir`. */
   readonly folders: string[];
 }
 
@@ -75,9 +75,9 @@ export class Follower implements Commands {
     return this.pathsOf(path, shell).slice(0, 1).some(existsSync);
   }
 
-  /** An absolute path is one in the image. If it is not known how that was built, `/app/src/a.js` may be `src/a.js` or `a.js`. */
+  /** Returns the local files that a path may refer to. Without a known mapping, `/app/src/a.js` may be `src/a.js` or `a.js`. */
   pathsOf(given: string, { folder }: Shell): string[] {
-    // As in `node "$(dirname "$0")/cli.js"`, where the folder is not known either.
+    // Drop an unknown leading folder, as in `node "$(dirname "$0")/cli.js"`.
     const path = given.startsWith(`${UNKNOWN}/`) ? given.slice(UNKNOWN.length) : given;
     if (!isAbsolute(path)) return [join(folder, path)];
     const parts = path.split("/").slice(1);
@@ -96,7 +96,7 @@ export class Follower implements Commands {
     const isKnown = (text: string): boolean => !text.includes(UNKNOWN);
     for (const [name, value] of Object.entries(shell.env))
       if (!isKnown(value) && this.place.variables?.[name] !== value) this.leaveOut([`${name}=${value}`]);
-    // An option goes with its value.
+    // If an option's value is unknown, drop the option too.
     const isKept = (word: string, at: number): boolean =>
       isKnown(word) && (!word.startsWith("-") || isKnown(args[at + 1] ?? ""));
     if (!args.every(isKept)) this.leaveOut(args.filter((word, at) => !isKept(word, at)));
@@ -115,7 +115,7 @@ export class Follower implements Commands {
   }
 
   cd(path: string, shell: Shell): void {
-    // As in `cd "$(dirname "$0")"`.
+    // Stay in the current folder if the target is unknown, as in `cd "$(dirname "$0")"`.
     if (path.includes(UNKNOWN)) return;
     const paths = this.pathsOf(path, shell);
     shell.folder =

@@ -1,4 +1,4 @@
-/** Finds the file that a command names. A source is preferred to its build, which may be missing or out of date. */
+/** Finds the file that a command refers to. Source files are preferred to build output, which may be missing or stale. */
 import { tsconfigOf } from "../../nodejs/program/resolve/tsconfig.ts";
 import { isFile } from "../draft.ts";
 import { readManifest } from "./manifest.ts";
@@ -6,14 +6,14 @@ import { basename, dirname, join, relative, resolve } from "../../nodejs/host/pa
 
 export interface Located {
   readonly program: string;
-  /** Whether the command names the output of a build. `program` is then its source, if that was found. */
+  /** Whether the command refers to build output. If so, `program` is the corresponding source file, if one was found. */
   readonly isBuilt: boolean;
 }
 
 const OUTPUT = /^(?:dist|build|out|lib|\.output|\.build)(?:\/|$)/;
 const ENDINGS = ["", ".js", ".ts", ".mjs", ".mts", ".cjs", ".cts", "/index.js", "/index.ts"];
 
-/** The folder of the package that a path is in. A build may hold a copy of `package.json`. */
+/** Returns the folder of the package that contains `path`, ignoring a copy of `package.json` in a build folder. */
 export function packageOf(path: string): string | undefined {
   for (let folder = path; folder !== dirname(folder); folder = dirname(folder)) {
     const isCopy = /^(?:dist|build|out)$/.test(basename(folder)) && isFile(join(folder, "../package.json"));
@@ -22,7 +22,7 @@ export function packageOf(path: string): string | undefined {
   return undefined;
 }
 
-/** `outDir` and `rootDir` of the package's tsconfig.json, from its folder. */
+/** Returns `outDir` and `rootDir` from the package's tsconfig.json, relative to the package folder. */
 function compilerFolders(folder: string): (string | undefined)[] {
   try {
     const { outDir, rootDir } = isFile(join(folder, "tsconfig.json"))
@@ -30,12 +30,12 @@ function compilerFolders(folder: string): (string | undefined)[] {
       : {};
     return [outDir, rootDir].map((each) => each && relative(folder, resolve(folder, each)));
   } catch {
-    // The program's first start reports it.
+    // An invalid tsconfig.json is reported later, when the program first starts.
     return [];
   }
 }
 
-/** Its path within the output of a build. Undefined if it is not in one. */
+/** Returns `path` relative to the build output folder, or undefined if it is not in one. */
 export function pathInBuild(path: string): string | undefined {
   const folder = packageOf(path) ?? path;
   const [own, [outDir]] = [relative(folder, path), compilerFolders(folder)];
@@ -47,11 +47,11 @@ function sourcesOf(path: string, inBuild: string): string[] {
   const folder = packageOf(path) ?? path;
   const stem = inBuild.replace(/\.[cm]?js$/, "");
   const [, rootDir] = compilerFolders(folder);
-  // A package has its own code in lib/ as often as its build.
+  // Guess less for lib/, which holds hand-written code as often as build output.
   const others = relative(folder, path).startsWith("lib")
     ? []
     : [stem, join("server", stem), join(dirname(stem), "src", basename(stem))];
-  // A bundler is given its entry, and may name the output otherwise.
+  // A bundler may rename its output, so also read the entry file from the build script.
   const entries =
     readManifest(folder)
       .scripts.get("build")
@@ -64,7 +64,7 @@ function sourcesOf(path: string, inBuild: string): string[] {
   ].map((each) => join(folder, each));
 }
 
-/** @param path absolute @param prefersBuild the user has said how it is built */
+/** Resolves an absolute path to a program file. With `prefersBuild`, existing build output wins over its source. */
 export function locate(path: string, prefersBuild = false): Located | undefined {
   const inBuild = pathInBuild(path);
   const sources = inBuild === undefined ? [] : sourcesOf(path, inBuild);

@@ -1,23 +1,22 @@
 /**
- * Replaces the values of a Compose file that git ignores, since the machine file is committed. Each keeps its length and its
- * shape, so that programs accept it, and the same value has the same replacement everywhere.
+ * Replaces the secret values in a git-ignored Compose file, because the machine file gets committed. Each replacement keeps the
+ * length and format of the original so that programs accept it, and equal values get equal replacements.
  */
 import { isCommon, isRandom, isSecret, isSetting } from "../../../engine/text/secret-names.ts";
 import { mapLeaves } from "../../../engine/text/secrets.ts";
 import { type Fields, fieldsOf, mapFields } from "../../workloads/openapi/json.ts";
 
-/** Libraries check these. */
+/** Well-known API key prefixes. They are preserved because client libraries check them. */
 const PREFIX = /^(?:[spr]k_(?:test|live)_|whsec_|gh[pousr]_|xox[abp]-|sk-|SG\.|AKIA|AC(?=[\da-f]{32}))/;
 const URL_PARTS = /^(\w[\w+]*:\/\/)(?:([^:/@]*)(?::(.*))?@)?([^/:?]+)(.*)$/;
 
 export class MadeUpValues {
-  /** The variables and flags whose values were replaced. */
   readonly names = new Set<string>();
-  /** What committed files have too is no secret. */
+  /** The text of committed files. A value that appears in it is not a secret. */
   publicText = "";
   private readonly byValue = new Map<string, string>();
 
-  /** @param service as `normalized` in `compose.ts` returns it */
+  /** @param service a Compose service, as returned by `normalized` in `compose.ts` */
   inService(service: Fields): Fields {
     const { environment, command, entrypoint, build } = service;
     const inVariables = (variables: unknown): Fields =>
@@ -90,7 +89,7 @@ export class MadeUpValues {
   }
 }
 
-/** @param number tells it from the others */
+/** @param number makes this replacement differ from all the others */
 function shapedLike(value: string, number: string): string {
   if (/^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(value))
     return `00000000-0000-4000-8000-${number.padStart(12, "0")}`;

@@ -1,18 +1,18 @@
-/** The plain rules of a Makefile. Of its variables, only those with a literal value are expanded. */
+/** Parses the simple rules of a Makefile. Only variables with a literal value are expanded. */
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { isFile } from "../draft.ts";
 import { join } from "../../nodejs/host/paths.ts";
 
 interface Rule {
   readonly prerequisites: readonly string[];
-  /** Each line is for a shell of its own. */
+  /** The recipe's lines, each of which runs in its own shell. */
   readonly recipe: readonly string[];
 }
 
 const RULE = /^([\w.-]+) *:(?![:=])([^\n=#]*)(?:#.*)?((?:\n\t.*)*)$/gm;
 const VARIABLE = /^(?:export +)?(\w+) *[:?]?= *([^$#\n]*)$/gm;
 
-/** By target. Empty if the folder has no Makefile. */
+/** Returns the rules by target name, or an empty map if the folder has no Makefile. */
 export function readMakefile(folder: string): Map<string, Rule> {
   const file = join(folder, "Makefile");
   const text = isFile(file) ? readUserText(file, file).replaceAll("\r", "").replaceAll("\\\n", " ") : "";

@@ -1,4 +1,4 @@
-/** What `package.json` says. */
+/** Reads a project's `package.json`. */
 import { existsSync } from "node:fs";
 import { parse } from "yaml";
 import { readUserText } from "../../../engine/files/env-file.ts";
@@ -9,7 +9,7 @@ import { isDatabase, kindBy } from "../kinds.ts";
 import { join } from "../../nodejs/host/paths.ts";
 
 export interface Manifest {
-  /** Without its scope. */
+  /** The package name without its npm scope. */
   readonly name: string;
   readonly wholeName: string;
   readonly main: string;
@@ -17,11 +17,11 @@ export interface Manifest {
   readonly dependencies: readonly string[];
   readonly devDependencies: readonly string[];
   readonly hasSupertest: boolean;
-  /** The first for which it has a client. */
+  /** The first kind of database for which the package has a client dependency. */
   readonly database: Kind | undefined;
 }
 
-/** Empty if there is no such file. */
+/** Returns an empty object if the file does not exist. */
 export function readJson(file: string): Readonly<Record<string, unknown>> {
   const text = isFile(file) ? readUserText(file, file) : "{}";
   try {
@@ -31,7 +31,7 @@ export function readJson(file: string): Readonly<Record<string, unknown>> {
   }
 }
 
-/** Null if there is no such file. */
+/** Returns null if the file does not exist. */
 export function readYaml(file: string): unknown {
   const text = isFile(file) ? readUserText(file, file) : "";
   try {
@@ -69,7 +69,7 @@ export function installedFolder(folder: string, name: string): string | undefine
     .find(existsSync);
 }
 
-/** @throws InitError if none of its dependencies is installed */
+/** @throws InitError if none of the package's dependencies is installed */
 export function requireInstalled(folder: string): void {
   const { dependencies } = readManifest(folder);
   if (dependencies.length === 0 || dependencies.some((name) => installedFolder(folder, name) !== undefined))

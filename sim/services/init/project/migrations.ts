@@ -1,4 +1,4 @@
-/** How a project creates and fills its tables. These are candidates: a boot shows which one works. */
+/** Finds candidate ways to create and seed a project's tables. A boot then shows which candidate works. */
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
 import { readSchema } from "../../backends/schema/read-schema.ts";
@@ -11,17 +11,17 @@ import { findNamed } from "./own-files.ts";
 import { siblingsOf } from "./workspace.ts";
 import { join, relative } from "../../nodejs/host/paths.ts";
 
-/** Migrations come first: a dump beside them may be out of date, and lacks the rows that they insert. */
+/** Where to look for SQL. Migrations come first, since a schema dump may be stale and lacks the rows that migrations insert. */
 const PLACES = [/^supabase$/, /^migrations?$/, /^drizzle$/, /^(?:schema|structure|init|database|db)\.sql$/];
 const NOT_FORWARD =
   /^(?:pre|post)|gen|create|make|new|revert|undo|down|rollback|reset|drop|fresh|status|show|list|test/;
 const SCRIPTS_MAX = 2;
 const SQL_PLACES_MAX = 4;
-/** Scripts that may do anything, so they are tried last. */
+/** Matches generic setup scripts. They may do anything, so they are tried last. */
 const INSTALLS =
   /^(?:bootstrap|setup|(?:init|install|setup)[:_-]?(?:db|database)|(?:db|database)[:_-]?(?:init|install|setup|bootstrap))$/i;
 const SQL_BYTES_MAX = 2_000_000;
-/** For projects without a script: a package, the folder or file that shows its use, and its commands. */
+/** Default commands for projects without a migration script. `sign` is a file or folder that shows that the package is in use. */
 const USUAL = [
   {
     name: "@adonisjs/lucid",
@@ -33,7 +33,7 @@ const USUAL = [
   { name: "sequelize-cli", sign: ".sequelizerc", migrate: "sequelize-cli db:migrate" },
 ];
 
-/** The project's own tool comes first, since it also records what it has applied. */
+/** Lists the project's own migration tool before plain SQL, because the tool also records which migrations it has applied. */
 export function findMigrations(folder: string, kind: Kind): Pick<Backend, "migrations" | "seeds"> {
   const scripts = (wanted: RegExp): Launch[][] =>
     [
@@ -42,7 +42,7 @@ export function findMigrations(folder: string, kind: Kind): Pick<Backend, "migra
     ]
       .filter(({ name }) => wanted.test(name) && !NOT_FORWARD.test(name))
       .map(({ name, runner }) => follow([...runner, name], { folder }))
-      // The command of any package may be meant, as in `payload migrate`.
+      // Fall back to the command of an unrecognized package, as in `payload migrate`.
       .map(({ launches, others }) => (launches.length > 0 ? launches : others.slice(-1)))
       .filter((launches) => launches.length > 0);
   const sql =
@@ -74,13 +74,13 @@ export function findMigrations(folder: string, kind: Kind): Pick<Backend, "migra
   };
 }
 
-/** Files of any name that create tables, in the project's folder or one below. Those for SQLite are left out. */
+/** Finds SQL files that create tables, in the project folder or one level below. SQLite files are skipped. */
 function dumpsIn(folder: string): { path: string; dialect: Kind }[] {
   const paths = findNamed(folder, /\.sql$/).filter(
     (path) =>
       relative(folder, path).split("/").length <= 2 && isFile(path) && statSync(path).size <= SQL_BYTES_MAX,
   );
-  // One that git ignores may be a backup of real data.
+  // Skip git-ignored files, which may be backups of real data.
   const ignored = ignoredAmong(paths);
   return paths.flatMap((path) => {
     const text = ignored.has(path) ? "" : readFileSync(path, "utf8");

@@ -1,4 +1,4 @@
-/** Follows `node`, and the compilers, watchers and tools that take its place. */
+/** Interprets `node` commands, and the compilers, watchers and other tools that are run in place of `node`. */
 import { join, relative } from "../../nodejs/host/paths.ts";
 import { parseNodeOptions } from "../../nodejs/program/node-options.ts";
 import { fieldsOf, textOf } from "../../workloads/openapi/json.ts";
@@ -12,10 +12,10 @@ import { runScript, setVariable, type Shell } from "./shell.ts";
 
 export const BUILDERS =
   /^(?:tsc|tsup|tsdown|swc|babel|esbuild|webpack|rollup|vite|rimraf|prisma|drizzle-kit|nest|nx|ng|react-scripts)$/;
-/** The loader does their work. */
+/** Matches preloaded compilers, which are dropped because the simulator's module loader does their job. */
 const COMPILERS =
   /^(?:tsx|ts-node|tsconfig-paths|@poppinss\/ts-exec|@swc|esbuild-register|@babel|source-map-support)/;
-/** Options of Node.js that change what a program does. Other options of a runner watch, compile or debug. */
+/** Matches Node.js options that change a program's behaviour. Other runner options only affect watching, compiling or debugging. */
 const OF_NODE =
   /^--(?:experimental-|unhandled-rejections|no-experimental|preserve-symlinks|max-http|insecure-http|openssl|tls-|expose-gc|permission|frozen)/;
 const RUNNER_VALUES =
@@ -76,7 +76,7 @@ export function nest(follower: Follower, rest: readonly string[], shell: Shell):
   );
 }
 
-/** Without watching, and with sources in place of what is built from them. */
+/** Records a package command such as `knex`, dropping watch flags and replacing build output paths with their sources. */
 export function tool(follower: Follower, rest: readonly string[], shell: Shell, program: string): void {
   const args = rest
     .filter((each) => each !== "-w" && each !== "--watch")
@@ -126,7 +126,7 @@ export function runner(follower: Follower, rest: readonly string[], shell: Shell
       ?.replace("nestjs", "nest") ?? "";
   if (follower.programs.knows(command) || BUILDERS.test(command))
     return follower.run([command, ...args], shell);
-  // AdonisJS starts this file as a process of its own.
+  // `ace serve` (AdonisJS) starts bin/server.js as a child process, so use that file directly.
   if (/^ace(?:\.js)?$/.test(file) && args[0] === "serve") return runner(follower, ["bin/server.js"], shell);
   if (/^ace(?:\.js)?$/.test(file) && args[0] === "build") return follower.leaveOut(["node ace build"]);
   const paths = follower
@@ -141,7 +141,7 @@ export function runner(follower: Follower, rest: readonly string[], shell: Shell
   follower.leaveOut([`${file}, which does not exist`]);
 }
 
-/** As `--require` takes it. */
+/** Resolves a preloaded module to a specifier that `--require` accepts. */
 function preload(follower: Follower, module: string, shell: Shell): string {
   const found = /^[./]/.test(module)
     ? follower

@@ -1,11 +1,11 @@
-/** Lists what a project has written itself. */
+/** Searches a project's own files, skipping dependencies, build output, tests and nested packages. */
 import { readdirSync } from "node:fs";
 import { join } from "../../nodejs/host/paths.ts";
 
 const SKIPPED = /^\.|^(?:node_modules|dist|build|coverage|tests?|examples?|fixtures|vendor)$/;
 const DEPTH_MAX = 5;
 
-/** The files and folders with such a name, the outermost first. */
+/** Returns the files and folders whose names match `wanted`, shallowest first. */
 export function findNamed(folder: string, wanted: RegExp): string[] {
   const found: string[] = [];
   const queue = [{ path: folder, depth: 0 }];
@@ -21,7 +21,7 @@ export function findNamed(folder: string, wanted: RegExp): string[] {
           queue.push({ path: join(path, entry.name), depth: depth + 1 });
       }
     } catch {
-      // The volume of a container often belongs to another user.
+      // Skip unreadable folders: a container's volume often belongs to another user.
     }
   }
   return found;

@@ -1,4 +1,4 @@
-/** Follows the programs that run scripts of `package.json`: package managers and task runners. */
+/** Interprets the commands that run `package.json` scripts: package managers and task runners. */
 import { join, relative } from "../../nodejs/host/paths.ts";
 import { isFile } from "../draft.ts";
 import { optionsOf, withoutDashes } from "./command-options.ts";
@@ -10,7 +10,7 @@ import { selectPackages, workspaceOf } from "./workspace.ts";
 
 const BUILD_SCRIPT =
   /^(?:build|compile|generate|codegen|clean|lint|typecheck|install)\b|:(?:build|generate)$/;
-/** With its `pre` script. @returns whether the package has it */
+/** Interprets a script along with its `pre` script. Returns whether the package has the script. */
 export function runPackageScript(
   follower: Follower,
   name: string,
@@ -23,7 +23,7 @@ export function runPackageScript(
     scripts.get(name) ??
     (name === "start" && isFile(join(folder, "server.js")) ? "node server.js" : undefined);
   if (text === undefined) return false;
-  // A copy of package.json in the build starts what is built.
+  // Stay in a build folder, because the copy of package.json there starts the built files.
   const own = {
     ...structuredClone(shell),
     folder: /^(?:dist|build|out)$/.test(relative(folder, shell.folder)) ? shell.folder : folder,
@@ -62,7 +62,7 @@ export function packageManager(
   const takesValue = new RegExp(`${filter.source}|^(?:-C|--prefix|--dir|--cwd)$`);
   const filters: string[] = [];
   let [words, isEverywhere, isExec] = [rest, false, false];
-  // npm takes its options also after the name of the script.
+  // npm also accepts its own options after the script name.
   for (let isFirst = true; ; isFirst = false) {
     const { all, operands } = optionsOf(
       words,

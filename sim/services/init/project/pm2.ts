@@ -1,4 +1,4 @@
-/** Follows PM2. A configuration file of JavaScript is parsed, and only its literals are read. */
+/** Interprets PM2 commands. A JavaScript config file is parsed rather than executed, so only its literals are read. */
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { dirname } from "../../nodejs/host/paths.ts";
 import { type Node, oxc, walk } from "../../nodejs/program/transform/syntax.ts";
@@ -16,7 +16,7 @@ function valueOf(node: Node | null): unknown {
   if (node?.type === "Literal") return node.value;
   if (node?.type === "UnaryExpression" && node.operator === "-") return -Number(valueOf(node.argument));
   if (node?.type === "ArrayExpression") return node.elements.map(valueOf);
-  // As in `process.env.PORT || 3000`.
+  // Use the fallback value of an expression such as `process.env.PORT || 3000`.
   if (node?.type === "LogicalExpression") return valueOf(node.right);
   if (node?.type !== "ObjectExpression") return UNKNOWN;
   return Object.fromEntries(
@@ -86,7 +86,7 @@ export function pm2(follower: Follower, rest: readonly string[], shell: Shell): 
         ? runner(follower, [...words(app["node_args"]), script, ...args], own)
         : follower.run([script, ...args], own),
     );
-    // "max", 0 and -1 depend on the number of CPUs.
+    // "max", 0 and -1 depend on the number of CPUs, so they are treated as 2 instances.
     const instances = Number(all(/^(?:-i|--instances)$/)[0] ?? app["instances"] ?? 1);
     const started = follower.found.launches.slice(length).at(-1);
     if (started !== undefined)

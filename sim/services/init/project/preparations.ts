@@ -1,4 +1,4 @@
-/** What has to be built or generated before a program can start, with the command that does it. */
+/** Detects what must be built or generated before a program can start, and suggests the command that does it. */
 import { existsSync, readdirSync } from "node:fs";
 import { checkProgram } from "../../nodejs/program/check-program.ts";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
@@ -14,7 +14,7 @@ import { dirname, join, relative } from "../../nodejs/host/paths.ts";
 
 const BUILD_SCRIPTS = [/^build$/, /^compile$/, /^build:(?:server|backend|api|prod|ts)$/];
 const GENERATING_SCRIPT = /^(?!.*migrat)(?:.*[:-])?(?:gen|generate|codegen|tsoa)(?:[:-].*)?$/;
-/** Their addons are compiled or fetched by an install script. */
+/** Packages whose native addon is compiled or downloaded by an install script. */
 const ADDONS = ["bcrypt", "argon2", "better-sqlite3"];
 
 const asked = (problem: string, commands: readonly string[]): Question => ({
@@ -33,7 +33,7 @@ function scriptsLike(root: string, folder: string, patterns: readonly RegExp[]):
 export const buildCommands = (root: string, folder: string): string[] =>
   [...new Set([folder, root])].flatMap((each) => scriptsLike(root, each, BUILD_SCRIPTS));
 
-/** @param output a file that a command starts */
+/** @param output the missing build output that the start command needs */
 export function buildQuestion(root: string, output: string): Question {
   return asked(
     `the start needs ${relative(root, output)}, which is not built, and whose source was not found`,
@@ -73,11 +73,11 @@ function unbuiltAddons(root: string, { folder }: App): Question | undefined {
       ]);
 }
 
-/** Whether only the project's own compiler understands its sources. */
+/** Whether the problem is that only the project's own compiler can handle its sources. */
 export const needsCompiler = ({ problem }: Question): boolean =>
   problem.includes("run the compiled JavaScript");
 
-/** A file of its own that does not load: code may have to be generated or compiled. */
+/** Suggests a code generation or build script if one of the program's own files fails to load. */
 function unloadable(root: string, { folder, launch: { program } }: App): Question | undefined {
   try {
     if (isFile(program)) checkProgram(program, {}, {});
@@ -91,7 +91,7 @@ function unloadable(root: string, { folder, launch: { program } }: App): Questio
   }
 }
 
-/** What is seen to be missing, the likeliest cause first. */
+/** Returns a question for each missing build or generation step, likeliest cause first. */
 export function preparationsOf(root: string, apps: readonly App[]): Question[] {
   const found = apps.flatMap((app) =>
     [prismaQuestion, unbuiltSiblings, unloadable, unbuiltAddons].flatMap((find) => find(root, app) ?? []),

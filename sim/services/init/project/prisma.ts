@@ -1,4 +1,4 @@
-/** What a project with Prisma has to do before it runs in the simulator: generate its client, add an adapter, or write its SQL. */
+/** Works out what a Prisma project needs before it can be simulated: a generated client, a driver adapter or an SQL schema. */
 import { existsSync } from "node:fs";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { adviceOnPrisma, isOfVersion, packagesForPrisma } from "../../nodejs/addons/prisma.ts";
@@ -12,18 +12,18 @@ import { commandIn, installCommand, siblingsOf } from "./workspace.ts";
 import { dirname, join, relative, resolve } from "../../nodejs/host/paths.ts";
 
 interface Prisma {
-  /** The package that has the schema. */
+  /** The folder of the package that contains the Prisma schema. */
   readonly owner: string;
-  /** The file with the generator. */
+  /** The schema file that contains the `generator` block. */
   readonly file: string;
   readonly provider: string;
   readonly version: string;
   readonly isGenerated: boolean;
-  /** `library` or `binary`, which are native, or `client`. */
+  /** The query engine type: `library` or `binary` (both native code), or `client`. */
   readonly engine: string;
 }
 
-/** Of a package, or of one in its workspace that it depends on. */
+/** Finds the Prisma setup of a package, or of a workspace package that it depends on. */
 function prismaOf(folder: string): Prisma | undefined {
   for (const owner of [folder, ...siblingsOf(folder)]) {
     const { dependencies, devDependencies } = readManifest(owner);
@@ -51,7 +51,7 @@ function prismaOf(folder: string): Prisma | undefined {
           "postgresql",
         ) ?? "",
       version,
-      // Before `prisma generate` there is a stub, without the schema.
+      // Look for the generated schema file, because a stub client exists even before `prisma generate` has run.
       isGenerated:
         output === undefined
           ? resolveInProject(".prisma/client/schema.prisma", manifest ?? client) !== null ||
@@ -63,7 +63,7 @@ function prismaOf(folder: string): Prisma | undefined {
   return undefined;
 }
 
-/** All its steps in one command. */
+/** Returns a question if Prisma needs preparation, with one command that performs all the steps. */
 export function prismaQuestion(root: string, { folder }: App): Question | undefined {
   const prisma = prismaOf(folder);
   if (prisma === undefined) return undefined;
@@ -103,7 +103,7 @@ export function prismaQuestion(root: string, { folder }: App): Question | undefi
   };
 }
 
-/** Which engine runs, and how to get SQL for a schema that a native tool pushes into the database. */
+/** Yields notes on which Prisma engine runs, and on how to export SQL for a schema that only a native tool can apply. */
 export function* notesOnSchemas({ root, apps: [{ folder }], backends }: Draft): Generator<string> {
   const prisma = prismaOf(folder);
   if (prisma?.engine === "library" && packagesForPrisma(prisma.provider, prisma.version) !== undefined)

@@ -1,4 +1,4 @@
-/** A project may only configure and start a server that it installs as a package. These are called products here. */
+/** Recognizes products: ready-made servers that a project installs as a package and merely configures and starts. */
 import { readFileSync, statSync } from "node:fs";
 import { fieldsOf, textOf } from "../../workloads/openapi/json.ts";
 import { type App, isFile, type Kind } from "../draft.ts";
@@ -9,7 +9,7 @@ import { findNamed } from "./own-files.ts";
 import { basename, join, realPath, relative } from "../../nodejs/host/paths.ts";
 
 const FRAMEWORKS = /^(?:express|fastify|koa|hono|restify|@hapi\/hapi|@nestjs\/core)$/;
-/** Of a product that has the clients of several. */
+/** The order of preference if an installed server has clients for several databases. */
 const PREFERRED: readonly Kind[] = ["postgres", "mysql", "mongodb"];
 const INSTALLING = /env|config|admin|bootstrap|setup|seed|install/i;
 const SEEDS = /(?:^|\/)(?:seed(?:er)?s?|config)\//;
@@ -23,7 +23,7 @@ function needsOf(folder: string): string[] {
 
 const scopeOf = (name: string): string => name.replace(/^@|\/.*/g, "");
 
-/** The dependencies that bring the app's program, or both a web framework and the client of a database. */
+/** Returns the dependencies that provide the app's program, or that depend on both a web framework and a database client. */
 export function productsOf({ folder, launch: { program } }: App): string[] {
   return readManifest(folder).dependencies.filter((name) => {
     const own = installedFolder(folder, name);
@@ -39,11 +39,11 @@ export function productsOf({ folder, launch: { program } }: App): string[] {
   });
 }
 
-/** `@shop/api` is a part of `shop` and of `@shop/server`. */
+/** Whether a package shares its npm scope with one of `products`. For example, `@shop/api` is part of `shop` and `@shop/server`. */
 export const isPartOf = (products: readonly string[], name: string): boolean =>
   products.some((each) => scopeOf(each) === scopeOf(name));
 
-/** Of the products, and of the parts that they depend on. */
+/** Returns the folders of the app's installed server packages, and of their dependencies in the same npm scope. */
 function foldersOf(app: App): string[] {
   const products = productsOf(app);
   return products.flatMap((name) => {
@@ -53,7 +53,7 @@ function foldersOf(app: App): string[] {
   });
 }
 
-/** What looks like the name of a variable in code for settings and installation. It often reads a copy of `process.env`. */
+/** Scans config and installation code for variable names, since boots cannot observe reads from a copy of `process.env`. */
 export function variablesInCode(folders: readonly string[]): string[] {
   const files = folders
     .flatMap((folder) =>
@@ -72,13 +72,13 @@ export function variablesInCode(folders: readonly string[]): string[] {
 export const variablesInProducts = (app: App): string[] =>
   variablesInCode(foldersOf(app).flatMap((folder) => [folder, join(folder, "dist"), join(folder, "build")]));
 
-/** What the app and its products depend on. */
+/** Returns the dependencies of the app and of the server packages that it installs. */
 export const packagesOf = (app: App): string[] => [
   ...[app.folder, ...foldersOf(app)].flatMap(needsOf),
   ...readManifest(app.folder).devDependencies,
 ];
 
-/** The oldest major version of Node.js that the app and its products all accept. 0 if none says. */
+/** Returns the oldest Node.js major version that the app and its server packages all accept, or 0 if none states one. */
 export function nodeMajorMin(app: App): number {
   const minima = [app.folder, ...foldersOf(app)].map((folder) => {
     const range = textOf(fieldsOf(readJson(join(folder, "package.json"))["engines"])["node"]);
@@ -87,7 +87,7 @@ export function nodeMajorMin(app: App): number {
   return Math.max(...minima);
 }
 
-/** The database that an app most likely uses, before it has connected to any. */
+/** Guesses which database an app uses, before it has connected to any. */
 export function likelyDatabase(app: App): Kind | undefined {
   const clients = [app.folder, ...foldersOf(app)].flatMap(needsOf);
   return (

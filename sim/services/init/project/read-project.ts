@@ -1,4 +1,4 @@
-/** The first draft, from Compose, the Dockerfile, `package.json` and env files. What it does not take over, it lists in the notes. */
+/** Builds the first draft from Compose, the Dockerfile, `package.json` and env files, and notes anything that it skips. */
 import { existsSync } from "node:fs";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { addBackend, connectVariables } from "../addresses.ts";
@@ -20,19 +20,18 @@ import { UNKNOWN } from "./shell.ts";
 import { findStarts, namesOf, placeIn, type Search, type Start } from "./starts.ts";
 import { basename, dirname, join, relative } from "../../nodejs/host/paths.ts";
 
-/** More machines find no other races, and each makes runs slower. */
+/** The replica limit. More replicas would reveal no new races, and each one slows the runs down. */
 const COUNT_MAX = 5;
 
 interface Project {
   readonly draft: Draft;
-  /** The name of its machine file. */
+  /** The default name for the project's machine file. */
   readonly file: string;
-  /** The files that were read. */
   readonly read: string[];
 }
 
 /**
- * @param entry the program that clients call, absolute. By default it is looked for
+ * @param entry the absolute path of the program that clients call. If omitted, it is detected
  * @throws InitError, BlockedError, UnreadableError
  */
 export function readProject(root: string, entry?: string, answers: Answers = {}): Project {
@@ -104,7 +103,7 @@ function noteLeftOut(notes: Set<string>, owner: string, items: readonly string[]
   if (items.length > 0) notes.add(`left out of ${owner}: ${[...new Set(items)].join("; ")}`);
 }
 
-/** @param isFirst of the programs of its container */
+/** @param isFirst whether this is the first program in its container */
 function appOf(
   { root, notes, questions }: Search & { readonly questions: Question[] },
   start: Start,
@@ -114,11 +113,11 @@ function appOf(
 ): App {
   const { folder, launch, steps, container, started, count } = start;
   const { service } = container;
-  // What Compose sets is there before a command loads a file, and stays.
+  // Compose's env files come last so that they win: a command that loads a file does not override variables already set.
   const named = [...[...steps, launch].flatMap(({ envFiles }) => envFiles), ...(service?.envFiles ?? [])];
   const files = envFilesOf(root, folder, named, hosts);
   const { NODE_ENV, ...inline } = launch.env;
-  // The files are written for one NODE_ENV. Another often asks for TLS, or hides the API's description.
+  // Env files override these defaults. They assume one NODE_ENV, and another often requires TLS or hides the API description.
   const defaults = Object.entries({
     ...imageVariables(container),
     ...(NODE_ENV !== undefined && { NODE_ENV }),
@@ -183,7 +182,7 @@ function appOf(
   };
 }
 
-/** Migrations and seeds of a database server run once, in its setup. Other steps run on the machine of their program. */
+/** Moves migrations and seeds into the database's setup, where they run once. Other steps run on their program's machine. */
 function addSteps(
   draft: Draft,
   search: Search,
@@ -233,12 +232,12 @@ function addSteps(
   }
   if (database === undefined || setup.length === 0) return;
   if (hasMigration) database.migrations.unshift(setup);
-  // Without seeds of its own, a system still needs the accounts of the project's.
+  // Keep the seed scripts that `init` found, for their accounts, unless Compose or the start command handles seeding.
   if (!hasMigration) database.seeds = setup;
   else if (jobs.length > 0 || setup.some(isSeed)) database.seeds = [];
 }
 
-/** Each simulated machine has a disk and a localhost of its own. */
+/** Warns about programs that share a disk or localhost in the project, since each simulated machine has its own. */
 function noteSharing({ root, apps, notes }: Draft, starts: readonly Start[]): void {
   const machinesOf = (isAmong: (start: Start) => boolean): App[] =>
     apps.filter((_, at) => isAmong(starts[at] as Start));

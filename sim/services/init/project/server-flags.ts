@@ -1,4 +1,4 @@
-/** The settings that Compose gives a database or Redis: by its command, by a mounted file, or by variables of its image. */
+/** Reads the settings that Compose gives a database or Redis through its command, a mounted config file or environment variables. */
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
 import { type Backend, isFile, type Kind, type Variables } from "../draft.ts";
@@ -11,9 +11,9 @@ type Setting = readonly [name: string, value: string];
 
 interface Server {
   readonly program: RegExp;
-  /** Addresses, paths and logs, which the simulator sets. */
+  /** Matches settings that are silently ignored because the simulator controls them: addresses, paths and logging. */
   readonly withoutBearing: RegExp;
-  /** The others are listed as left out: they need other files or machines, or depend on the version. */
+  /** Whether a setting is carried over. The rest are reported as left out: they need other files or machines, or vary by version. */
   readonly isFollowed: (name: string, value: string) => boolean;
 }
 
@@ -51,7 +51,7 @@ const SERVERS: Partial<Record<Kind, Server>> = {
   },
 };
 
-/** The arguments of the server. Its image puts the program's name before a command that begins with an option or a file. */
+/** Returns the server's arguments. If the command starts with an option or a file, the image prepends the server's name itself. */
 function argumentsOf(
   { entrypoint = [], command = [], environment }: ComposeService,
   { program }: Server,
@@ -61,7 +61,7 @@ function argumentsOf(
     const at = words.findIndex((word) => program.test(basename(word)));
     const script = words.findIndex((word, index) => /^-\w*c$/.test(word) && words[index - 1]?.endsWith("sh"));
     if (script >= 0) {
-      // A variable that only an env file has may be a secret.
+      // Treat variables that Compose does not set as unknown, because they come from an env file and may be secret.
       const variables = {
         ...Object.fromEntries(
           [...words.join(" ").matchAll(/\$\{?(\w+)/g)].map(([, name]) => [name, UNKNOWN]),
@@ -77,10 +77,10 @@ function argumentsOf(
   return [...found, ...extra.flatMap(([, value]) => wordsOf(value) ?? [])];
 }
 
-/** `--name value…`, `--name=value` and `-c name=value`. An operand at the start is the file of Redis. */
+/** Parses `--name value…`, `--name=value` and `-c name=value`. A leading operand is Redis's config file. */
 function settingsIn(words: readonly string[], kind: Kind): Setting[] {
   const groups: string[][] = [];
-  // `"--appendonly yes"` as one word works too.
+  // Split an option and value given as a single word, such as `"--appendonly yes"`.
   for (const word of words.flatMap((each) => (/^-[\w-]+ /.test(each) ? (wordsOf(each) ?? each) : each))) {
     if (/^--?[A-Za-z]/.test(word)) groups.push([word.replace(/^--?/, "")]);
     else if (groups.length === 0) groups.push(["config_file", word]);
@@ -93,14 +93,14 @@ function settingsIn(words: readonly string[], kind: Kind): Setting[] {
   });
 }
 
-/** Lines of `name value` or `name = value`. */
+/** Parses a config file with lines of the form `name value` or `name = value`. */
 function settingsOfFile(file: string): Setting[] {
   return [...readUserText(file, file).matchAll(/^[ \t]*([\w.-]+)[ \t]*=?(.*)$/gm)].map(
     ([, name = "", rest = ""]) => [name, (wordsOf(`: ${rest}`) ?? []).slice(1).join(" ")],
   );
 }
 
-/** @returns the names of the settings that are left out */
+/** Copies the server's Compose settings into the backend, and returns the names of those that were left out. */
 export function applyServerFlags({ kind, settings }: Backend, service: ComposeService): string[] {
   const server = SERVERS[kind];
   if (server === undefined) return [];
@@ -125,7 +125,7 @@ export function applyServerFlags({ kind, settings }: Backend, service: ComposeSe
     if (name === "config_file" || server.withoutBearing.test(name)) continue;
     if (!server.isFollowed(name, value) || value.includes(UNKNOWN)) leftOut.push(name);
     else if (name === "setParameter") Object.assign(config, Object.fromEntries([value.split(/=(.*)/s)]));
-    // Each `save` adds a rule.
+    // Redis's `save` option accumulates, so append to its earlier value.
     else config[name] = name === "save" && value !== "" && config[name] ? `${config[name]} ${value}` : value;
   }
   const { requirepass, replSet, appendonly, max_connections: connections, ...others } = config;

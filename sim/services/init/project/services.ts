@@ -1,4 +1,4 @@
-/** The services that `docker compose up` starts in a project. */
+/** Determines which services `docker compose up` would start in a project. */
 import { isFile } from "../draft.ts";
 import { placeholder } from "../placeholders.ts";
 import type { Answers } from "../questions.ts";
@@ -11,19 +11,19 @@ import { workspaceOf } from "./workspace.ts";
 import { basename, dirname, join, relative } from "../../nodejs/host/paths.ts";
 
 export interface Services {
-  /** Those of Compose that were read. */
+  /** The Compose files that were read. */
   readonly files: readonly string[];
-  /** The names of all services, also of those that are not started. */
+  /** The names of all services, including those that are not started. */
   readonly hosts: readonly string[];
   readonly lasting: readonly ComposeService[];
-  /** Those that end, such as migrations, each after those that it waits for. */
+  /** One-off services such as migrations, in dependency order. */
   readonly jobs: readonly ComposeService[];
 }
 
 const TESTS = /(?:^|[-_])(?:tests?|e2e)$/;
 const FILLS_DATABASE = /migrat|seed/;
 
-/** @param notes gets what is left out @throws InitError, UnreadableError */
+/** @param notes receives a message for each thing that is left out */
 export function readServices(root: string, answers: Answers, notes: Set<string>): Services {
   const { COMPOSE_FILE, COMPOSE_PROFILES = "" } = {
     ...envFilesOf(root, root, [], []).fromFiles,
@@ -78,7 +78,7 @@ export function readServices(root: string, answers: Answers, notes: Set<string>)
   };
 }
 
-/** An image may be one that another service builds, or the published one of this project. */
+/** Adds the build settings to a service whose image is built by another service, or is this project's published image. */
 function withBuild(root: string, service: ComposeService, all: readonly ComposeService[]): ComposeService {
   if (service.build !== undefined || service.image === "" || kindOf(service) !== undefined) return service;
   const plain = (image: string): string => image.replace(/:latest$/, "");
@@ -110,7 +110,7 @@ function startedAmong(
       kindOf(each) === undefined &&
       containerOf(root, each).folders.length > 0,
   );
-  // Developers often start only the databases, and keep the service itself behind a profile.
+  // Developers often start only the databases by default and put the app behind a profile, so enable that profile.
   const [profile] = programs.some(isEnabled) ? [] : (programs[0]?.profiles ?? []);
   if (profile !== undefined) {
     profiles.add(profile);
@@ -120,7 +120,7 @@ function startedAmong(
   }
   return all.filter((service) => {
     const { name, replicas } = service;
-    // Somebody has to run the migrations, also if Compose leaves that to them.
+    // Migration and seed services are needed even if their profile is not enabled.
     const isOff = !isEnabled(service) && !FILLS_DATABASE.test(name);
     const why = isOff
       ? `its profile is not enabled. Add it with --env COMPOSE_PROFILES=${service.profiles[0]}`

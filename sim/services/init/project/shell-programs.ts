@@ -1,4 +1,4 @@
-/** Follows shell scripts and Makefiles, and the programs that only prepare the start of another. */
+/** Interprets shell scripts, Makefiles, and wrapper commands that only prepare another program's start. */
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { basename, relative, resolve } from "../../nodejs/host/paths.ts";
 import { isFile } from "../draft.ts";
@@ -8,7 +8,7 @@ import { readMakefile } from "./makefile.ts";
 import { runner } from "./node-runners.ts";
 import { runScript, type Shell, UNKNOWN } from "./shell.ts";
 
-/** Prerequisites mostly install, check or build, so only the target's own recipe is followed. */
+/** Interprets only the target's own recipe, since prerequisites mostly install, check or build. */
 export function make(follower: Follower, rest: readonly string[], shell: Shell): void {
   const targets = readMakefile(shell.folder);
   if (rest.length === 0 || !rest.every((name) => targets.has(name)))
@@ -31,12 +31,12 @@ export function source(follower: Follower, path: string, shell: Shell): void {
   else runScript(readUserText(file, path), shell, follower);
 }
 
-/** A script of the project, perhaps one that the image has in its `PATH`. @returns whether it was found */
+/** Interprets one of the project's script files, which may be on the image's `PATH`. Returns whether it was found. */
 export function runFile(follower: Follower, path: string, args: readonly string[], shell: Shell): boolean {
   const places = path.includes("/") ? [path] : [`/usr/local/bin/${path}`, `/usr/bin/${path}`, path];
   const file = places.flatMap((each) => follower.pathsOf(each, shell)).find(isFile);
   if (file === undefined || file.includes("/node_modules/")) {
-    // That of the image `node`, like most, ends with `exec "$@"`.
+    // Assume that a missing entrypoint script ends with `exec "$@"`, as most do, including the `node` image's.
     if (!/entrypoint/.test(path)) return false;
     if (path !== "docker-entrypoint.sh") follower.leaveOut([path]);
     follower.run(args, shell);
@@ -73,7 +73,7 @@ export function dotenv(follower: Follower, rest: readonly string[], shell: Shell
   const cascade = all(/^-c$/)
     .flatMap((mode) => [`.env.${mode}.local`, ".env.local", `.env.${mode}`])
     .filter((each) => follower.exists(each, shell));
-  // The first file wins here, and the last in a machine file.
+  // Reverse the order, because the first env file wins in these tools but the last one wins in a machine file.
   for (const file of [
     ...cascade,
     ...all(name === "dotenv" ? /^-e$/ : /^(?:-f|--file|--env-file)$/),

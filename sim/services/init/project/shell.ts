@@ -1,6 +1,6 @@
 /**
- * Goes through a shell script as a first start would, and hands each simple command to its caller. Nothing is executed: every
- * command is taken to succeed, and only tests of variables and files can fail.
+ * Walks through a shell script as it would run on a first start, and passes each simple command to the caller. Nothing is
+ * executed: every command is assumed to succeed, and only tests of variables and files can fail.
  */
 import {
   type AndOr,
@@ -14,32 +14,30 @@ import {
 } from "unbash";
 import type { Variables } from "../draft.ts";
 
-/** In place of a text that is not known or must not be written, such as the output of a command or a secret. */
+/** A marker for text that is unknown or must not be written out, such as a command's output or a secret. */
 export const UNKNOWN = "\0";
 
-/** The state of one shell. */
 export interface Shell {
-  /** On this computer. */
+  /** The working directory, as a path on this computer. */
   folder: string;
-  /** All that `$NAME` can give. */
+  /** All shell variables, whether exported or not. */
   readonly variables: Variables;
-  /** What commands have exported. */
+  /** The variables that the script has exported. */
   readonly env: Variables;
-  /** The files of variables that commands have loaded. */
+  /** The env files that commands have loaded. */
   readonly envFiles: string[];
-  /** `$1` and so on. */
+  /** The positional parameters: `$1`, `$2` and so on. */
   args: readonly string[];
-  /** The lines that are piped into its commands. */
   readonly stdin?: readonly string[];
 }
 
 export interface Commands {
-  /** A command that is not built into the shell, and `cd` and `source`, which change `shell`. */
+  /** Handles every command that is not a shell builtin, plus `cd` and `source`, which modify `shell`. */
   run(words: readonly string[], shell: Shell): void;
-  /** Calls `work`, whose commands run beside those that follow. */
+  /** Calls `work`, and treats the commands in it as background jobs. */
   inBackground(work: () => void): void;
   exists(path: string, shell: Shell): boolean;
-  /** Whether the command after `echo TEXT |` counts. In a start, it mostly tests that text. */
+  /** Whether to follow the command after `echo TEXT |`. Off for start scripts, where it usually just tests the text. */
   readonly takesInput?: boolean;
 }
 
@@ -48,7 +46,7 @@ type Compound =
 
 const CALLS_MAX = 100;
 
-/** Whether a pattern with `*` and `?` matches. `*` stops at `separator`, and `**` does not. */
+/** Whether `text` matches a glob pattern. `*` stops at `separator`, but `**` does not. */
 export function matches(pattern: string, text: string, separator = ""): boolean {
   const source = pattern.replaceAll(/\*\*|[*?.+^${}()|[\]\\]/g, (sign) =>
     sign === "**" ? ".*" : sign === "*" ? `[^${separator}]*` : sign === "?" ? "." : `\\${sign}`,
@@ -56,7 +54,7 @@ export function matches(pattern: string, text: string, separator = ""): boolean 
   return new RegExp(`^${source}$`, "s").test(text);
 }
 
-/** Splits at white space and removes quotes, without expanding anything. Undefined if it needs a shell, as `a && b` does. */
+/** Splits a command into words and removes quotes, without expansion. Returns undefined if it needs a shell, as `a && b` does. */
 export function wordsOf(text: string): string[] | undefined {
   const words: string[] = [];
   let end = 0;
@@ -74,7 +72,6 @@ export function wordsOf(text: string): string[] | undefined {
   return words;
 }
 
-/** One word, with its variables expanded. */
 function expanded(word: Word, shell: Pick<Shell, "variables" | "args">): string {
   function valueOf(name: string): string | undefined {
     if (name === "@" || name === "*") return shell.args.join(" ");
@@ -107,7 +104,7 @@ function expanded(word: Word, shell: Pick<Shell, "variables" | "args">): string 
   return word.parts === undefined ? word.value : word.parts.map(textOf).join("");
 }
 
-/** The words of a line of a Dockerfile, in which only quotes and variables count. */
+/** Splits a Dockerfile line into words, removing quotes and expanding variables. */
 export function expandedWords(text: string, variables: Variables): string[] {
   const [{ command } = {}] = parse(`: ${text}`).commands;
   if (command?.type !== "Command") return [];
@@ -116,7 +113,7 @@ export function expandedWords(text: string, variables: Variables): string[] {
   );
 }
 
-/** A variable outside of quotes gives any number of words. */
+/** Expands a word into fields. An unquoted variable is split at whitespace, so it may yield any number of them. */
 function fieldsOf(word: CommandArgument, shell: Shell): readonly string[] {
   if (word.type === "Assignment")
     return [`${word.name}=${word.value.type === "Word" ? expanded(word.value, shell) : UNKNOWN}`];
@@ -127,7 +124,7 @@ function fieldsOf(word: CommandArgument, shell: Shell): readonly string[] {
     : [text];
 }
 
-/** The lines that `echo` or `printf` prints. Undefined for other commands. */
+/** Returns the lines that `echo` or `printf` would print, or undefined for other commands. */
 function printedBy(
   { name, args }: Extract<PipelineNode, { type: "Command" }>,
   shell: Shell,
@@ -158,7 +155,7 @@ export function setVariable(shell: Shell, name: string, value: string): void {
   shell.variables[name] = shell.env[name] = value;
 }
 
-/** @param extra words for its last command, as `npm start -- --fast` adds them */
+/** @param extra arguments to append to the script's last command, as `npm start -- --fast` does */
 export function runScript(
   text: string,
   start: Shell,
@@ -225,7 +222,7 @@ export function runScript(
       if (rest[0] === "--") shell.args = rest.slice(1);
       else if (/^[-+]\w*a/.test(rest[0] ?? "")) exportsAll = rest[0]?.startsWith("-") === true;
     } else if (name === "shift") shell.args = shell.args.slice(Number(rest[0] ?? 1));
-    // A script that gives up lacks a variable or a file, which a boot will show.
+    // Continue after a failing `exit`. It usually means that a variable or file is missing, which a boot will reveal.
     else if (name === "exit") isOver = (rest[0] ?? "0") === "0";
     else if (name !== "false") return undefined;
     return name !== "false";
@@ -269,7 +266,7 @@ export function runScript(
     return status;
   }
 
-  /** @returns whether it succeeds. A loop is gone through once. */
+  /** Interprets a shell construct and returns whether it succeeds. A loop body runs at most once. */
   function run(node: Compound, shell: Shell): boolean {
     if (isOver) return true;
     switch (node.type) {
@@ -288,7 +285,7 @@ export function runScript(
         const stdin =
           commands.takesInput === true && first?.type === "Command" ? printedBy(first, shell) : undefined;
         if (stdin !== undefined && second !== undefined) return run(second, { ...shell, stdin });
-        // What follows the first command only formats its output.
+        // Assume that the rest of a pipeline only formats the first command's output.
         const status = node.commands.slice(0, 1).every((each) => run(each, shell));
         return status === (node.prefixes.filter(({ type }) => type === "Negation").length % 2 === 0);
       }
@@ -330,7 +327,7 @@ export function runScript(
   runAll(script.commands, start);
 }
 
-/** The words of each command of a script in an image, where no file is known to exist. */
+/** Returns the words of each command in a script that runs inside an image. All file existence tests are false. */
 export function commandsIn(
   text: string,
   variables: Variables,

@@ -1,4 +1,4 @@
-/** Chooses the programs of the system: those that Compose builds, or else those that the project's own start leads to. */
+/** Chooses the programs to simulate: those that Compose builds, or else those that the project's start command runs. */
 import { isDeepStrictEqual } from "node:util";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
@@ -16,27 +16,27 @@ import { buildQuestion } from "./preparations.ts";
 import { packagesBelow, selectPackages } from "./workspace.ts";
 import { basename, dirname, join, relative } from "../../nodejs/host/paths.ts";
 
-/** A program of the project, before it has a name and variables. */
+/** One of the project's programs, before it has been given a machine name and variables. */
 export interface Start {
-  /** Of its package. */
+  /** The folder of the program's package. */
   readonly folder: string;
   readonly launch: FoundLaunch;
-  /** What runs to its end before it. */
+  /** The programs that must finish before this one starts. */
   readonly steps: readonly FoundLaunch[];
   readonly container: Container;
-  /** Of the command that starts it, and perhaps others with it. */
+  /** Everything that the program's start command launches, which may include other programs. */
   readonly started: Started;
   count: number;
-  /** Other services of Compose that run the same, and get no machines of their own. */
+  /** Other Compose services that run the same program, and so get no machines of their own. */
   readonly repeats: ComposeService[];
 }
 
 export interface Search {
   readonly root: string;
   readonly answers: Answers;
-  /** Whether the output of a build runs, if it exists, and not its sources. */
+  /** Whether to run existing build output instead of its sources. */
   readonly prefersBuild: boolean;
-  /** What a shell finds set in a folder of a container. */
+  /** Returns the environment variables that a shell would see in the given folder of a container. */
   readonly variablesIn: (folder: string, container: Container) => Variables;
   readonly notes: Set<string>;
 }
@@ -56,7 +56,7 @@ const FRONT_ENDS = /^(?:react-dom|react-native|vue|svelte|astro|@angular\/core|@
 const SERVERS =
   /^(?:express|fastify|koa|hono|restify|polka|h3|graphql-yoga|@hapi\/hapi|@(?:nestjs|adonisjs|vendure|feathersjs)\/core|@apollo\/server)$/;
 const WORKER = /worker|consumer|cron|jobs?\b|queue|scheduler/;
-/** Another way to run the same service. */
+/** Matches service names such as `api-dev`, which are just another way to run the same service. */
 const MODE = /(?:^|[-_])(?:dev|development|prod|production|debug|local|staging)$/;
 
 const hasServer = (folder: string): boolean =>
@@ -66,7 +66,7 @@ const isFrontEnd = (folder: string): boolean =>
 const isSame = (a: FoundLaunch, b: FoundLaunch): boolean =>
   a.program === b.program && a.args.join() === b.args.join();
 
-/** Whether its own code seems to open a port. */
+/** Whether the program's own code appears to listen on a port. */
 function listens({ launch: { program } }: Start): boolean {
   try {
     return (
@@ -89,7 +89,7 @@ export function placeIn({ prefersBuild, variablesIn }: Search, container: Contai
   };
 }
 
-/** The programs that stay, each with the steps before it. One that serves is first. */
+/** Returns the long-running programs, each with the steps that precede it. Programs that listen on a port come first. */
 function startsOf({ root }: Search, container: Container, started: Started): Start[] {
   const launches = started.launches.length > 0 ? started.launches : started.others.slice(-1);
   const all: Start[] = [];
@@ -131,7 +131,7 @@ function startsOf({ root }: Search, container: Container, started: Started): Sta
     : kept;
 }
 
-/** The commands of a Procfile, by the type of their process. */
+/** Combines a Procfile into one shell script: the `release` command first, then all other processes in parallel. */
 function procfileCommand(folder: string): string[] {
   const file = join(folder, "Procfile");
   const lines = isFile(file) ? [...readUserText(file, file).matchAll(/^([\w-]+):[ \t]*(.+)$/gm)] : [];
@@ -140,7 +140,7 @@ function procfileCommand(folder: string): string[] {
   return lines.length === 0 ? [] : [[...commands(true), commands(false).join(" & ")].join("\n")];
 }
 
-/** What the container's command starts, or else a script of its package. @param unbuilt gets the files that a build has to make */
+/** Finds the programs that the container's command, or else a package script, starts. Missing build outputs go into `unbuilt`. */
 function startsIn(search: Search, container: Container, unbuilt: string[], takesUsualFiles = true): Start[] {
   const { root, notes } = search;
   const own = startedIn(container, (folder) => placeIn(search, container, folder));
@@ -189,7 +189,7 @@ function startsIn(search: Search, container: Container, unbuilt: string[], takes
     notes.add(
       `"${textOf(way)}" is used as the start command in ${pathFrom(root, folder)}, since "${textOf(ways[0] as typeof way)}" leads to no program: ${ways[0]?.started.leftOut.join(", ") || "it starts none"}`,
     );
-  // A script that runs the same source without a build has the right options for it.
+  // If another script runs the same source without a build, borrow its variables, since they suit the unbuilt code.
   const sources = ways.flatMap(({ started }) => started.launches.filter(({ isBuilt }) => !isBuilt));
   return starts.map((start) => {
     const twin = start.launch.isBuilt ? sources.find((each) => isSame(each, start.launch)) : undefined;
@@ -206,7 +206,7 @@ function startsIn(search: Search, container: Container, unbuilt: string[], takes
   });
 }
 
-/** The same program again is a replica, unless it is for another mode, or a variable gives it another role. */
+/** Counts a repeated program as a replica, unless it is for another mode (dev, prod) or has different variables. */
 function withoutRepeats({ notes }: Search, starts: readonly Start[]): Start[] {
   const kept: Start[] = [];
   for (const start of starts) {
@@ -242,7 +242,6 @@ function ask(root: string, problem: string, folders: readonly string[]): never {
   });
 }
 
-/** The folder that `--package` names. */
 function chosenPackage({ root, answers }: Search): string | undefined {
   if (answers.package === undefined) return undefined;
   const workspace = packagesBelow(root);
@@ -254,7 +253,7 @@ function chosenPackage({ root, answers }: Search): string | undefined {
   return folder;
 }
 
-/** Without Compose: what the root starts, or else its one package that has a server. */
+/** For a project without Compose, returns the programs that the root package starts, or else those of its only server package. */
 function startsOfRoot(search: Search, chosen: string | undefined, unbuilt: string[]): Start[] {
   const { root, notes } = search;
   const packages = [...packagesBelow(root).packages.values()];
@@ -286,14 +285,14 @@ function startsOfRoot(search: Search, chosen: string | undefined, unbuilt: strin
   return startsIn(search, containerOf(only), unbuilt);
 }
 
-/** Where `npm start` starts it. Programs of others are started anywhere. */
+/** Returns the folder in which `npm start` would run the program. A program from outside the project runs in its own folder. */
 function startFolder(path: string, root: string): string {
   if (/^\.\.|\bnode_modules\b/.test(relative(root, path))) return dirname(path);
   const folder = packageOf(dirname(path)) ?? root;
   return relative(root, folder).startsWith("..") ? root : folder;
 }
 
-/** The program that the user has named, in the place of what its package starts. */
+/** Substitutes the program that the user named for the one that its package normally starts. */
 function namedStart(
   search: Search,
   entry: string,
@@ -318,8 +317,8 @@ function namedStart(
 }
 
 /**
- * @param entry the program that clients call, absolute. By default it is looked for
- * @returns that one first
+ * @param entry the absolute path of the program that clients call. If omitted, it is detected
+ * @returns the programs, starting with the one that clients call
  * @throws InitError, BlockedError
  */
 export function findStarts(
@@ -380,10 +379,10 @@ export function findStarts(
   ];
 }
 
-/** What many programs are called, and none is known by. */
+/** Matches names that are too generic to identify a program. */
 const NAMELESS = /^(?:index|main|server|app|start|bin|www|src|service)$/;
 
-/** The name of the program, or else that of its package or of its folder. */
+/** Returns candidate machine names, best first: from the program's file, its package, and then its folders. */
 export function namesOf(
   { launch: { program }, folder }: { readonly launch: { readonly program: string }; readonly folder: string },
   root: string,

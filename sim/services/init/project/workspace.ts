@@ -1,4 +1,4 @@
-/** The packages of a workspace of npm, pnpm, Yarn or Lerna, and the commands of its package manager. */
+/** Finds the packages of an npm, pnpm, Yarn or Lerna workspace, and builds commands for its package manager. */
 import { readdirSync } from "node:fs";
 import { fieldsOf, listOf, textOf } from "../../workloads/openapi/json.ts";
 import { isFile } from "../draft.ts";
@@ -8,7 +8,7 @@ import { basename, dirname, join, relative, resolve } from "../../nodejs/host/pa
 
 export interface Workspace {
   readonly root: string;
-  /** The folder of each, by its whole name. */
+  /** Maps each full package name to its folder. */
   readonly packages: ReadonlyMap<string, string>;
 }
 
@@ -46,7 +46,7 @@ function foldersIn(folder: string): string[] {
   }
 }
 
-/** The one that a folder is in. Without one, it has no packages. */
+/** Returns the workspace that contains `folder`, or a workspace without packages if there is none. */
 export function workspaceOf(folder: string): Workspace {
   for (let root = folder; ; root = dirname(root)) {
     const patterns = patternsOf(root);
@@ -71,7 +71,7 @@ export function workspaceOf(folder: string): Workspace {
   }
 }
 
-/** Those of its workspace, or else those in its own folders, such as `backend` and `frontend`. */
+/** Returns the workspace packages below `root`, or else the packages in its subfolders, such as `backend` and `frontend`. */
 export function packagesBelow(root: string): Workspace {
   const declared = [...workspaceOf(root).packages].filter(([, folder]) => folder.startsWith(`${root}/`));
   const inside = foldersAt(root, ["*"]).filter(
@@ -87,7 +87,7 @@ export function packagesBelow(root: string): Workspace {
   };
 }
 
-/** @param filters names, folders or patterns of them, as `--filter` and `--workspace` take them. None selects all */
+/** @param filters package names, folders or globs, as for `--filter` and `--workspace`. An empty list selects all packages */
 export function selectPackages({ root, packages }: Workspace, filters: readonly string[]): string[] {
   function isSelected(filter: string, name: string, folder: string): boolean {
     const plain = filter.replaceAll(/^!|^\.{3}\^?|\^?\.{3}$|[{}]/g, "");
@@ -115,11 +115,11 @@ function managerOf(folder: string): string {
   );
 }
 
-/** The command that runs a script of the package in `folder`, as it is typed in `from`. */
+/** Returns the command to type in the folder `from` to run a script of the package in `folder`. */
 export const scriptCommand = (from: string, folder: string, script: string): string =>
   commandIn(from, folder, `${managerOf(folder)} run ${script}`);
 
-/** The same for adding packages for development. */
+/** Returns the command to type in the folder `from` to add dev dependencies to the package in `folder`. */
 export const installCommand = (from: string, folder: string, packages: readonly string[]): string =>
   commandIn(from, folder, `${managerOf(folder)} add -D ${packages.join(" ")}`);
 
@@ -130,7 +130,7 @@ export function commandIn(from: string, folder: string, command: string): string
     : `(cd ${/^[\w@./-]+$/.test(path) ? path : JSON.stringify(path)} && ${command})`;
 }
 
-/** The packages of the workspace that a package depends on, each after its own dependencies. */
+/** Returns the workspace packages that a package depends on, directly or indirectly, in dependency order. */
 export function siblingsOf(folder: string): string[] {
   const { packages } = workspaceOf(folder);
   const [seen, sorted] = [new Set([folder]), [] as string[]];
