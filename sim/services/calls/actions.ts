@@ -1,11 +1,11 @@
-/** Questions about database calls, answered from their decoder's classification. Each takes a `Call`, or the request of a `LiveCall`. */
+/** Predicates on database calls, based on how the protocol decoder classified them. Each takes a `Call` or a `LiveCall`'s request. */
 import type { CallAnswer, DatabaseAction } from "../../engine/contract/call.ts";
 
 interface Classified {
   readonly action?: DatabaseAction | undefined;
 }
 
-/** Whether the call asks for a commit. `transactionOutcome` says whether it got one. */
+/** Whether the call requests a commit. `transactionOutcome` says whether the commit succeeded. */
 export const isCommit = ({ action }: Classified): boolean => action?.ends === "commit";
 
 /** Whether the call adds its rows or fails, and never skips or overwrites one. That includes `INSERT … SELECT`. */
@@ -15,7 +15,7 @@ export const isPlainInsert = ({ action }: Classified): boolean => action?.write 
 export const onlyAdds = ({ action }: Classified): boolean =>
   action?.write === "insert" || action?.write === "insert-or-ignore" || action?.write === "append";
 
-/** What has become of the transaction in which this call was sent. It is `open` if the call does not end it. */
+/** The outcome of the transaction in which this call was sent, or `open` if the call does not end the transaction. */
 export function transactionOutcome(
   { action }: Classified,
   answer: CallAnswer | null,
@@ -28,5 +28,5 @@ export function transactionOutcome(
   return answer === null || action.ends === "prepare" ? "unknown" : "committed";
 }
 
-/** Whether the response says that the call has found no row or key to return or to write. */
+/** Whether the response says that the call matched no row or key. */
 export const matchedNothing = (answer: CallAnswer | null): boolean => answer?.noChange === "no-match";

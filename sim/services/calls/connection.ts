@@ -1,6 +1,6 @@
 /**
- * The calls of one connection. Bytes are decoded when they are written, so a request that never arrives is known too.
- * Of reading, only the count matters: a message has arrived when the other side has read up to its last byte.
+ * Tracks the calls on one connection. Bytes are decoded when they are written, so requests that never arrive are recorded too.
+ * Reads are only counted: a message has arrived once the other side has read its last byte.
  */
 import type { CallFate, CallMoment } from "../../engine/contract/call.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
@@ -21,30 +21,30 @@ import { prolongPostgres } from "./protocols/real-errors.ts";
 import type { Sender, StepNames } from "./steps.ts";
 import { bytesText } from "./values.ts";
 
-/** Called before a request or an answer leaves. */
+/** Called before a request or response is sent. */
 export type CallListener = (call: LiveCall, isAnswer: boolean, message: Outgoing | undefined) => void;
 
-/** Called before bytes leave, with their plain text. For a WebSocket, it is called with each decoded message. */
+/** Called with the plaintext before bytes are sent. For a WebSocket, it is called with each decoded message. */
 export type WriteListener = (from: string, to: string, bytes: Buffer, message: Outgoing) => void;
 
-/** What the connections of a run share. */
+/** The recording state that all connections of a run share. */
 export interface CallLog {
   readonly calls: LiveCall[];
   readonly secrets: Secrets;
-  /** See `Conversation`. */
+  /** Whether bodies, headers and rows are decoded. See `Conversation`. */
   readonly needsContent: boolean;
   readonly stepNames: StepNames;
   readonly step?: StepListener | undefined;
-  /** Whether messages can be held or lost: see `Sender`. */
+  /** Whether faults can delay or drop messages. See `Sender`. */
   readonly hasSenders: boolean;
   readonly listeners: Set<CallListener>;
   onWrite?: WriteListener;
-  /** For an external provider: makes it refuse its next request. */
+  /** If the machine is an external provider, returns a function that makes it reject its next request. */
   readonly refusalBy: (machine: string) => (() => void) | undefined;
   now(): CallMoment;
 }
 
-/** The end of a message that the other side has yet to read. */
+/** Marks the byte position at which a message ends, until the other side has read that far. */
 interface Mark {
   position: number;
   readonly call: LiveCall;
@@ -64,37 +64,37 @@ export class Connection implements Conversation {
   substituter?: Substituter;
   payloads?: Buffer[];
   isEncrypted = false;
-  /** False while the client only logs in. */
+  /** False as long as the client has sent only housekeeping calls, such as the login. */
   hasCalls = false;
-  /** The calls for whose answer the client waits. */
+  /** The calls that are waiting for a response. */
   readonly waiting = new Set<LiveCall>();
   readonly streams = new Map<number, LiveCall>();
-  /** Only if faults or trials need them. */
+  /** Lets faults delay or drop each side's messages. Empty if the run does not need that. */
   readonly senders: Partial<Record<Side, Sender>> = {};
   readonly number: number;
   readonly openedUs: number;
-  /** Set once the client can use it no longer. It is lost if the client has not ended it first. */
+  /** Set once the client can no longer use the connection. `isLost` means that it broke before the client ended it. */
   closed: { readonly atUs: number; readonly isLost: boolean } | null = null;
   private readonly log: CallLog;
   private readonly machines: Readonly<Record<Side, string>>;
-  /** Undefined until the first write, and null for bytes that no decoder knows. */
+  /** The protocol decoders of both sides. Undefined until the first write, and null if the protocol is unknown. */
   private readers: ReturnType<Decoder> | null | undefined;
   private readonly writtenBytes = { client: 0, server: 0 };
   private readonly marks: Record<Side, Mark[]> = { client: [], server: [] };
-  /** Where the client's latest request ends. */
+  /** The byte position at which the client's latest request ends. */
   private askedBytes = 0;
-  /** A request in the present write that is to fail, and where it lies. */
+  /** The byte range of a request in the current write that must be replaced to inject an error. */
   private failing: {
     substitute: (bytes: Buffer) => ReturnType<Substituter>;
     from: number;
     to: number;
   } | null = null;
   private substituteAnswer: Buffer | undefined;
-  /** How many bytes more the server gets than the client has written. */
+  /** How many more bytes the server receives than the client wrote, because of replaced requests. */
   private surplusBytes = 0;
   private attribute: Attribute;
   private transaction: string | null = null;
-  /** Set until the connection is made. */
+  /** The pending connection attempt, or null once it has succeeded. */
   private attempt: LiveCall | null;
 
   constructor(
@@ -119,7 +119,7 @@ export class Connection implements Conversation {
     this.openedUs = this.attempt.sentAt.timeUs;
   }
 
-  /** Only an attempt that fails stays a call. */
+  /** Removes the successful connection attempt from the log, because only failed attempts are reported as calls. */
   connected(): void {
     if (this.attempt === null) return;
     this.waiting.delete(this.attempt);
@@ -127,7 +127,7 @@ export class Connection implements Conversation {
     this.attempt = null;
   }
 
-  /** @returns what is to be sent, which differs only if a call is to fail */
+  /** @returns the bytes to send, which differ from `bytes` only if an error is injected */
   wrote(side: Side, bytes: Buffer, attribute: Attribute): Buffer {
     const sent = (side === "server" && this.substituteAnswer) || bytes;
     if (side === "server") this.substituteAnswer = undefined;
@@ -176,13 +176,13 @@ export class Connection implements Conversation {
     return undefined;
   }
 
-  /** A side writes no more. That may be how its last message ends. */
+  /** Handles the end of one side's stream, which may also complete its last message. */
   ended(side: Side): void {
     this[side].isEnded = true;
     this.decode(side);
   }
 
-  /** A side has read so many bytes in all. Returns the calls whose messages it has finished, or else the one that it is in. */
+  /** Records that `side` has read `totalBytes`. Returns the calls whose messages are now complete, or else the partly read call. */
   read(side: Side, totalBytes: number): LiveCall[] {
     const marks = this.marks[otherThan(side)];
     let count = 0;
@@ -196,7 +196,7 @@ export class Connection implements Conversation {
     return calls;
   }
 
-  /** The client waits no longer. Returns the calls that this ends. */
+  /** Closes the connection for the client, and returns the pending calls that end as a result. */
   close(fate: CallFate, problem: string | null = null): LiveCall[] {
     this.closed ??= { atUs: this.log.now().timeUs, isLost: fate === "reset" && !this.client.isEnded };
     const calls = [...this.waiting];
@@ -225,7 +225,7 @@ export class Connection implements Conversation {
     this.noteSteps(from, call, false);
   }
 
-  /** Reports that a message is being sent, and later that its beginning has arrived. */
+  /** Notifies listeners that a message is being sent, and again when its first part has arrived. */
   private noteSteps(writer: Side, call: LiveCall, isAnswer: boolean): void {
     const { step, listeners, hasSenders } = this.log;
     if (!hasSenders) return;
@@ -298,7 +298,7 @@ export class Connection implements Conversation {
         });
       },
       answer: (answer, isPartial = false) => {
-        // A server may answer before it has read the body.
+        // A server may respond before it has read the request body.
         call.receivedAt ??= this.log.now();
         if (call.answer === null) this.noteSteps("server", call, true);
         call.answer = answer;

@@ -1,4 +1,4 @@
-/** What a decoder of one protocol gets and gives. It knows nothing of time, machines or source lines. */
+/** The interface of protocol decoders. A decoder knows nothing about time, machines or source lines. */
 import type {
   CallAccess,
   CallAnswer,
@@ -17,53 +17,55 @@ export interface Request extends CallMessage {
   readonly kind: string;
   readonly access?: CallAccess;
   readonly isHousekeeping?: boolean;
-  /** The server recognizes a repeat of it. */
+  /** True if the server deduplicates retries of this request. */
   readonly isDeduplicated?: boolean;
   readonly action?: DatabaseAction | undefined;
-  /** Names a transaction that is not bound to a connection. */
+  /** Identifies a transaction that is not bound to a connection, as in MongoDB. */
   readonly transaction?: string | undefined;
-  /** Of HTTP/2. */
   readonly stream?: number;
 }
 
-/** A call under way. A message ends where its `Input` stands when the decoder reports it. */
+/** A call in progress. When the decoder reports a message, the current position of its `Input` is taken as the message's end. */
 export interface Exchange {
-  /** More of the request was written. */
+  /** Reports that more of the request was written. */
   extend(request: Request): void;
-  /** @param isPartial true if more of it is to come */
+  /** @param isPartial true if more of the response will follow */
   answer(answer: CallAnswer, isPartial?: boolean): void;
-  /** One side has broken off this call, and keeps the connection. */
+  /** Reports that one side cancelled this call without closing the connection. */
   cancel(by: Side, problem: string): void;
 }
 
-/** What a server gets in place of a request that is to fail. */
+/** The bytes that a server receives instead of the real request, to inject an error. */
 interface Substitute {
   readonly request: Buffer;
-  /** For a server that cannot be asked for an error: what takes the place of its next write. */
+  /** Replaces the server's next write. Used for servers that cannot be made to return the desired error. */
   readonly answer?: Buffer;
 }
 
-/** @param bytes end with the request's last message @returns null if they do not hold all of it */
+/**
+ * @param bytes end with the request's last message
+ * @returns null if `bytes` holds only part of the request
+ */
 export type Substituter = (bytes: Buffer, error: BackendError, request: Request) => Substitute | null;
 
 export interface Conversation extends Readonly<Record<Side, Input>> {
   readonly secrets: Secrets;
   /**
-   * False if only aimed faults listen. They need the kind of a call, so bodies, headers and rows are left out. A decoder must learn the
-   * same secrets either way, since the names of steps are without them.
+   * False if calls are decoded only to trigger faults. That needs just a call's kind, so bodies, headers and rows are skipped. A
+   * decoder must detect the same secrets in both modes, because secrets are removed from the names by which faults select calls.
    */
   readonly needsContent: boolean;
-  /** The decoder of a database sets it. */
+  /** Database decoders set this function to support error injection. */
   substituter?: Substituter;
   /** A decoder that unmasks or decompresses messages adds them here, so that they can be selected by their content. */
   payloads?: Buffer[];
-  /** The client has written a request, or its head. */
+  /** Reports that the client has written a request, or at least its head. */
   ask(request: Request): Exchange;
-  /** A side has written a message that needs no answer. */
+  /** Reports that one side has written a message that needs no response. */
   oneWay(from: Side, message: Request): void;
 }
 
-/** If a side throws, the rest of the connection is shown as bytes. */
+/** Creates a parser for each side of a connection. If either parser throws, the rest of the connection is shown as raw bytes. */
 export type Decoder = (conversation: Conversation) => Readonly<Record<Side, Reading>>;
 
 export const housekeeping = (protocol: CallProtocol, kind: string, summary = kind): Request => ({
@@ -79,7 +81,6 @@ export const success = (status: string, summary = status): CallAnswer => ({
   isError: false,
 });
 
-/** A success whose summary is its body. */
 export const withBody = (status: string, body: string): CallAnswer => ({
   status,
   summary: body,

@@ -1,4 +1,4 @@
-/** Shows a write to a file or to SQLite as a call of a machine to itself, so that trials aim at it as at any other. */
+/** Represents a file or SQLite write as a call from a machine to itself, so that faults can target it like any other call. */
 import { dirname, relative } from "node:path/posix";
 import type { DiskWrite } from "../nodejs/net/wiretap.ts";
 import type { ProgramInstance } from "../nodejs/program-instance.ts";
@@ -6,7 +6,7 @@ import type { CallListener } from "./connection.ts";
 import type { LiveCall } from "./live-call.ts";
 import type { Recording } from "./tapped-socket.ts";
 
-/** @returns whether a listener makes it fail */
+/** @returns whether a listener made the write fail */
 export function tellOfDiskCall(
   listeners: ReadonlySet<CallListener>,
   instance: ProgramInstance,
@@ -17,7 +17,7 @@ export function tellOfDiskCall(
     path.startsWith(`${instance.folder}/`) ? relative(instance.folder, path) : path,
   );
   const name = names.at(-1) as string;
-  // The name of a file is often made up, and differs each time.
+  // File names are often generated and differ between runs, so use only the directory.
   const place = verb === "transaction" ? name : `${dirname(name)}/`;
   const at = recording.now();
   const call: LiveCall = {

@@ -1,6 +1,6 @@
-/** GraphQL, JSON-RPC and many other APIs report errors with status 200. */
+/** Detects errors in response bodies, because GraphQL, JSON-RPC and many other APIs report errors with status 200. */
 
-/** A body with any other field may be a resource that has an error in it, such as a job. */
+/** The field names of an error response. A body with other fields may be a resource that contains an error, such as a failed job. */
 const ENVELOPE =
   /^(?:errors?|userErrors|errorCode|errno|errcode|errmsg|message|msg|reason|details|code|status|statusCode|ok|success|data|result|extensions|jsonrpc|__typename|timestamp|path|requestId|traceId)$/;
 
@@ -24,7 +24,7 @@ export function isErrorBody(body: unknown): boolean {
   const hasError =
     ["error", "errors", "userErrors"].some((name) => valuesOf(fields[name]).length > 0) ||
     ["__typename", "errorCode"].some((name) => /(?<!^no_?)error$/i.test(String(fields[name])));
-  // An envelope may have a number that is 0 for a success.
+  // Some APIs return a numeric error code, where 0 means success.
   const { errno, errcode, code, message, msg } = fields;
   const hasErrorNumber =
     Boolean(Number(errno ?? errcode)) ||

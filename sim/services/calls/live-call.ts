@@ -1,4 +1,4 @@
-/** A call while its run goes on, and how it becomes plain data afterwards. */
+/** The mutable record of a call during a run, and its conversion to plain data afterwards. */
 import type {
   Call,
   CallAnswer,
@@ -12,7 +12,7 @@ import type { Secrets } from "../../engine/text/secrets.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import type { Request } from "./decoder.ts";
 
-/** On whose behalf code runs. */
+/** The operation and the incoming request on whose behalf code runs. */
 export interface Scope {
   readonly operation: string | null;
   readonly parent: LiveCall | null;
@@ -20,16 +20,16 @@ export interface Scope {
 
 export interface Origin extends Scope {
   readonly stack: readonly SourceLine[];
-  /** When the user's code ran, as in `CallMoment.order`. */
+  /** The sequence number at which the user's code ran, comparable with `CallMoment.order`. */
   readonly order: number;
   readonly timeUs?: number;
-  /** Whether a library or Node.js was running, and not the user's code itself. */
+  /** True if the innermost stack frame belonged to a library or Node.js, not to the user's code. */
   readonly isInLibrary: boolean;
 }
 
 export interface Attribution {
   origin: Origin;
-  /** `stack`: the user's code was on the stack of the write. `context`: it had run before. Both may yet be corrected. */
+  /** How `origin` was found: user code was on the write's `stack`, or ran earlier (`context`). Only `certain` is final. */
   evidence: "context" | "stack" | "certain";
   readonly activity: string;
 }
@@ -42,13 +42,14 @@ export interface LiveCall
   answeredAt: CallMoment | null;
   end: { readonly at: CallMoment; readonly fate: CallFate; readonly problem: string | null } | null;
   readonly transaction: string | null;
-  /** Where the code that serves it has last called a library. */
+  /** The stack at which this request's handler last called a library. */
   servedAt?: readonly SourceLine[];
 }
 
 /**
- * Where the request that began a transaction waits, if it was never answered. A query that waits for a connection is no call yet.
- * The lines go outwards from the innermost, up to the function that began the transaction.
+ * Returns the lines at which the handler that began this transaction is stuck, if it never responded. A query that waits for a
+ * pooled connection is not recorded as a call yet. The lines run from the innermost frame to the function that began the
+ * transaction.
  */
 export function waitingLines({ origin: { parent, stack } }: LiveCall): readonly SourceLine[] {
   if (parent === null || parent.answeredAt !== null) return [];
@@ -60,11 +61,11 @@ export function waitingLines({ origin: { parent, stack } }: LiveCall): readonly 
   return servedAt.slice(0, begun?.function === null ? at + 1 || 1 : Math.max(1, at));
 }
 
-/** Whether it begins or ends a transaction, or a part of one, and writes nothing itself. */
+/** Whether the call only controls a transaction or savepoint, and writes nothing itself. */
 export const isEdge = ({ request: { action } }: LiveCall): boolean =>
   action?.isControl === true && action.write === undefined;
 
-/** Whether a database can answer it with an error, and be left as after a real one. Redis would run the rest of a `MULTI`. */
+/** Whether a realistic database error can be injected for this call. Not inside `MULTI`, where Redis would run the rest. */
 export const canFail = (call: LiveCall): boolean =>
   !call.isEncrypted &&
   call.request.isHousekeeping !== true &&
@@ -76,7 +77,7 @@ const BODY_LENGTH_MAX = 4096;
 
 const placeOf = ({ file, line }: SourceLine): string => `${file}:${line}`;
 
-/** @param secrets those to hide, before long texts are cut */
+/** @param secrets are redacted before long texts are truncated */
 export function finishCalls(live: readonly LiveCall[], secrets?: Secrets): Call[] {
   const calls = live.toSorted((a, b) => a.sentAt.order - b.sentAt.order);
   const ids = new Map<LiveCall | string | null, number>(calls.map((call, id) => [call, id]));
@@ -86,7 +87,7 @@ export function finishCalls(live: readonly LiveCall[], secrets?: Secrets): Call[
       call;
     const { request, answer } = secrets?.hideIn({ request: call.request, answer: call.answer }) ?? call;
     const { kind, isHousekeeping = false, access = { reads: [], writes: [] } } = request;
-    // These hold only fixed words, which must stay as they are even if a secret equals one.
+    // These two fields hold enum values, which must not be redacted even if a secret equals one.
     const [action, noChange] = [call.request.action, call.answer?.noChange];
     const operation = operationOf(origin);
     if (transaction !== null && !ids.has(transaction)) ids.set(transaction, id);
@@ -125,7 +126,7 @@ export function finishCalls(live: readonly LiveCall[], secrets?: Secrets): Call[
   });
 }
 
-/** The origin of the parent may have been corrected since this call was made. */
+/** Takes the operation from the root of the parent chain, because a parent's origin may have been corrected since. */
 export function operationOf(scope: Scope): string | null {
   let root = scope;
   while (root.parent !== null) root = root.parent.origin;
@@ -138,8 +139,8 @@ function fateOf({ end, receivedAt, answeredAt }: LiveCall): CallFate {
 }
 
 /**
- * A frame is a wrapper if it makes more kinds of calls than the line that has called it. A few calls may not show that: so it also is
- * one if only its caller names the table or the path.
+ * Chooses the source line to show for each call, skipping generic wrappers. A frame counts as a wrapper if it makes more kinds of
+ * calls than its caller does. That needs many calls, so a frame also counts if only its caller mentions the table or path.
  */
 function sourcesOf(calls: readonly LiveCall[]): (call: LiveCall) => SourceLine | null {
   const kinds = new Map<string, Set<string>>();
@@ -149,7 +150,7 @@ function sourcesOf(calls: readonly LiveCall[]): (call: LiveCall) => SourceLine |
       .map(placeOf)
       .join();
   for (const { origin, request, answer } of calls) {
-    // Without an answer, the line may be a guess.
+    // Skip calls without a response, because their source line may be a guess.
     if (request.isHousekeeping === true || answer === null) continue;
     for (const depth of origin.stack.keys()) {
       const path = pathOf(origin.stack, depth);

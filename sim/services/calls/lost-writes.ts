@@ -1,4 +1,4 @@
-/** Finds the changes of files that a crash has undone, with the lines that made them. */
+/** Finds the file changes that a crash has undone, and the source lines that made them. */
 import type { CallMoment, LostWrite } from "../../engine/contract/call.ts";
 import { type Entry, type FileTree, GONE, type Renaming } from "../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../engine/world/disks/stored-file.ts";
@@ -11,7 +11,7 @@ interface Change {
 }
 
 interface Write extends Change {
-  /** Of the file, afterwards. */
+  /** The file's length after the write. */
   readonly length: number;
 }
 
@@ -19,7 +19,7 @@ interface NameChange extends Change, Renaming {
   readonly what: "rename" | "removal";
 }
 
-/** A program may log for the whole run. */
+/** Limits the tracked changes, because a program may append to a log file for the whole run. */
 const CHANGES_MAX = 1000;
 
 export class LostWrites {
@@ -27,7 +27,7 @@ export class LostWrites {
   private readonly watched = new Set<FileTree>();
   private readonly here: () => Change;
 
-  /** @param here says where the running code is, and when */
+  /** @param here returns the origin of the running code and the current time */
   constructor(here: () => Change) {
     this.here = here;
   }
@@ -48,7 +48,7 @@ export class LostWrites {
         void writes.set(file, writes.get(file)?.filter(({ length }) => length > file.safeLength) ?? []),
       renaming: (renamings) => {
         const target = renamings.find(({ entry }) => isThere(entry));
-        // A new file is lost with its writes.
+        // File creation is not tracked, because the loss of a new file is reported through its writes.
         if (target !== undefined && renamings.length === 1) return;
         const what = target === undefined ? "removal" : "rename";
         names.push({ ...(target ?? (renamings[0] as Renaming)), ...this.here(), what });
@@ -81,7 +81,7 @@ export class LostWrites {
     });
   }
 
-  /** Call it when the run is over: answers correct the origins of calls until then. */
+  /** Call this only after the run, because responses can still correct the origins of calls until then. */
   all(): LostWrite[] {
     return this.lost.map(({ origin, at, ...write }) => ({
       ...write,

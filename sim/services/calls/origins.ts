@@ -1,14 +1,13 @@
 /**
- * Finds the line and the operation behind a call, without knowing any client library.
+ * Finds a call's origin (its source line and operation) without knowing any client library.
  *
- * Forward: each promise remembers the user's code that was on the stack when it was made, or else inherits from the
- * promise whose job runs. That leads through `await` and ORMs. It fails where a pool or a batch writes one caller's
- * request during the work of another.
+ * Forward tracking: each promise records the user code that was on the stack at its creation, or inherits the origin of the
+ * running promise job. This works across `await` and ORMs, but fails if a pool or batch sends one caller's request during
+ * another's work.
  *
- * Backward: whatever queue a request went through, its answer settles the promise of its caller. That corrects the
- * forward guess.
+ * Backward correction: however a request was queued, its response settles its caller's promise, which corrects the forward guess.
  *
- * These are V8's promise hooks. `async_hooks` would add frames to the stack traces that programs print.
+ * This uses V8's promise hooks, because `async_hooks` would add frames to the stack traces that programs print.
  */
 import { promiseHooks } from "node:v8";
 import { memoized } from "../../engine/kernel/collections.ts";
@@ -24,18 +23,18 @@ const NO_CALLS: readonly LiveCall[] = [];
 const isSameScope = (a: Scope, b: Scope): boolean => a.operation === b.operation && a.parent === b.parent;
 const isSame = (a: Origin, b: Origin): boolean => isSameScope(a, b) && a.stack[0] === b.stack[0];
 
-/** As when a router gets the promise of a handler: the `next()` that is still on the stack asks for nothing new. */
+/** Whether control has merely returned from `inner` to its caller `outer`, as when a handler returns to a middleware's `next()`. */
 const isBackFrom = (inner: Origin, outer: Origin): boolean =>
   isSameScope(inner, outer) && inner.stack.findIndex((line) => line === outer.stack[0]) > 0;
 
-/** Where the work of one activity on one machine stood, and when. */
+/** The latest known origin of one activity on one machine, and when it was recorded. */
 interface Context {
   scope: Scope;
   entry: Origin;
   atUs: number;
 }
 
-/** Work of which only the scope is known. */
+/** Creates an origin that has an operation and a parent call, but no stack. */
 const originIn = (operation: string | null, parent: LiveCall | null): Origin => ({
   operation,
   parent,
@@ -49,29 +48,29 @@ export interface OriginOptions {
   readonly isOperation: (label: string) => boolean;
   readonly hasUserCode: (machine: string) => boolean;
   readonly nextOrder: () => number;
-  /** Called before the context is used, to report what the program has read by now. */
+  /** Called before an origin is looked up, so that sockets can first report the bytes that the program has read. */
   readonly catchUp: () => void;
 }
 
 export class Origins {
-  /** Null while nobody needs the origins. */
+  /** Removes the promise hooks. Null while origin tracking is off. */
   private stopHooks: (() => void) | null = null;
   private readonly options: OriginOptions;
   private readonly stacks = new UserStacks();
   private readonly ofPromise = new WeakMap<object, Origin>();
-  /** By machine and activity, for work that a timer resumes. */
+  /** The saved contexts by machine and activity, for work that a timer resumes later. */
   private readonly resumable = new Map<string | undefined, Map<string | null, Context>>();
-  /** That of the present event. */
+  /** The context of the current kernel event. */
   private context: Context = { scope: UNKNOWN, entry: UNKNOWN, atUs: -1 };
   private event = -1;
-  /** That of the promise whose job runs. */
+  /** The origin of the promise whose job is running. */
   private job: Origin | undefined;
-  /** These two hold outside of promise jobs. `entry` is where the user's code last called a library. */
+  /** `scope` and `entry` apply outside of promise jobs. `entry` is where the user's code last called a library. */
   private scope: Scope = UNKNOWN;
   private entry = UNKNOWN;
-  /** Where the user's code last ran in the present job. */
+  /** Where the user's code last ran in the current promise job. */
   private latest = UNKNOWN;
-  /** The calls that have just ended, and the promises that have settled since. */
+  /** The calls that have just ended. `settled` holds the origins of the promises that have settled since then. */
   private ended: readonly LiveCall[] = [];
   private settled: Origin[] = [];
 
@@ -85,7 +84,7 @@ export class Origins {
     this.job = undefined;
   }
 
-  /** Begins to read stacks, which costs most of the time of a recording. */
+  /** Starts capturing stacks, which is the most expensive part of recording. */
   start(): void {
     const init = (promise: object): void => {
       if (runningInstance() !== null)
@@ -98,7 +97,7 @@ export class Origins {
         if (this.settled.length > 0) this.correct();
         this.job = this.ofPromise.get(promise);
         this.latest = UNKNOWN;
-        // Ticks run after the jobs that ask for them.
+        // Keep this origin for `nextTick` callbacks, which run after the job that scheduled them.
         if (this.job?.isInLibrary === true && this.entry.stack.length === 0) this.enter(this.job, this.job);
       },
       after: () => void (this.job = undefined),
@@ -116,25 +115,25 @@ export class Origins {
     }) as () => void;
   }
 
-  /** The origin of what the running code does. */
+  /** The origin of the currently running code. */
   readonly here = (): Attribution => {
     const own = this.capture(this.here);
     const activity = this.options.kernel.cause.label;
     return { origin: own ?? this.job ?? this.entry, evidence: own === null ? "context" : "stack", activity };
   };
 
-  /** What runs next goes on with earlier work. */
+  /** Declares that the code that runs next continues the work of `origin`. */
   resume(origin: Origin): void {
     this.update();
     this.enter(origin, origin);
   }
 
-  /** What runs next handles a request. */
+  /** Declares that the code that runs next handles the incoming request `parent`. */
   serve(parent: LiveCall): void {
     this.resume(originIn(parent.origin.operation, parent));
   }
 
-  /** What runs next handles the answers to these calls, or their failure. */
+  /** Declares that the code that runs next handles the responses to these calls, or their failure. */
   answer(calls: readonly LiveCall[]): void {
     const [first] = calls;
     if (first === undefined) return;
@@ -142,7 +141,7 @@ export class Origins {
     this.correct();
     this.ended = calls;
     const { origin, request } = first;
-    // After a login, a library sends what it has connected for. After a query, it sends that of anybody who waits.
+    // After a login, a library sends the query that it connected for. After a query, it may send any waiting caller's query.
     this.enter(origin, request.isHousekeeping === true || origin.stack.length === 0 ? origin : UNKNOWN);
   }
 
@@ -176,7 +175,7 @@ export class Origins {
     context.atUs = this.options.kernel.nowUs;
   }
 
-  /** Each event of the kernel begins in the context of its cause. */
+  /** Switches context when a new kernel event has begun, to the context of the activity that caused the event. */
   private update(): void {
     const { kernel, isOperation, catchUp } = this.options;
     if (this.event !== kernel.eventCount) {
@@ -203,18 +202,18 @@ export class Origins {
     const distinct = settled.filter((origin, at) => at === 0 || !isSame(origin, settled[at - 1] as Origin));
     const paired = [settled, distinct].find(({ length }) => length === ended.length);
     for (const [at, call] of ended.entries()) {
-      // A pool may also wake the next in its queue, who came later.
+      // A pool may also wake the next caller in its queue, so prefer the oldest origin.
       const [oldest] =
         ended.length === 1 || distinct.length === 1 ? distinct.toSorted((a, b) => a.order - b.order) : [];
       const found = paired?.[at] ?? distinct.find((origin) => isSame(origin, call.origin)) ?? oldest;
       if (found === undefined || call.evidence === "certain" || found.order > call.sentAt.order) continue;
-      // A broken connection also settles the promises of whoever has opened it, perhaps long ago.
+      // A broken connection also settles the promises of the request that opened it, which may have finished long ago.
       const isOver = (found.parent?.answeredAt?.order ?? Infinity) < call.sentAt.order;
       if (call.answer === null || call.end?.fate === "reset") {
         if (call.origin.stack.length > 0 || isOver) continue;
       }
       const isWeaker = call.evidence === "stack" && (!found.isInLibrary || isSame(found, call.origin));
-      // A part of an answer wakes the line that reads the stream, which need not be the one that has opened it.
+      // A partial response wakes the line that reads the stream, which may not be the line that made the call.
       const isReader = call.end === null && call.origin.stack.length > 0 && isSameScope(found, call.origin);
       if (!isWeaker && !isReader) call.origin = found;
       call.evidence = "certain";

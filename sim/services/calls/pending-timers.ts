@@ -1,4 +1,4 @@
-/** The timers that programs wait for. They tell whether work goes on, and when a scheduled job is due. */
+/** Tracks the programs' pending timers, which show whether background work remains and when a scheduled job is due. */
 import { placesByFile } from "../nodejs/program/places.ts";
 import type { ProgramInstance } from "../nodejs/program-instance.ts";
 import { type TappedTimer, type TimerTap, timerTap } from "../nodejs/time/timer-tap.ts";
@@ -8,14 +8,14 @@ export interface PendingTimer {
   readonly machine: string;
   readonly startedUs: number;
   readonly dueUs: number;
-  /** A library has started it, and lets the process end without it, as for the window of a rate limit. */
+  /** True for an unref'd timer that a library started, such as the window of a rate limiter. */
   readonly isHousekeeping: boolean;
-  /** The user's lines that were on the stack, if it was traced. Else empty. */
+  /** The positions in the user's code that started the timer, or empty if its stack was not captured. */
   readonly caller: string;
 }
 
 export interface PendingTimers {
-  /** The next one first. */
+  /** Returns the pending timers, earliest first. */
   pending(): PendingTimer[];
   traceCallers(isOn: boolean): void;
 }
@@ -25,7 +25,7 @@ interface Started extends Pick<PendingTimer, "startedUs" | "caller"> {
   readonly isOwn: boolean;
 }
 
-/** Short timers are many, and a stack takes time. */
+/** Stacks are captured only for timers of at least this duration, because short timers are common and capturing is slow. */
 const TRACED_MS_MIN = { always: 31_000, onRequest: 500 };
 const SWEEP_SIZE_MIN = 256;
 const UNTRACED = { caller: "", isOwn: false };

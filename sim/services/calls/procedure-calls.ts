@@ -1,6 +1,6 @@
 /**
- * GraphQL posts reads and writes alike, and answers 200 to most errors. A batch of tRPC answers 207. This gives such a call the
- * meaning that a plain HTTP request would have.
+ * Maps GraphQL and tRPC calls to plain HTTP semantics. GraphQL uses POST for both reads and writes and returns 200 for most
+ * errors, and a tRPC batch returns 207.
  */
 import { tryJson } from "../../engine/text/try-json.ts";
 import { isErrorBody } from "./error-body.ts";
@@ -14,7 +14,7 @@ const statusBy = (rules: Rules, text: string): number | undefined =>
 const isErrorStatus = (value: unknown): value is number =>
   typeof value === "number" && value >= 400 && value < 600;
 
-/** Some APIs take all their procedures by `GET`, such as `GET /api/createPad`. */
+/** Matches `GET` requests that write, such as `GET /api/createPad`. Some APIs use `GET` for everything. */
 export const WRITING_GET =
   /^GET \S*\/(?:create|add|append|set|update|delete|remove|copy|move|save|restore)[A-Z]\w+$/;
 
@@ -22,15 +22,15 @@ const POSTED_READ =
   /[/:]_?(?:search|query|find|lookup|validate|preview|ping|echo|health|exists|available)\/?$/i;
 const POSTED_CHECK = /[/.](?:check|validate)[-_]?(?:slug|name|username|email|availability)\/?$/i;
 
-/** Some requests are posted only because they have a body. @param kind such as `POST /notes/search` */
+/** Whether a POST request only reads, such as `POST /notes/search`. `kind` is the method and path. */
 export const isPostedRead = (kind: string, body?: string): boolean =>
   kind.startsWith("POST ") &&
   (POSTED_READ.test(kind) ||
     POSTED_CHECK.test(kind) ||
-    // With a body or an id, it may set the status.
+    // `POST …/status` is a read only without a body or an id. Otherwise it may set the status.
     (/^POST [A-Za-z/_-]+\/status\/?$/.test(kind) && (body === "" || body === "{}")));
 
-/** @param body of an HTTP request. @returns undefined if it has no GraphQL document */
+/** Classifies the GraphQL document in an HTTP request body. Returns undefined if the body has none. */
 export function graphqlAccess(body: string | undefined): "read" | "write" | undefined {
   if (body?.includes('"query"') !== true) return undefined;
   const parsed = tryJson(body);
@@ -55,13 +55,13 @@ const BY_CODE: Rules = [
   [/database|downstream/i, 500],
 ];
 
-/** For errors without a code of their own: Apollo calls all that a resolver throws `INTERNAL_SERVER_ERROR`. */
+/** Infers a status from the error message. Apollo gives every error that a resolver throws the code `INTERNAL_SERVER_ERROR`. */
 const BY_MESSAGE: Rules = [
-  // What servers put in the place of an error that they hide.
+  // The generic messages with which servers mask internal errors.
   [/unexpected error|internal (?:server )?error|something went wrong/i, 500],
-  // A query whose result is not nullable has found nothing.
+  // A query with a non-nullable result found nothing.
   [/^Cannot return null for non-nullable field Query\./, 404],
-  // Errors of the network, of a database, and of JavaScript.
+  // Network errors, database errors and JavaScript runtime errors.
   [/\bE(?:CONN\w+|PIPE|NOTFOUND|TIMEDOUT|AI_AGAIN|IO|NOSPC)\b|socket|fetch failed|timed? ?out/i, 500],
   [/connect(?:ion)?\b|database|deadlock|serializ|violates|constraint|SQLITE_|E11000|prisma|relation "/i, 500],
   [/cannot (?:read|set|destructure|return null)|is not (?:a function|defined|iterable)/i, 500],
@@ -80,7 +80,7 @@ const BY_MESSAGE: Rules = [
 
 function errorStatus(error: unknown, usual: number, depth: number): number {
   const { message, extensions, path } = fieldsOf(error);
-  // The field has done its work, and only a part of its result has failed.
+  // An error at a deeper path means that the operation ran, and only a nested field of its result failed.
   if (Array.isArray(path) && path.length > depth) return 500;
   const own = fieldsOf(extensions);
   const stated = [own, own["http"], own["originalError"], own["response"], own["exception"], error]
@@ -99,7 +99,7 @@ const hasValue = (value: unknown): boolean =>
     ? Object.entries(value).some(([name, each]) => name !== "__typename" && hasValue(each))
     : value !== null && value !== undefined;
 
-/** Many schemas return a refusal as the result: a member of a union, or a payload with `userErrors`. */
+/** The 4xx status of a rejection that is returned as data, such as an error type in a union or a payload with `userErrors`. */
 function refusalStatus(result: unknown): number | undefined {
   if (Array.isArray(result)) {
     const statuses = result.map(refusalStatus);
@@ -115,10 +115,11 @@ function refusalStatus(result: unknown): number | undefined {
 }
 
 /**
- * A refusal is a 4xx, and an internal error a 5xx. Errors beside a result leave the status as it is.
+ * Maps a GraphQL response to 4xx for a rejection and 5xx for an internal error. Errors alongside a result do not change the
+ * status.
  *
- * @param body parsed
- * @param depth of the field that does the work: 2 for `mutation { notes { add } }`
+ * @param body the parsed JSON
+ * @param depth the nesting depth of the field that does the work: 2 for `mutation { notes { add } }`
  */
 export function graphqlStatus(status: number, body: unknown, depth = 1): number {
   if (Array.isArray(body)) return Math.max(status, ...body.map((each) => graphqlStatus(status, each)));
@@ -130,7 +131,7 @@ export function graphqlStatus(status: number, body: unknown, depth = 1): number 
   return refusals.includes(undefined) ? status : Math.max(status, ...(refusals as number[]));
 }
 
-/** The worst status of the calls in an answer of tRPC, with or without superjson. Its queries are `GET`s. @param body parsed */
+/** The highest status among the calls in a parsed tRPC response, with or without superjson. */
 export function trpcStatus(status: number, body: unknown): number {
   const statuses = [body].flat().map((each) => {
     const { error } = fieldsOf(each);

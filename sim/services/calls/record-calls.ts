@@ -1,4 +1,4 @@
-/** Records the calls of one run of programs. Only a run that asks for calls loads this folder. */
+/** Records the calls that programs make during one run. This folder is loaded only by runs that need calls. */
 import { ClientRequest } from "node:http";
 import type { Http2Stream } from "node:http2";
 import type { CallMessage, CallSink, UncaughtError } from "../../engine/contract/call.ts";
@@ -21,35 +21,34 @@ import { type Recording, TappedSocket } from "./tapped-socket.ts";
 import { thrownAt } from "./user-stack.ts";
 import type { CallListener, CallLog, WriteListener } from "./connection.ts";
 
-/** The calls of a run, and its connections by their numbers, as they were when it ended. */
+/** A run's calls and connections at the end of the run. Connections are keyed by their number. */
 export interface Traffic {
   readonly calls: readonly LiveCall[];
   readonly waiting: readonly LiveCall[];
-  /** When each connection that its client still holds was opened. */
+  /** The opening time of each connection that its client still holds. */
   readonly open: ReadonlyMap<number, number>;
-  /** When each one broke, or was ended by its server. */
+  /** The closing time of each connection that broke or was closed by its server. */
   readonly lost: ReadonlyMap<number, number>;
 }
 
-/** @returns how many milliseconds longer the wait takes */
+/** @returns the extra delay to add to the wait, in milliseconds */
 export type WaitListener = (machine: string, activity: string, kind: WaitKind) => number;
 
-/** A recording that is under way. */
 export interface CallTap {
   readonly all: readonly LiveCall[];
-  /** Only in a run with trials. @returns ends it */
+  /** Adds a listener for requests and responses, and returns a function that removes it. Works only if the plan has `trials`. */
   listen(listener: CallListener): () => void;
   /** Sets the only listener for writes to connections. */
   listenToWrites(listener: WriteListener): void;
-  /** Hears of what programs wait for without a connection. @returns ends it */
+  /** Adds a listener for waits that involve no connection. Returns a function that removes it. */
   listenToWaits(listener: WaitListener): () => void;
-  /** Hears of each write to a file or to SQLite before it is done, as a call that `all` lacks. @returns ends it */
+  /** Adds a listener that runs before each file or SQLite write; `all` omits these calls. Returns a function that removes it. */
   listenToDisks(listener: CallListener): () => void;
-  /** Finds source lines for a while, in a recording without a sink. */
+  /** Turns the capture of source lines on or off. It is always on if the recording has a `CallSink`. */
   readonly traceSources: (isOn: boolean) => void;
-  /** The last event has reported that a program died of this error. */
+  /** Records the uncaught error behind the program crash that the latest event reported. */
   died(error: unknown, text: string): void;
-  /** Call it before the programs are ended. */
+  /** Must be called before the programs are terminated. */
   stop(): Traffic;
 }
 
@@ -67,9 +66,9 @@ function trafficOf({ calls, connections }: Recording): Traffic {
   };
 }
 
-/** Most messages of a run repeat an earlier one, and a text shows the same secrets each time. */
+/** Scans the calls for secrets. Each distinct text is scanned only once, because most messages repeat an earlier one. */
 function noteSecrets(calls: readonly LiveCall[], secrets: Secrets): void {
-  /** By the name of their header. */
+  /** The texts already scanned, by header name. Summaries and bodies have the key null. */
   const seen = new Map<string | null, Set<string>>();
   function isNew(text: string, header: string | null = null): boolean {
     const texts = memoized(seen, header, () => new Set());
@@ -88,10 +87,10 @@ function noteSecrets(calls: readonly LiveCall[], secrets: Secrets): void {
 }
 
 /**
- * @param sink without it, calls are only decoded: finding their source lines costs most of the time
- * @param step hears of each message as it is written and read
+ * @param sink receives the recording. Without it, calls are decoded but the expensive source line lookup is skipped
+ * @param step called when each message is written and when it is read
  * @param withoutUserCode machines whose stacks need not be read
- * @param needsContent see `Conversation`; without it, calls have no origins either
+ * @param needsContent see `Conversation`; if false, calls have no origins either
  */
 export function recordCalls(
   withoutUserCode: ReadonlySet<string>,
@@ -108,7 +107,7 @@ export function recordCalls(
   let order = 0;
   const origins = new Origins({
     kernel,
-    // Trials name their operations as they go, after the client.
+    // Trials create their operations at run time, with labels that start with the client id and `#`.
     isOperation: (label) =>
       operations.has(label) || (clients.size > 0 && clients.has(label.split("#", 1)[0] as string)),
     hasUserCode: (machine) => !withoutUserCode.has(machine),
@@ -133,7 +132,7 @@ export function recordCalls(
     now: () => ({ timeUs: kernel.nowUs, event: (sink?.eventCount() ?? 0) - 1, order: ++order }),
   };
 
-  // Node's constructor sets this property. A setter sees that, and is in no stack trace as a wrapper would be.
+  // Detects new HTTP requests: Node's constructor sets this property. Unlike a wrapper, a setter does not appear in stack traces.
   const onRequest = replaceProperty(ClientRequest.prototype, "reusedSocket", {
     set(this: object, value: unknown) {
       Object.defineProperty(this, "reusedSocket", {
@@ -155,7 +154,7 @@ export function recordCalls(
       const socket = hiddenOf<object>(opened.session, "socket");
       const others = (recording.streams.get(socket) ?? []).filter(({ destroyed }) => !destroyed);
       recording.streams.set(socket, [...others, opened]);
-      // A library may open the streams of all who have waited for its session.
+      // Trust only a stack, because a library may open the streams of all callers that were waiting for the session at once.
       const found = origins.here();
       recording.requests.set(opened, found.evidence === "stack" ? { ...found, evidence: "certain" } : found);
     }
@@ -191,7 +190,7 @@ export function recordCalls(
     if (needsContent) noteSecrets(recording.calls, secrets);
     if (sink === undefined) return trafficOf(recording);
     const hideSecrets = <T>(data: T): T => secrets.hideIn(data);
-    // A secret that is written in the source may also be in a log.
+    // Scan the source files for hard-coded secrets, which may also appear in logs.
     const files = new Set(recording.calls.flatMap(({ origin }) => origin.stack.map(({ file }) => file)));
     for (const file of files) linesWithoutSecrets(file, hideSecrets);
     sink.recorded({

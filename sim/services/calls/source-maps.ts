@@ -1,4 +1,4 @@
-/** Leads from JavaScript that the user's own build has written back to its sources. */
+/** Maps positions in the user's compiled JavaScript back to the original sources. */
 import { readFileSync } from "node:fs";
 import { SourceMap, type SourceMapping, type SourceMapPayload } from "node:module";
 import type { SourceLine } from "../../engine/contract/call.ts";
@@ -9,9 +9,9 @@ type Place = Omit<SourceLine, "function">;
 const COMMENT = "//# sourceMappingURL=";
 
 /**
- * The function returns the same place if the file has no map that can be read.
+ * Creates a position mapper for `file`. It returns positions unchanged if the file has no readable source map.
  *
- * @param reach with `same line`, it also does for a line without a mapping of its own
+ * @param reach with `same line`, positions on a line without its own mapping are also returned unchanged
  */
 export function originalPlaces(file: string, reach?: "same line"): (line: number, column: number) => Place {
   const found = readMap(file);

@@ -1,4 +1,4 @@
-/** Finds the secrets that are written in the user's code. */
+/** Finds and redacts secrets that are hard-coded in the user's source files. */
 import { readFileSync } from "node:fs";
 import type { CodeExcerpt, RecordedCalls, SourceLine } from "../../engine/contract/call.ts";
 import { shortened } from "../../engine/text/shortened.ts";
@@ -7,11 +7,11 @@ import { isSecretName } from "../../engine/text/secret-names.ts";
 
 type Hide = NonNullable<RecordedCalls["hideSecrets"]>;
 
-/** Minified code has one line. */
+/** Long lines are truncated, because minified code is a single huge line. */
 const LINE_LENGTH_MAX = 240;
 const LINES_AROUND = 4;
 
-/** Undefined if the file cannot be read. */
+/** Returns the redacted source lines around `line`, or undefined if the file cannot be read. */
 export function excerptAt(
   { file, line }: Pick<SourceLine, "file" | "line">,
   hide: Hide,
@@ -21,7 +21,7 @@ export function excerptAt(
   return line > all.length ? undefined : { firstLine, lines: all.slice(firstLine - 1, line + LINES_AROUND) };
 }
 
-/** Afterwards `hide` knows the secrets of this file. */
+/** Returns the file's lines with secrets redacted. As a side effect, `hide` learns these secrets. */
 export function linesWithoutSecrets(file: string, hide: Hide): string[] {
   try {
     return hideInSource(file, readFileSync(file, "utf8"), hide)
@@ -29,12 +29,12 @@ export function linesWithoutSecrets(file: string, hide: Hide): string[] {
       .split(/\r?\n/)
       .map((line) => shortened(line, LINE_LENGTH_MAX));
   } catch {
-    // The file was only on a simulated disk, or is in a language whose secrets we could not find.
+    // The file existed only on a simulated disk, or cannot be parsed and therefore cannot be redacted.
     return [];
   }
 }
 
-/** Changes only literals and comments, and moves no line. */
+/** Redacts secrets in string literals and comments, and preserves line numbers. */
 export function hideInSource(file: string, text: string, hide: Hide): string {
   const { program, comments } = parse(file, text, { sourceType: "unambiguous" });
   const spans = comments.map(({ start, end }) => ({ start, end, isSecret: false }));
@@ -42,13 +42,13 @@ export function hideInSource(file: string, text: string, hide: Hide): string {
     if (node.type === "Literal" && typeof node.value === "string") {
       spans.push({ start: node.start + 1, end: node.end - 1, isSecret });
     } else if (node.type === "TemplateElement") {
-      // Only in TypeScript does its span include the delimiters.
+      // A template element's span includes its delimiters in TypeScript, but not in JavaScript.
       const isBare =
         text.slice(node.start, node.end).replaceAll("\r", "") === node.value.raw.replaceAll("\r", "");
       const [before, after] = isBare ? [0, 0] : [1, node.tail ? 1 : 2];
       spans.push({ start: node.start + before, end: node.end - after, isSecret });
     }
-    // The argument of `TokenError` is a message.
+    // Skip names such as `TokenError`, whose argument is a message and not a secret.
     const label = labelsOf(node).find(
       (each) => isSecretName(nameOf(each)) && !/Error$|Exception$/.test(nameOf(each)),
     );
@@ -73,7 +73,7 @@ export function hideInSource(file: string, text: string, hide: Hide): string {
   return shown + text.slice(done);
 }
 
-/** The children that say what the others are: `password` in `password = "x"`, `env.TOKEN ?? "x"` or `set("cookie", "x")`. */
+/** The child nodes that name a value, such as the names in `password = "x"`, `env.TOKEN ?? "x"` or `set("cookie", "x")`. */
 function labelsOf(node: Node): readonly Node[] {
   if (node.type === "VariableDeclarator" || node.type === "TSEnumMember") return [node.id];
   if (node.type === "Property" || node.type === "PropertyDefinition") return [node.key];

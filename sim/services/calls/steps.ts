@@ -1,4 +1,4 @@
-/** Calls as the steps that faults aim at. A name must not depend on source lines, which only a recorded run knows. */
+/** Names calls so that faults can target them as steps. Names must not depend on source lines, which only a recorded run has. */
 import { ANSWER } from "../../engine/contract/program-steps.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
@@ -10,7 +10,7 @@ import type { Request } from "./decoder.ts";
 
 const NAME_LENGTH_MAX = 200;
 
-/** The names of a run's steps, without secrets. A name is searched for them again only when the run has shown a new secret. */
+/** Memoizes the redacted names of a run's calls. Names are redacted again only after a new secret has been found. */
 export class StepNames {
   private readonly secrets: Secrets;
   private readonly ofRequests = new Map<string, string>();
@@ -35,11 +35,11 @@ export class StepNames {
   }
 }
 
-/** One side of a connection, as faults act on what it writes. */
+/** Lets faults drop, delay or repeat the messages that one side of a connection writes. */
 export class Sender {
   private readonly instance: ProgramInstance;
   private readonly socket: Socket;
-  /** The bytes of the present request, if a fault will repeat it. */
+  /** The bytes of the current request, if a fault will repeat it. */
   private copy: Uint8Array[] | null = null;
 
   constructor(instance: ProgramInstance, socket: Socket) {
@@ -47,7 +47,7 @@ export class Sender {
     this.socket = socket;
   }
 
-  /** Acts on the bytes that are being written. */
+  /** The fault actions for the bytes that are currently being written. */
   readonly outgoing: Outgoing = {
     receiver: () => this.instance.machine.sockets.nameOf?.(this.socket.remote.address) ?? null,
     lose: () => this.socket.hinder?.("lost"),
@@ -55,7 +55,7 @@ export class Sender {
     hold: (hold) => this.socket.hinder?.(hold),
   };
 
-  /** A message begins. */
+  /** Starts a new message, and returns the fault actions that are available for it. */
   begin(canRepeat: boolean, substitutes?: Pick<Outgoing, "fail" | "prolong">): Outgoing {
     this.copy = null;
     return {

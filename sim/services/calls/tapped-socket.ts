@@ -1,4 +1,4 @@
-/** One side of a connection, as its program uses it. With TLS it sees the plain text, so it needs no keys. */
+/** Observes one side of a connection from inside its program. With TLS it sees the plaintext, so it needs no keys. */
 import type { Http2Stream } from "node:http2";
 import type { SocketTap, TappedHandle, TlsStream } from "../nodejs/net/wiretap.ts";
 import { joinChunks } from "../nodejs/net/writing-stream.ts";
@@ -14,13 +14,13 @@ import { withoutPool } from "../../engine/files/without-pool.ts";
 
 export interface Recording extends CallLog {
   readonly origins: Origins;
-  /** By the client's socket. */
+  /** The connections, keyed by the client's socket. */
   readonly connections: Map<Socket, Connection>;
-  /** Who made each request of `node:http` and each stream of `node:http2`. */
+  /** The origin of each `node:http` request and each `node:http2` stream. */
   readonly requests: WeakMap<object, Attribution>;
   /** The open HTTP/2 streams of each socket. */
   readonly streams: WeakMap<object, Http2Stream[]>;
-  /** The socket whose bytes TLS is passing to its program. */
+  /** The socket whose decrypted bytes TLS is currently delivering to the program. */
   decrypting: TappedSocket | null;
   lastRead: Connection | null;
 }
@@ -111,7 +111,7 @@ export class TappedSocket implements SocketTap {
     this.recording.decrypting = null;
   }
 
-  /** TLS may pass plain text straight to Node's HTTP parser. Only its count shows that. */
+  /** Detects newly decrypted bytes from the TLS byte count, because TLS may pass plaintext straight to Node's HTTP parser. */
   catchUp(): void {
     const count = this.tls?.bytesRead ?? 0;
     if (count <= this.decryptedBytes) return;
@@ -127,7 +127,7 @@ export class TappedSocket implements SocketTap {
     this.catchUp();
     this.ended();
     if (this.side !== "client") return;
-    // TLS ends with a message of its own, and the program closes before the connection ends.
+    // With TLS, the server's close notification makes the program close first. That still counts as a lost connection.
     if (this.handle.owner.readableEnded) this.lost(null);
     else this.connection?.close("abandoned");
   }
@@ -138,7 +138,7 @@ export class TappedSocket implements SocketTap {
     this.recording.origins.answer(this.connection.close("reset", problem));
   }
 
-  /** @returns other bytes to send, if a call is to fail */
+  /** @returns replacement bytes to send, if an error is injected */
   private decode(written: Uint8Array): Uint8Array | undefined {
     if (this.connection === undefined || written.length === 0 || this.instance.isOver) return undefined;
     this.recording.decrypting?.catchUp();

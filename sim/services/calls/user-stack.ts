@@ -3,7 +3,7 @@ import { framesIn, placesByFile, writtenPosition } from "../nodejs/program/place
 import { originalPlaces } from "./source-maps.ts";
 import { commandFolder, relative } from "../nodejs/host/paths.ts";
 
-/** Deep enough to get through an ORM and Node's streams. */
+/** The stack depth to capture, which must be enough to reach user code through an ORM and Node's streams. */
 const FRAMES_MAX = 48;
 const USER_FRAMES_MAX = 8;
 
@@ -13,7 +13,7 @@ const asFrames = (_error: Error, frames: NodeJS.CallSite[]): unknown => frames;
 
 type Frame = NodeJS.CallSite & { isAsync(): boolean };
 
-/** The frames above a function, or none if the program has made that impossible. */
+/** The stack frames of the callers of `callee`, or none if the program has made stack capture impossible. */
 export function framesAbove(callee: (...args: never[]) => unknown): readonly Frame[] {
   const before = [Reflect.get(Error, "prepareStackTrace"), Error.stackTraceLimit];
   const holder: { stack?: unknown } = {};
@@ -30,7 +30,7 @@ export function framesAbove(callee: (...args: never[]) => unknown): readonly Fra
 
 const CAUSES_MAX = 4;
 
-/** The innermost line of the user in the stack of an error. A library may have wrapped the error that has one. */
+/** The innermost line of user code in an error's stack. Follows `cause`, because a library may have wrapped the original error. */
 export function thrownAt(error: unknown, depth = 0): Pick<SourceLine, "file" | "line"> | null {
   if (!(error instanceof Error) || depth > CAUSES_MAX) return null;
   for (const [file, ...position] of framesIn(String(error.stack))) {
@@ -42,12 +42,12 @@ export function thrownAt(error: unknown, depth = 0): Pick<SourceLine, "file" | "
   return thrownAt(error.cause, depth + 1);
 }
 
-/** Reads the user's part of the stack, with the functions that await it. */
+/** Captures the stack frames that belong to the user's code, including async callers. */
 export class UserStacks {
   private readonly lines = new Map<string, SourceLine>();
   private readonly maps = new Map<string, ReturnType<typeof originalPlaces>>();
 
-  /** Null unless code of the user is running, or has called what runs. */
+  /** Returns null unless the user's code is on the synchronous stack. */
   capture(
     callee: (...args: never[]) => unknown,
   ): { readonly stack: SourceLine[]; readonly isInLibrary: boolean } | null {
@@ -57,7 +57,7 @@ export class UserStacks {
       const file = frame.getFileName() ?? "";
       const line =
         placesByFile.has(file) && !file.includes("/node_modules/") ? this.lineOf(file, frame) : null;
-      // A bundle has its libraries in the same file.
+      // Check the source-mapped path too, because a bundle contains its libraries in the same file.
       if (line !== null && !line.file.includes("node_modules/")) {
         if (stack.length === 0 && frame.isAsync()) return null;
         if (stack.push(line) === USER_FRAMES_MAX) break;

@@ -1,14 +1,14 @@
-/** How decoders show values, and how they take them out of the kind of a call. */
+/** Helpers with which decoders format values, and tell fixed names from ids in a path or key. */
 import { isUtf8 } from "node:buffer";
 
-/** How much of a body is kept until its secrets are hidden. Reports show less. */
+/** How many bytes of a body are kept before redaction. Reports truncate bodies further. */
 export const KEPT_BYTES = 16_384;
 export const ROWS_MAX = 50;
 
 // oxlint-disable-next-line no-control-regex
 const CONTROL = /[\0-\x08\x0b\x0c\x0e-\x1f]/;
 
-/** Null if the bytes are not text. */
+/** Decodes the bytes as UTF-8, or returns null if they are binary. */
 export function asText(bytes: Buffer): string | null {
   let end = Math.min(bytes.length, KEPT_BYTES);
   while (end > 0 && end < bytes.length && (bytes[end] as number) >> 6 === 2) end--;
@@ -16,7 +16,7 @@ export function asText(bytes: Buffer): string | null {
   return !CONTROL.test(text) && (!text.includes("\ufffd") || isUtf8(bytes.subarray(0, end))) ? text : null;
 }
 
-/** Text as it is, and other bytes with escapes. Plain hexadecimal would carry secrets past the search for them. */
+/** Returns text unchanged, and escapes only unprintable bytes in binary data. A hex dump would let secrets escape redaction. */
 export function bytesText(bytes: Buffer): string {
   const escape = (byte: string): string => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
   return asText(bytes) ?? bytes.toString("latin1", 0, KEPT_BYTES).replaceAll(/[^ -~\r\n]/g, escape);
@@ -26,7 +26,6 @@ export function bytesText(bytes: Buffer): string {
 export const isWord = (part: string): boolean =>
   /^(?:[a-z_.-]{0,30}|(?:[A-Z]?[a-z]{2,12}){1,4}|v\d+|oauth2)$/.test(part);
 
-/** Collects the beginning of a body. */
 export class Body {
   private readonly chunks: Buffer[] = [];
   private length = 0;

@@ -1,9 +1,9 @@
-/** Finds out which writes last when nothing goes wrong. The final check demands only those after faults. */
+/** Determines which writes persist in a run without faults. After faults, the final check requires only those writes to persist. */
 import { pushTo } from "../../engine/kernel/collections.ts";
 import { waitUntilListening } from "./listening.ts";
 import { type ExpectedResource, type Patience, readBack, type Reading } from "./read-back.ts";
 
-/** Longer than the shipped scenarios for services, so that what expires in those does so in the run without faults. */
+/** Longer than the built-in service scenarios, so that any resource that expires during them also expires in the fault-free run. */
 const EXPIRY_WAIT_MS = 30_000;
 
 /** Lets short-lived resources expire. Background work may end the program meanwhile, so this also waits for its restart. */
@@ -20,16 +20,17 @@ export async function waitForExpiry(
 }
 
 interface Lasting<Sent, Write> {
-  /** The writes for which some resources were as expected and none was otherwise, each with one such reading. */
+  /** The writes whose resources read back as expected at least once and never wrongly, each with one successful read as evidence. */
   readonly writes: ReadonlyMap<Write, Reading<Sent>>;
-  /** The reads that ruled out the other writes. */
+  /** The read responses that showed that the other writes do not persist. */
   readonly exceptions: readonly Sent[];
 }
 
 /**
- * Reads through one machine only, so that replicas that disagree remain a finding.
+ * Determines which creations and deletions persist. Reads use a single machine, so that diverging replicas are still reported
+ * later.
  *
- * @param writeOf the route or recorded step that a reading is evidence for
+ * @param writeOf returns the route or recorded step that wrote the resource
  * @param isHidden whether a resource was never readable, such as a draft
  */
 export async function measureDurability<Sent, Write>(

@@ -1,6 +1,6 @@
 /**
- * Keeps cookies and sends them back, by RFC 6265. `Domain` and `Secure` do not count, since there is only the one service. A
- * cookie does not expire while it is kept: the service decides when a session ends.
+ * A cookie jar that follows RFC 6265. `Domain` and `Secure` are ignored, since there is only one service. Stored cookies never
+ * expire: the service decides when a session ends.
  */
 
 type Fields = Readonly<Record<string, string>>;
@@ -8,17 +8,17 @@ type Fields = Readonly<Record<string, string>>;
 interface Cookie {
   readonly name: string;
   readonly value: string;
-  /** Undefined if it names none. */
+  /** Undefined if the cookie has no valid `Path` attribute. */
   readonly path: string | undefined;
   readonly isRemoved: boolean;
 }
 
-/** By path and name, the oldest first. */
+/** Cookies keyed by path and name, oldest first. */
 export type CookieJar = Map<string, Cookie & { readonly path: string }>;
 
-/** @param headers of a response, with names in lower case. HAR files join several cookies by line breaks */
+/** Parses the cookies in response headers, whose names must be in lower case. HAR files join several cookies with line breaks. */
 export function cookiesIn(headers: readonly (readonly [string, string])[]): Cookie[] {
-  // The service's clock may be off. Without it, only a date of the last century is known to be over.
+  // Use the `Date` header, as the service's clock may be off. Without the header, only dates before 2000 count as expired.
   const nowMs = Date.parse(headers.find(([name]) => name === "date")?.[1] ?? "") || Date.UTC(2000, 0);
   const lines = headers.flatMap(([name, value]) => (name === "set-cookie" ? value.split("\n") : []));
   return lines.flatMap((line) => {
@@ -36,7 +36,7 @@ function pairOf(text: string): [string, string] {
   return [name.trim(), value.trim()];
 }
 
-/** @param target of the request. A cookie that names no path is for the folder of this one */
+/** @param target the request's path. Its directory is the default path for cookies that have none */
 export function keepCookies(jar: CookieJar, headers: Headers, target: string): void {
   const folder = pathOf(target).replace(/\/[^/]*$/, "") || "/";
   for (const { path = folder, ...cookie } of cookiesIn([...headers])) {
@@ -48,7 +48,7 @@ export function keepCookies(jar: CookieJar, headers: Headers, target: string): v
 
 const pathOf = (target: string): string => target.replace(/[?#].*/s, "");
 
-/** Those with longer paths first. @param target without one, all */
+/** The cookies whose path matches `target`, longest path first. Without a target, returns all cookies. */
 export function cookiesFor(jar: CookieJar, target?: string): Cookie[] {
   if (target === undefined) return [...jar.values()];
   const wanted = pathOf(target);
@@ -62,27 +62,27 @@ export const cookieHeader = (jar: CookieJar, target?: string): string =>
     .map(({ name, value }) => `${name}=${value}`)
     .join("; ");
 
-/** The function `login` comes from another copy of this module. */
+/** A global symbol is needed because the public `login` function is loaded from another copy of this module. */
 const BY_TARGET = Symbol.for("cache-sim.cookies");
 type CookieOf = (target?: string) => string;
 
 /**
- * Headers whose `cookie` depends on the request, for `headersFor`. To a user's code they are plain headers with all cookies. The
- * function is in the prototype, because `fetch` refuses headers with a symbol.
+ * Creates headers whose `cookie` `headersFor` can narrow to a request's path. User code sees plain headers with all cookies.
+ * `cookieOf` is stored on the prototype, because `fetch` rejects headers with a symbol key.
  */
 export function withCookies(headers: Fields, cookieOf: CookieOf): Fields {
   const cookie = cookieOf();
   return Object.assign(Object.create({ [BY_TARGET]: cookieOf }) as Fields, headers, cookie && { cookie });
 }
 
-/** The `cookie` of these headers for each target. One that a user has changed goes to all. */
+/** Returns a function from request path to `cookie` header. If the user has changed the header, it is sent unchanged to every path. */
 export function cookiesOf(headers: object): CookieOf {
   const cookie = String(Object.entries(headers).find(([name]) => /^cookie$/i.test(name))?.[1] ?? "");
   const cookieOf = Reflect.get(headers, BY_TARGET) as CookieOf | undefined;
   return cookieOf?.() === cookie ? cookieOf : () => cookie;
 }
 
-/** With only the cookies whose path fits. */
+/** Returns the headers with only the cookies whose path matches `target`. */
 export function headersFor(headers: Fields, target: string): Record<string, string> {
   const cookie = cookiesOf(headers)(target);
   const others = Object.entries(headers).filter(([name]) => !/^cookie$/i.test(name));

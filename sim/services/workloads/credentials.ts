@@ -1,4 +1,4 @@
-/** Calls the function `login` of a machine file. */
+/** Calls the user's `login` function from the machine file (the file that declares the simulated system). */
 import { cookiesOf, withCookies } from "./cookies.ts";
 import type { OpenapiSettings } from "./declarations.ts";
 import { fieldsOf, isObject, textOf } from "./openapi/json.ts";
@@ -6,7 +6,7 @@ import { fieldsOf, isObject, textOf } from "./openapi/json.ts";
 type Login = NonNullable<OpenapiSettings["login"]>;
 export type Credentials = Readonly<Record<string, string>>;
 
-/** The headers that `login` returns, with their names in lower case, for `headersFor`. */
+/** Calls `login` and validates the headers that it returns. Header names are converted to lower case. */
 export async function credentialsOf(
   login: Login | undefined,
   call: Parameters<Login>[0],

@@ -1,12 +1,12 @@
-/** What a machine file writes for `operations` to have them generated. Nothing is read or loaded here. */
+/** The functions that a machine file uses in `operations` to declare a generated workload. They do not read or load anything. */
 
 /**
- * What a JSON value looks like. `"string"`, `"text"` (longer), `"integer"`, `"boolean"`, `"email"`, `"url"`, `"uuid"`, `"date"` and
- * `"date-time"` are drawn. `"low|high"` is one of these words, and any other value stands for itself.
+ * A template for a JSON value. `"string"`, `"text"` (longer), `"integer"`, `"boolean"`, `"email"`, `"url"`, `"uuid"`, `"date"`
+ * and `"date-time"` generate random values. `"low|high"` picks one of the words, and any other value is sent as it is.
  *
- * `"string(3..20)"`, `"integer(1..)"` and `"string(/^[A-Z]{3}$/)"` have limits. `{ $anyOf: [a, b] }` is one of these shapes, and
- * `{ $schema: { ... } }` is a JSON Schema. In an object, `$optional` holds the fields that are sent only sometimes. In that of a
- * request, `$query` holds the parameters of its query.
+ * `"string(3..20)"`, `"integer(1..)"` and `"string(/^[A-Z]{3}$/)"` add constraints. `{ $anyOf: [a, b] }` picks one of the shapes,
+ * and `{ $schema: { ... } }` is a JSON Schema. In an object, `$optional` holds the fields that are sent only sometimes. In a
+ * request's top-level object, `$query` holds the query parameters.
  */
 export type Shape = null | string | number | boolean | readonly Shape[] | { readonly [field: string]: Shape };
 
@@ -20,22 +20,22 @@ export interface OpenapiSettings {
     readonly signal: AbortSignal;
     /** Like the global `fetch` of the machine file. In place of a URL it also takes an operation such as `mutation login`. */
     readonly fetch: typeof fetch;
-    /** 2 for the second user of the search for races. A function that ignores it has one user. Throw if there is no second. */
+    /** Set to 2 when the race search needs a second user. Ignore it to use a single account, or throw if there is no second user. */
     readonly user?: number;
   }) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>;
-  /** Default: `PORT` in the `env` of the first service, or else 80. */
+  /** The service's port. Default: `PORT` in the `env` of the first service, or else 80. */
   readonly port?: number;
-  /** What stands before each path, such as `/api`. Default: the path of the description's first server. */
+  /** A prefix for every path, such as `/api`. Default: the path of the first server in the OpenAPI description. */
   readonly basePath?: string;
-  /** The routes that the service has besides, as `routes()` takes them. `basePath` does not apply to them. */
+  /** Additional routes that the description lacks, in the format of `routes()`. `basePath` does not apply to them. */
   readonly routes?: Readonly<Record<string, Shape>>;
-  /** Bodies in place of those of the description, as `routes()` takes them: `{ "POST /notes": { title: "string(10..)" } }`. */
+  /** Overrides the described request bodies, in the format of `routes()`: `{ "POST /notes": { title: "string(10..)" } }`. */
   readonly bodies?: Readonly<Record<string, Shape>>;
-  /** The operation that creates or lists the ids for a parameter or a field: `{ "PUT /edit/:id": { id: "POST /add" } }`. Default: by its name. */
+  /** Overrides which operation supplies the ids for a parameter or field: `{ "PUT /edit/:id": { id: "POST /add" } }`. */
   readonly ids?: Readonly<Record<string, Readonly<Record<string, string>>>>;
-  /** Operations to leave out, by `operationId` or as `POST /logout`. A `*` stands for any text. */
+  /** Operations to leave out, by `operationId` or as `POST /logout`. A `*` matches any text. */
   readonly exclude?: readonly string[];
-  /** Values to choose from for the fields and parameters of a name, such as `{ currency: ["EUR", "USD"] }`. */
+  /** Candidate values for fields and parameters, by name, such as `{ currency: ["EUR", "USD"] }`. */
   readonly values?: Readonly<Record<string, readonly unknown[]>>;
   /** Checks to leave out. */
   readonly skip?: readonly OpenapiCheck[];
@@ -49,36 +49,36 @@ export const OPENAPI_CHECKS = [
 ] as const;
 export type OpenapiCheck = (typeof OPENAPI_CHECKS)[number];
 
-/** Stands for operations whose names are known only when the system is loaded. Spread it to add your own. */
+/** A placeholder for operations whose names are known only once the system is loaded. Spread it to add your own operations. */
 export type GeneratedOperations = Readonly<Record<`$${string}`, never>>;
 
 /**
- * Operations and checks from a description in OpenAPI 3 or Swagger 2: see `docs/simulator/openapi.md`.
+ * Generates operations and checks from an OpenAPI 3 or Swagger 2 description. See `docs/simulator/openapi.md`.
  *
- * @param description a YAML or JSON file, relative to the machine file; the description itself; or the request with which the
- *   first service serves it, such as `GET /docs-json`
+ * @param description a YAML or JSON file, relative to the machine file; the description itself; or the request that fetches it
+ * from the first service, such as `GET /docs-json`
  */
 export function openapi(description: string | object, settings: OpenapiSettings = {}): GeneratedOperations {
   return { $openapi: { ...settings, description } as never };
 }
 
 export interface TestsSettings {
-  /** Default: the runner that a file imports, or else the one that is installed. */
+  /** The test runner. Default: the runner that the test file imports, or else the installed one. */
   readonly runner?: "vitest" | "jest" | "node";
-  /** The configuration of Vitest or Jest, or false for none. Default: the nearest to each test file. */
+  /** The Vitest or Jest configuration file, or false for none. Default: the one nearest to each test file. */
   readonly config?: string | false;
   /** Files to load before each test file. Default: the setup files of the configuration. */
   readonly setup?: readonly string[];
-  /** Added to the `env` of the first service, and to its origin in `SERVICE_URL` and `BASE_URL`. */
+  /** Extra environment variables. Tests also get the first service's `env`, and its origin in `SERVICE_URL` and `BASE_URL`. */
   readonly env?: Readonly<Record<string, string | number | boolean>>;
-  /** Default: `PORT` in the `env` of the first service, or else 80. */
+  /** The service's port. Default: `PORT` in the `env` of the first service, or else 80. */
   readonly port?: number;
 }
 
 /**
- * Existing HTTP tests as the workload: see `docs/simulator/existing-tests.md`.
+ * Uses existing HTTP tests as the workload. See `docs/simulator/existing-tests.md`.
  *
- * @param files relative to the machine file
+ * @param files the test files, relative to the machine file
  */
 export function tests(files: string | readonly string[], settings: TestsSettings = {}): GeneratedOperations {
   return { $tests: { ...settings, files: [files].flat() } as never };
@@ -87,27 +87,27 @@ export function tests(files: string | readonly string[], settings: TestsSettings
 export const RECORDED_CHECKS = ["created-stays-readable", "deleted-stays-deleted", "no-lasting-5xx"] as const;
 
 export interface RecordedSettings {
-  /** The recorded host of the service, such as `api.example.com`. Default: the one with the most kinds of writes. */
+  /** The service's host in the recording, such as `api.example.com`. Default: the host with the most distinct write requests. */
   readonly host?: string;
-  /** Default: `PORT` in the `env` of the first service, or else 80. */
+  /** The service's port. Default: `PORT` in the `env` of the first service, or else 80. */
   readonly port?: number;
-  /** What stands before each recorded path, such as `/api`. */
+  /** A prefix for every recorded path, such as `/api`. */
   readonly basePath?: string;
-  /** Values for `{{env.NAME}}`. Default: those in the `env` of the first service, and then those of the command. */
+  /** Values for `{{env.NAME}}` placeholders. Default: the first service's `env`, and then the command's environment. */
   readonly variables?: Readonly<Record<string, string | undefined>>;
-  /** Replaces the recorded sign-in. It is the same as for `openapi()`. */
+  /** A function that replaces the recorded sign-in. It works like the `login` option of `openapi()`. */
   readonly login?: OpenapiSettings["login"];
-  /** Requests to leave out, by name or as `POST /exports`. A `*` stands for any text. */
+  /** Requests to leave out, by name or as `POST /exports`. A `*` matches any text. */
   readonly exclude?: readonly string[];
   /** Checks to leave out. */
   readonly skip?: readonly (typeof RECORDED_CHECKS)[number][];
 }
 
 /**
- * Operations and checks from recorded requests: see `docs/simulator/recorded.md`. Nothing is sent to the recorded host.
+ * Generates operations and checks from recorded requests. Nothing is sent to the recorded host. See `docs/simulator/recorded.md`.
  *
- * @param source a file, relative to the machine file: HAR, `curl` commands, a Postman collection, or what `init --from` has
- *   written. Or `tests(FILES)`, for the requests that they send
+ * @param source a file, relative to the machine file: HAR, `curl` commands, a Postman collection, or the output of `init --from`.
+ * Pass `tests(FILES)` to use the requests that those tests send
  */
 export function recorded(
   source: string | GeneratedOperations,
@@ -120,14 +120,15 @@ export function recorded(
 export interface RecordedTestsSettings {
   /** Default: the port on which the first service listens. */
   readonly port?: number;
-  /** Requests to leave out, as `POST /exports`. A `*` stands for any text. */
+  /** Requests to leave out, such as `POST /exports`. A `*` matches any text. */
   readonly exclude?: readonly string[];
 }
 
 /**
- * The requests of a test suite, each with the stored state and the time that it met: see `docs/simulator/existing-tests.md`.
+ * Replays a test suite's requests, each with the stored state and time at which it was recorded. See
+ * `docs/simulator/existing-tests.md`.
  *
- * @param source the file that `cache-sim record -- npm test` has written, relative to the machine file
+ * @param source the file written by `cache-sim record -- npm test`, relative to the machine file
  */
 export function recordedTests(source: string, settings: RecordedTestsSettings = {}): GeneratedOperations {
   return { $recordedTests: { ...settings, source } as never };

@@ -1,4 +1,4 @@
-/** Writes queries and bodies as bytes. Generated and recorded requests only decide which fields and parts they have. */
+/** Encodes query strings and request bodies, for both generated and recorded requests. */
 import type { EncodedRequest } from "./send-request.ts";
 
 const BOUNDARY = "simulated-form-boundary";
@@ -12,11 +12,11 @@ export const CONTENT_TYPES = {
   multipart: `multipart/form-data; boundary=${BOUNDARY}`,
 };
 
-/** A string as it is, and any other value as JSON. */
+/** Returns a string unchanged, and any other value as JSON. */
 export const plain = (value: unknown): string =>
   typeof value === "string" ? value : JSON.stringify(value ?? null);
 
-/** @param pairs each has a name and a value */
+/** @param pairs the form's fields, as `[name, value]` */
 export const encodeForm = (pairs: readonly (readonly unknown[])[]): string =>
   pairs.map((pair) => pair.map((each) => encodeURIComponent(plain(each))).join("=")).join("&");
 
@@ -26,7 +26,6 @@ export interface FormPart<Content = string | Uint8Array> {
   readonly name: string;
   readonly filename?: string;
   readonly type?: string;
-  /** More header lines. */
   readonly headers?: readonly string[];
   readonly content: Content;
 }

@@ -1,21 +1,21 @@
-/** The last operation of a run: signs in, reads what was created and deleted, and sends each working request once more. */
+/** The last operation of a run. It signs in, reads back created and deleted resources, and repeats each request that worked before. */
 import { type Client, TIMEOUT_MS_MIN, TIMEOUTS } from "./generated-workload.ts";
 import type { Problem } from "./problem-invariants.ts";
 import { type ExpectedResource, isServerFailure, type Patience, readBack, retried } from "./read-back.ts";
 
-/** A resource with such a field may be gone by the end. */
+/** Matches field names that suggest expiry. A resource with such a field may legitimately be gone by the end of the run. */
 export const EXPIRY = /[eE]xpir|^ttl|_ttl|Ttl|TTL/;
 
-/** A shorter text may be in a response by chance, so it does not show that a resource is there. */
+/** The minimum length of a string that identifies a resource in a response. Shorter strings may appear by chance. */
 export const MARK_LENGTH_MIN = 8;
 
-/** Whether a request with this answer may still take effect. Status 0 is no answer. */
+/** Whether a request that got this status may still take effect. Status 0 means that there was no response. */
 export const isUndecided = (status: number): boolean => [0, 202, 408].includes(status) || status >= 500;
 
 export interface Checked {
   reads: number;
   calls: number;
-  /** False if it has stopped at a 5xx, or its time was up. */
+  /** False if the check stopped early, because of a 5xx or its deadline. */
   isComplete: boolean;
   readonly problems: Problem[];
 }
@@ -23,29 +23,28 @@ export interface Checked {
 /** What the final check needs from a workload. `Sent` is the workload's type for a request with its response. */
 export interface CheckTarget<Sent> {
   readonly machines: readonly string[];
-  /** See `Patience`. */
   readonly isSequential?: boolean;
   readonly quote: (sent: Sent) => Quoted;
-  /** Starts a new session if the baseline could. @returns the request that did not succeed */
+  /** Starts a new session, if that worked in the fault-free run. Returns the failed request, if any. */
   readonly signIn: () => Promise<Sent | undefined>;
-  /** Called after the sign-in, which may have changed the account. */
+  /** The resources to read back. Called after the sign-in, which may have switched the account. */
   readonly resources: () => readonly ExpectedResource<Sent>[];
-  /** Lost entries of collections whose items cannot be read one by one. */
+  /** Finds entries that are missing from a list, for collections whose items cannot be read individually. */
   readonly lostEntries?: () => AsyncIterable<{ readonly post: Sent; readonly answer: Sent }>;
-  /** Functions that send the requests that never failed in the baseline. Each may depend on the results of earlier ones. */
+  /** Functions that resend the requests that never failed in the fault-free run. Each may depend on the results of earlier ones. */
   readonly probes: () => Iterable<(attempt: number) => Promise<Sent>>;
 }
 
-/** @returns what the check has found by the deadline */
+/** @returns the problems found so far if the deadline expires first */
 export async function runFinalCheck<Sent>(
   client: Client,
   deadlineMs: number,
   targetOf: (patience: Patience) => CheckTarget<Sent>,
 ): Promise<Checked> {
   const checked: Checked = { reads: 0, calls: 0, isComplete: false, problems: [] };
-  // Older plans have a deadline of six requests.
+  // Plans saved by older versions have a deadline of only six request timeouts.
   const timeoutMs = Math.min(deadlineMs / 6, Math.max(TIMEOUT_MS_MIN, deadlineMs / TIMEOUTS));
-  // Database drivers give a dead connection up after 30 or 60 s, and the service then recovers by itself.
+  // Allow time to recover: database drivers drop a dead connection only after 30 or 60 s, and the service then works again.
   const recoveredAtMs = client.nowMs() + deadlineMs - 6 * timeoutMs;
   const patience = { client, timeoutMs, recoveredAtMs };
   const target = targetOf(patience);
@@ -95,7 +94,7 @@ async function checkResources<Sent>(
       const { label } = writeOf(reading);
       if (!failed.has(label)) checked.problems.push(lastingFailure(quote(response)));
       failed.add(label);
-      // The retries have used up the time for the remaining reads.
+      // Stop, because retrying this read has used up the time for the remaining reads.
       if (patience.isSequential === true) return;
     }
     checked.reads++;
@@ -107,10 +106,10 @@ async function checkResources<Sent>(
   }
 }
 
-/** A request and its answer, as a problem quotes them. */
+/** A request and its response, formatted for a problem report. */
 export interface Quoted {
   readonly label: string;
-  /** With its ids, such as `GET /notes/7`. */
+  /** The request with concrete ids, such as `GET /notes/7`. */
   readonly request: string;
   readonly operation: string;
   readonly status: number;
@@ -125,7 +124,7 @@ const READ_RESULTS = {
   unlisted: "does not list it",
 };
 
-/** @param write a creation, or the deletion of what `creator` has created */
+/** @param write the lost creation or deletion. For a deletion, `creator` is the operation that created the resource */
 function lostWrite(
   write: Quoted,
   read: Quoted,

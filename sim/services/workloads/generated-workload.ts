@@ -1,4 +1,4 @@
-/** A workload that is made from what a project already has, in place of operations that are written by hand. */
+/** Workloads that are generated from a project's API description, recordings or tests, instead of being written by hand. */
 import type { z } from "zod";
 import type { Data } from "../../engine/contract/history.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
@@ -14,69 +14,69 @@ import type { StartedInstance } from "../nodejs/start-instance.ts";
 import type { RequestSource } from "./request-source.ts";
 import type { Watch } from "./watch-package.ts";
 
-/** The message says what is wrong and what to do. The caller adds the machine file. */
+/** The message must say what is wrong and how to fix it. The caller adds the machine file's name. */
 export class WorkloadError extends Error {
   override readonly name = "WorkloadError";
 }
 
-/** The machine of the clients, during one run. */
+/** The simulated machine that sends the workload's requests during one run. */
 export interface Client {
   readonly instance: StartedInstance;
-  /** `operations` as the machine file has made it on this machine, so its functions use the simulated network. */
+  /** The machine file's `operations`, evaluated on this machine so that its functions use the simulated network. */
   readonly declared: object;
   readonly fetch: typeof fetch;
   readonly sleep: (ms: number) => Promise<void>;
   readonly timeout: (ms: number) => AbortSignal;
   readonly nowMs: () => number;
-  /** What the `smtp()` machines have accepted by now. */
+  /** The emails that the `smtp()` machines have accepted so far. */
   readonly mails: () => readonly Mail[];
-  /** How often programs have started. Only a run without faults counts that. */
+  /** The number of program starts so far. It is counted only in fault-free runs. */
   readonly startCount: () => number;
-  /** Only in a run without faults. */
+  /** Observes changes to stored data. Available only in fault-free runs. */
   readonly watchChanges?: WatchChanges | undefined;
   readonly watchQueries?: WatchQueries;
-  /** Only in a run without faults: see `SystemEffects`. @returns false if a database has refused it */
+  /** See `SystemEffects`. Available only in fault-free runs. Resolves to false if a database rejected the change. */
   readonly separateIds?: () => Promise<boolean>;
 }
 
 export interface WorkloadCall extends OperationRequest {
-  /** Such as `c1#7`. */
+  /** The operation's id, such as `c1#7`. */
   readonly id: string;
-  /** The time of the run. */
+  /** The simulated time since the start of the run. */
   readonly atMs: number;
   readonly machine: string;
   readonly signal: AbortSignal;
 }
 
-/** What a workload may know and do while it is loaded. */
+/** The information and helpers that are available to a workload while it loads. */
 export interface WorkloadContext {
   /** The absolute path of the machine file. */
   readonly file: string;
-  /** Where the project's sources are. */
+  /** The folders that contain the project's source code. */
   readonly folders: readonly string[];
-  /** Does without the recorded values that git does not get. */
+  /** If true, ignores the recorded values that are not committed to git, as a fresh checkout would. */
   readonly isNewCheckout?: boolean | undefined;
   /** The machines of the first service, with their environment and port. */
   readonly machines: readonly [string, ...string[]];
   readonly envOf: (variant: string) => Readonly<Record<string, string>>;
   readonly port: number;
-  /** The wall time at the start of a run. */
+  /** The simulated wall-clock time at the start of a run. */
   readonly startMs?: number;
   readonly loading: LoadSettings;
-  /** `[""]` for a system without variants. */
+  /** The names of the system's variants, or `[""]` if it has none. */
   readonly variants: readonly [string, ...string[]];
   /**
-   * Starts the system, and calls `work` once the first service is ready. Nothing goes wrong, not even at providers.
+   * Starts the system, and calls `work` once the first service is ready. No faults are injected, not even at external providers.
    *
-   * @param watch looks into the program of the first service
+   * @param watch instruments the first service's program
    * @throws WorkloadError
    */
   withoutFaults<T>(variant: string, work: (client: Client) => Promise<T>, watch?: Watch): Promise<T>;
   /**
-   * Keeps what `work` finds out with `withoutFaults` for later commands, if it is plain data. Nothing else of it may matter.
+   * Stores the result of `work` on disk for later commands, if it is plain data. `work` must have no side effects that matter.
    *
-   * @param key what it depends on, besides the system and the files that were read through `nodejs/files/inputs.ts`
-   * @param shared objects of the caller that the result may refer to
+   * @param key the result's inputs, besides the system and the files that were read through `nodejs/files/inputs.ts`
+   * @param shared the caller's objects that the result may refer to
    */
   readonly once?: <T>(
     variant: string,
@@ -86,7 +86,7 @@ export interface WorkloadContext {
   ) => Promise<T>;
 }
 
-/** `withoutFaults`, whose result is kept for later commands: see `WorkloadContext.once`. */
+/** Runs `withoutFaults` and stores its result for later commands. See `WorkloadContext.once`. */
 export function onceWithoutFaults<T>(
   context: WorkloadContext,
   variant: string,
@@ -101,27 +101,27 @@ export function onceWithoutFaults<T>(
   return context.once?.(variant, key, compute, shared) ?? compute();
 }
 
-/** How an operation has fared without faults. */
+/** The result of one operation in the fault-free run. */
 export interface Outcome {
-  /** Such as `POST /notes`. */
+  /** The operation's label, such as `POST /notes`. */
   readonly label: string;
-  /** Left out if the label tells: by its method, and by whether its path is one for signing in or searching. */
+  /** If omitted, this is inferred from the label: from the method, and from whether the path is a sign-in or a search. */
   readonly isWrite?: boolean;
-  /** Left out if it has succeeded at least once. Status 0 is no answer. */
+  /** The rejection, if the operation never succeeded. Status 0 means that there was no response. */
   readonly refusal?: { readonly status: number; readonly text: string };
-  /** It was accepted, but nothing was seen to change. */
+  /** True if the request was accepted, but no change was observed. */
   readonly isWithoutEffect?: boolean;
-  /** A write that works only once, which runs with random faults send while they sign in. */
+  /** True for a write that works only once, and that runs with random faults therefore send during sign-in. */
   readonly isSentAtSignIn?: boolean;
-  /** It is a step of a recorded sign-in, which is listed only if it was refused. */
+  /** True for a step of a recorded sign-in. These steps are listed only if they were rejected. */
   readonly isSignIn?: boolean;
-  /** The machine file leaves it out. */
+  /** True if the machine file's `exclude` option leaves the operation out. */
   readonly isExcluded?: boolean;
-  /** It is a route of the service, and no request for it is known. */
+  /** True for a route of the service for which no request is known. */
   readonly hasNoRequest?: boolean;
 }
 
-/** A slot of a recorded step works with the value at `path` in the response to the step `source`. */
+/** A discovered data dependency: the field `slot` of the recorded `step` takes the value at `path` in the response to `source`. */
 export interface LearnedLink {
   readonly step: string;
   readonly slot: string;
@@ -131,34 +131,34 @@ export interface LearnedLink {
 }
 
 export interface GeneratedWorkload {
-  /** The links that the run without faults has found, and the request file lacks. */
+  /** The dependencies between requests that the fault-free run discovered and the request file does not declare. */
   readonly learnedLinks?: () => LearnedLink[];
-  /** Of the first variant: all that the service can be asked, also what is not sent. The labels are those of `trials`. */
+  /** The outcome of every known operation in the first variant, even if it is never sent. Labels match `trials.labels`. */
   readonly outcomes?: readonly Outcome[];
-  /** Left out if all variants fare alike. */
+  /** The outcomes of one variant. Omitted if all variants have the same outcomes. */
   readonly outcomesOf?: (variant: string) => readonly Outcome[];
-  /** Files that git does not get, and that it uses if they are there. Absolute. */
+  /** The absolute paths of git-ignored files that the workload uses if they exist. */
   readonly privateFiles?: readonly string[];
   readonly operations: Readonly<
     Record<string, { readonly weight: number; readonly input?: (draw: Draw) => Data }>
   >;
   readonly invariants: readonly Invariant[];
-  /** Those of them that have nothing to judge, as the run without faults has shown. */
+  /** The names of the invariants that have nothing to check, according to the fault-free run. */
   readonly idleChecks: (variant: string) => readonly string[];
-  /** Left out if its operations cannot be sent one by one. */
+  /** Supports trials (controlled race and fault experiments). Omitted if the operations cannot be sent individually. */
   readonly trials?: {
-    /** Such as `POST /notes`, by the name of the operation. */
+    /** Maps each operation's name to its label, such as `POST /notes`. */
     readonly labels: ReadonlyMap<string, string>;
     createSource(): Promise<RequestSource>;
     start(client: Client): (call: WorkloadCall) => Promise<unknown>;
   };
-  /** What the run without faults has shown, one line each. */
+  /** One-line notes for the user about the fault-free run. */
   readonly notes: readonly string[];
   readonly planning: Pick<Workload, "complete" | "shrinkInput">;
   /**
-   * Called for each start of the clients' machine. The function returns the output of an operation, or throws if its result is unknown.
+   * Called each time the client machine starts. The returned function runs one operation, and throws if its result is unknown.
    *
-   * @param memory empty at first, and the same for the whole run
+   * @param memory an initially empty object that persists for the whole run
    */
   start(
     client: Client,
@@ -168,10 +168,10 @@ export interface GeneratedWorkload {
   ): (call: WorkloadCall) => Promise<unknown>;
 }
 
-/** The run ends soon after this operation. */
+/** The id of the last operation in a run. */
 export const FINAL_ID = "final#1";
 
-/** Adds an operation after all others, the `audit` included, and the time for it. */
+/** Appends an operation after all others, including `audit`, and extends the run to fit its deadline. */
 export function withFinalOperation(plan: Plan, f: string, machine: string, deadlineMs: number): Plan {
   const { clients, operations, phases } = plan;
   const key = operations[0]?.key ?? "k1";
@@ -187,7 +187,7 @@ export function withFinalOperation(plan: Plan, f: string, machine: string, deadl
 }
 
 export const FINAL_CHECK = "final-check";
-/** The deadline of the final check, in those of one request. */
+/** The final check's deadline, as a multiple of one request's timeout. */
 export const TIMEOUTS = 18;
 export const TIMEOUT_MS_MIN = 5000;
 
@@ -199,23 +199,23 @@ export const withFinalCheck = (plan: Plan, machine: string): Plan =>
     TIMEOUTS * Math.max(TIMEOUT_MS_MIN, 5 * Math.ceil(plan.deadlineMs)),
   );
 
-/** @param pattern an entry of `exclude`, in which `*` stands for any text */
+/** @param pattern an entry of the `exclude` option, in which `*` matches any text */
 export const wildcardOf = (pattern: string): RegExp =>
   new RegExp(`^${pattern.replaceAll(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`);
 
 const NAMES_SHOWN = 8;
 
-/** A list for a note. */
+/** Joins names with commas, and shortens a long list with "and N more". */
 export function listed(names: readonly string[]): string {
   const rest = names.length - NAMES_SHOWN;
   return names.slice(0, NAMES_SHOWN).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
 }
 
-/** No note if there is nothing to list. */
+/** Returns the note `text: names`, or no note if `names` is empty. */
 export const noteOf = (text: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [`${text}: ${listed(names)}`];
 
-/** A note that is not true of all variants names its own. */
+/** Merges the notes of all variants. A note that applies to only some variants is prefixed with the variant's name. */
 export function notesOf(byVariant: ReadonlyMap<string, { readonly notes: readonly string[] }>): string[] {
   const isShared = (note: string): boolean =>
     [...byVariant.values()].every(({ notes }) => notes.includes(note));
@@ -228,7 +228,7 @@ export function notesOf(byVariant: ReadonlyMap<string, { readonly notes: readonl
   ];
 }
 
-/** @throws WorkloadError */
+/** Validates the user's settings. @throws WorkloadError */
 export function settingsOf<T>(schema: z.ZodType<T>, given: unknown): T {
   const checked = schema.safeParse(given);
   if (checked.success) return checked.data;
@@ -236,6 +236,6 @@ export function settingsOf<T>(schema: z.ZodType<T>, given: unknown): T {
   throw new WorkloadError(path.length === 0 ? message : `${path.join(".")}: ${message}`);
 }
 
-/** What the final check covers. An argument is null if no operation of its kind can be checked. */
+/** Describes what the final check covers. An argument is null if no creation (or no deletion) can be checked. */
 export const finalCheckNote = (created: string | null, deleted: string | null): string =>
   `runs with random faults ${created === null ? "cannot check that created data survives" : `check that ${created} survives`}; they ${deleted === null ? "cannot check that deleted data stays deleted" : `check that deleted data stays deleted (${deleted})`}`;

@@ -1,14 +1,13 @@
-/** Waits for a service that is starting. */
 import type * as net from "node:net";
 import type { Client } from "./generated-workload.ts";
 
-/** A first start may migrate a database. */
+/** The startup timeout is long because the first start may run database migrations. */
 export const STARTUP_MS = 300_000;
 export const RESTART_MS = 30_000;
-/** Each start loads all modules again. Programs that end at once have so many starts within a minute. */
+/** Limits the wait for a crash-looping program, which restarts this often per minute and reloads all modules each time. */
 export const STARTS_MAX = 40;
 
-/** Asks less and less often. False if the time is up, or programs keep crashing. */
+/** Polls `isReady` with growing pauses. Returns false on timeout, or if programs keep crashing. */
 export async function waitUntil(
   client: Client,
   isReady: (waitedMs: number) => Promise<boolean>,
@@ -23,7 +22,7 @@ export async function waitUntil(
   }
 }
 
-/** Sends no request. */
+/** Waits until the port accepts TCP connections, without sending a request. */
 export function waitUntilListening(
   client: Client,
   machine: string,
@@ -42,5 +41,5 @@ export function waitUntilListening(
   return waitUntil(client, isListening, { limitMs });
 }
 
-/** What a service answers that listens before it is ready, or whose own backend is not. */
+/** Whether the status suggests that the service or its backend is not ready yet. */
 export const isUnavailable = (status: number): boolean => status === 502 || status === 503;

@@ -1,4 +1,4 @@
-/** What a browser does during a login: it keeps cookies, and sends a CSRF token back. */
+/** Imitates a browser during a login: keeps cookies and sends the CSRF token back. */
 import { isErrorBody } from "../calls/error-body.ts";
 import { cookieHeader, type CookieJar, cookiesFor, cookiesOf, keepCookies, withCookies } from "./cookies.ts";
 import { jsonOf, leavesOf } from "./openapi/json.ts";
@@ -8,18 +8,18 @@ import { type Connection, jsonRequest, sendRequest } from "./send-request.ts";
 export interface LoginAnswer {
   readonly isAccepted: boolean;
   readonly headers: Headers;
-  /** Parsed, if it is JSON. */
+  /** The response body, parsed if it is JSON. */
   readonly body: unknown;
-  /** For a message, such as `POST /login got HTTP 401`. */
+  /** A summary for error messages, such as `POST /login got HTTP 401`. */
   readonly description: string;
 }
 
 export interface LoginVisit {
-  /** The fixed headers, the cookies and the CSRF token, for `headersFor`. */
+  /** Returns the headers for the next request: the fixed headers, the cookies and the CSRF token. */
   headers(): Readonly<Record<string, string>>;
-  /** Posts if there is a body. */
+  /** Sends a POST if there is a body, and otherwise a GET. */
   send(path: string, body?: object, isForm?: boolean): Promise<LoginAnswer>;
-  /** @returns whether the page or its cookies have a token */
+  /** @returns whether a CSRF token was found in the page or its cookies */
   fetchCsrf(path: string): Promise<boolean>;
 }
 
@@ -44,17 +44,17 @@ export function createLoginVisit(
     const form = { ...fields, ...(csrf?.field !== undefined && { [csrf.field]: csrf.token }) };
     const asForm = { headers: { "content-type": FORM_TYPE }, body: String(new URLSearchParams(form)) };
     const request = { ...jsonRequest(path, fields), ...(isForm && fields && asForm) };
-    // It may also be an operation, or the address of another service.
+    // `path` may also be an operation such as `mutation login`, or the URL of another service.
     const isPath = path.startsWith("/");
     const response = await sendRequest({ ...connection, url: isPath ? url : "" }, request, headers());
     const { status, text, location } = response;
-    // A login is for all routes, so a cookie that names no path is too.
+    // A login applies to all routes, so a cookie without a path defaults to `/`.
     keepCookies(cookies, response.headers, "/");
     const target = location === undefined ? "" : targetOf(location, url + path);
     if ((status === 307 || status === 308) && !hasMoved) return send(target, fields, isForm, true);
     const body = jsonOf(text);
     const isRedirect = status >= 301 && status <= 303;
-    // Without a cookie, the token can only be where the redirect leads.
+    // Follow the redirect if no cookie was set, because the token can then only come from the redirect's target.
     if (isRedirect && cookies.size === 0 && !hasMoved && !LOGIN_PAGE.test(target))
       return send(target, undefined, false, true);
     return {
@@ -71,7 +71,7 @@ export function createLoginVisit(
     const named = typeof body === "string" ? fieldsInPage(body) : leavesOf(body);
     const [field, token] =
       named.find(([name]) => isAccepted && (CSRF.test(name) || (CSRF.test(path) && name === "token"))) ?? [];
-    // `_csrf` holds the secret from which tokens are made.
+    // Skip the `_csrf` cookie, which holds the secret from which tokens are derived, not a token.
     const { name = "", value } =
       cookiesFor(cookies).find(
         (each) => CSRF.test(each.name) && each.name !== "_csrf" && each.value !== "",
@@ -88,7 +88,7 @@ export function createLoginVisit(
   return { headers, send, fetchCsrf };
 }
 
-/** How a form is answered, whether it was accepted or not. */
+/** Whether the response is the usual redirect after a form submission. It does not show whether the form was accepted. */
 export const isFormRedirect = ({
   status,
   location = "",
@@ -97,7 +97,7 @@ export const isFormRedirect = ({
   location?: string | undefined;
 }): boolean => (status === 302 || status === 303) && !LOGIN_PAGE.test(location);
 
-/** The path and the query. The host is dropped: it is the service's name in production. */
+/** Resolves a link to its path and query. The host is dropped, because it is the service's production host name. */
 export function targetOf(link: string, base: string): string {
   const { pathname, search } = new URL(URL.canParse(link, base) ? link : "/", base);
   return pathname + search;

@@ -1,37 +1,37 @@
-/** The most common `login`: post a password, and send back the token or the cookies of the response. */
+/** Implements the most common `login`: post a password, then send the response's token or cookies with later requests. */
 import { cookiesOf, withCookies } from "./cookies.ts";
 import type { OpenapiSettings } from "./declarations.ts";
 import { createLoginVisit, type LoginAnswer, type LoginVisit, targetOf } from "./login-visit.ts";
 import { fieldsOf, isObject, leavesOf, listOf, textOf } from "./openapi/json.ts";
 
 export interface PasswordLoginSettings {
-  /** The path to post to, and the JSON body. With `graphql()` and `trpc()` also an operation, such as `mutation login`, and its input. */
+  /** The path to post to, and the JSON body. With `graphql()` and `trpc()`, the path may be an operation like `mutation login`. */
   readonly signIn: readonly [path: string, body: object];
-  /** Creates the account if signing in fails. Without it, seed the account in the database's `setup`. */
+  /** The request that creates the account if signing in fails. Without it, seed the account in the database's `setup`. */
   readonly signUp?: readonly [path: string, body: object];
-  /** Confirms the address after `signUp`, with the last mail to it. */
+  /** Confirms the email address after `signUp`, using the latest email sent to that address. */
   readonly confirm?: {
     /** The host and the `mailboxPort` of an `smtp()` machine, such as `mail:8025`. */
     readonly mailbox: string;
     /**
-     * The path to get, or to post the body to. The token or code of the mail takes the place of `*`. By default the service is
-     * asked for the path of the mail's link.
+     * The confirmation request: a path to GET, or a path and a body to POST. `*` is replaced with the token or code from the
+     * email. By default, the path of the email's link is requested from the service.
      */
     readonly request?: readonly [path: string, body?: object];
   };
-  /** The body with which a second user signs in. Default with `signUp`: the same, under another address or name. */
+  /** The sign-in body for a second user. If `signUp` is set, it defaults to the first user's body with another address or name. */
   readonly secondUser?: object;
-  /** The header for the token, which takes the place of `*`, such as `cookie: jwt=*`. Default: `authorization: Bearer *`. */
+  /** The header that carries the token, with `*` as the placeholder, such as `cookie: jwt=*`. Default: `authorization: Bearer *`. */
   readonly header?: string;
-  /** Sent with every request, also with those of the login. */
+  /** Headers to send with every request, including the login requests. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** The path that gives a CSRF token: in JSON, in a form, or in a cookie. It is asked before and after signing in. */
+  /** The path that returns a CSRF token, in JSON, a form or a cookie. It is requested before and after signing in. */
   readonly csrf?: string;
   /** Posts the bodies as forms instead of JSON. */
   readonly isForm?: boolean;
 }
 
-/** For the name of a field, or for that of its object and its own. In the order of preference. */
+/** Patterns for the token's field, matched against `name` and `parent.name`, in order of preference. */
 const TOKENS = [
   /^access_?(?:token)?$/i,
   /^access_?(?:token)?\.(?:token|value)$/i,
@@ -42,7 +42,7 @@ const JWT = /^(?:\w+ )?eyJ[\w-]+\.[\w-]+\.[\w-]*$/;
 const TOKEN_LENGTH_MIN = 16;
 const TOKEN_HEADER = /^authorization$|-(?:auth|access|session)-token$/;
 
-/** A `login` for `openapi()` and `routes()`. */
+/** Creates a `login` function for `openapi()` and `routes()`. */
 export function passwordLogin({
   signIn: firstSignIn,
   signUp: firstSignUp,
@@ -62,7 +62,7 @@ export function passwordLogin({
     ];
     const [signIn, signUp] = [asUser(firstSignIn), firstSignUp && asUser(firstSignUp)];
 
-    /** Each is a new visitor, since a refusal may set cookies too. */
+    /** Each attempt starts with an empty cookie jar, because a rejected login may set cookies too. */
     async function post([path, body]: PasswordLoginSettings["signIn"]) {
       const visit = createLoginVisit({ url, fetch, signal }, headers);
       if (csrf !== undefined) await visit.fetchCsrf(csrf);
@@ -95,7 +95,7 @@ export function passwordLogin({
   };
 }
 
-/** @param header as in {@link PasswordLoginSettings} */
+/** Adds the token to the headers. `header` has the same format as in {@link PasswordLoginSettings}. */
 export function withToken(
   headers: Readonly<Record<string, string>>,
   token: string | undefined,
@@ -130,14 +130,14 @@ function tokenIn({ body, headers }: LoginAnswer): string | undefined {
   ][0]?.value.replace(/^\w+ /, "");
 }
 
-/** A token may be a resource, whose id is the secret. */
+/** Finds a token that the API returns as a resource, whose `id` is the secret. */
 const idIn = ({ body }: LoginAnswer): string | undefined =>
   namedLeaves(body).find(
     ({ names: [name, path = ""], value }) =>
       name === "id" && !/user|account/i.test(path) && value.length >= TOKEN_LENGTH_MIN,
   )?.value;
 
-/** The outermost first, without what belongs to a refresh token. */
+/** All strings and numbers in the body with their field names, outermost first. Objects named `refresh…` are skipped. */
 function namedLeaves(body: unknown): { names: string[]; value: string }[] {
   const all = [{ outer: "", name: "", value: body }];
   for (const { outer, name, value } of all) {
@@ -152,7 +152,7 @@ function namedLeaves(body: unknown): { names: string[]; value: string }[] {
   );
 }
 
-/** @returns a description of the answer */
+/** Confirms the account with the link or code in the email. Returns a description of the response. */
 async function follow(
   visit: LoginVisit,
   mail: unknown,

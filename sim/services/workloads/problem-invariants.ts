@@ -1,16 +1,16 @@
-/** The checks of generated operations run in their client, which puts what it finds into its output. These invariants report that. */
+/** Invariants that report failed checks of generated workloads. The client runs the checks and lists failures in its output. */
 import type { Invariant, Violation } from "../../engine/contract/invariant.ts";
 import type { OpenapiCheck } from "./declarations.ts";
 import { fieldsOf, listOf } from "./openapi/json.ts";
 
-/** Part of an operation's output, from which an invariant makes a violation. */
+/** A failed check, stored in an operation's output. An invariant later turns it into a violation. */
 export interface Problem {
   readonly check: OpenapiCheck;
-  /** The label of the route. A run reports one problem of each check for it. */
+  /** The route's label. A run reports at most one problem per check and route. */
   readonly route: string;
   readonly summary: string;
   readonly note: string;
-  /** The earlier operations that prove it. */
+  /** The ids of the earlier operations that are evidence for the problem. */
   readonly operations: readonly string[];
 }
 

@@ -1,18 +1,18 @@
-/** `graphql()` and `trpc()`. Nothing is read or loaded here. */
+/** Declares the `graphql()` and `trpc()` workloads. These functions do not read or load anything. */
 import type { GeneratedOperations, OpenapiSettings } from "./declarations.ts";
 import { routes } from "./route-table.ts";
 
 export type TrpcSettings = Omit<OpenapiSettings, "basePath">;
 
 export interface GraphqlSettings extends TrpcSettings {
-  /** Files with SDL, or one with the JSON of an introspection, relative to the machine file. Default: the service is asked. */
+  /** SDL files, or one introspection JSON file, relative to the machine file. Default: the schema is read from the running service. */
   readonly schema?: string | readonly string[];
 }
 
 /**
- * An operation for each query and mutation of a GraphQL API: see `docs/simulator/graphql-and-trpc.md`.
+ * Generates an operation for each query and mutation of a GraphQL API. See `docs/simulator/graphql-and-trpc.md`.
  *
- * @param path of its endpoint, such as `/graphql`
+ * @param path the endpoint's path, such as `/graphql`
  */
 export function graphql(
   path: string,
@@ -23,9 +23,9 @@ export function graphql(
 }
 
 /**
- * An operation for each query and mutation of a tRPC router: see `docs/simulator/graphql-and-trpc.md`.
+ * Generates an operation for each query and mutation of a tRPC router. See `docs/simulator/graphql-and-trpc.md`.
  *
- * @param path where it is mounted, such as `/trpc`
+ * @param path where the router is mounted, such as `/trpc`
  */
 export function trpc(
   path: string,

@@ -1,18 +1,18 @@
-/** Reads resources again and decides whether they are still there. The baseline and the final check use the same rules. */
+/** Reads resources back to see whether they still exist. The fault-free run and the final check share these rules. */
 import type { Client } from "./generated-workload.ts";
 import { fieldsOf, leavesOf } from "./openapi/json.ts";
 
 export interface Patience {
   readonly client: Client;
-  /** For one request. It is repeated for twice as long. */
+  /** The timeout of one request. Retries continue for twice this long. */
   readonly timeoutMs: number;
-  /** Until this time of the client, it is also repeated while it gets a 5xx or no answer. */
+  /** Requests that get a 5xx or no response are also retried until the client's clock reaches this time. */
   readonly recoveredAtMs?: number;
   /** Sends one request at a time, and pauses before every retry, as a recorded user does. Saved plans depend on this timing. */
   readonly isSequential?: boolean;
 }
 
-/** A pool may still hold broken connections, and a replica may be behind. @returns the first good result, or the last one */
+/** Retries until the result is good or time runs out, because a pool may still hold broken connections and a replica may lag. */
 export async function retried<T>(
   { client: { nowMs, sleep }, timeoutMs, recoveredAtMs = 0, isSequential = false }: Patience,
   attempt: (count: number) => Promise<T>,
@@ -31,8 +31,8 @@ export async function retried<T>(
 export const isServerFailure = (status: number): boolean => status === 0 || status >= 500;
 
 /**
- * `other` is a success that does not show the resource, and `empty` is an empty list.
- * `unknown` is a rejection that says nothing about the resource, such as 403 or 429.
+ * `other` is a successful response that does not contain the resource, and `empty` is an empty list. `unknown` is a rejection
+ * that says nothing about the resource, such as 403 or 429.
  */
 export type ReadResult = "shown" | "other" | "empty" | "missing" | "failed" | "unknown";
 
@@ -46,7 +46,7 @@ export function resultOfRead(
 ): ReadResult {
   if (isServerFailure(status)) return "failed";
   if (status === 404 || status === 410) return "missing";
-  // Some services respond with 200 and `null` to an id that they do not have.
+  // Some services respond to an unknown id with 200 and `null`.
   if (status === 200 && leavesOf(body).length === 0 && !/true|false/.test(JSON.stringify(body ?? "")))
     return Array.isArray(fieldsOf(body)["data"] ?? body) ? "empty" : "missing";
   if (!isAccepted) return "unknown";
@@ -56,12 +56,12 @@ export function resultOfRead(
 /** A resource that must exist, or must be gone. `Sent` is the workload's type for a request with its response. */
 export interface ExpectedResource<Sent> {
   readonly creation: Sent;
-  /** Without a deletion, the resource must exist. */
+  /** The request that deleted the resource. If absent, the resource must exist. */
   readonly deletion?: Sent | undefined;
-  /** False if the read may only be about the resource, such as the list of its comments. */
+  /** False if the response need not contain the resource itself, as when the read lists the resource's comments. */
   readonly mustBeShown: boolean;
   readonly read: (machine: string) => Promise<{ readonly response: Sent; readonly result: ReadResult }>;
-  /** Rules out a harmless reason why the resource cannot be read. It may send requests. */
+  /** Resolves to false if the resource is unreadable for a harmless reason, such as being a draft. It may send requests. */
   readonly confirmLoss?: () => Promise<boolean>;
 }
 

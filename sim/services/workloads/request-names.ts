@@ -1,6 +1,6 @@
 /**
- * What the name of a request says. It serves where nothing is observed yet: to choose what to try first, and to count a route that has
- * never worked.
+ * Guesses a request's purpose from its name. The guesses are used only where nothing has been observed yet: to choose what to try
+ * first, and to classify a route that has never worked.
  */
 import { isPostedRead, WRITING_GET } from "../calls/procedure-calls.ts";
 import { wordsOf } from "./openapi/json.ts";
@@ -15,7 +15,7 @@ const WORDS = {
   "sign-up": new RegExp(UP),
 };
 
-/** `userlogin` and `logIn` say to sign in. `catalog/index` does not: two words count together only if both are whole. */
+/** Whether a name mentions the action. `userlogin` and `logIn` match "sign-in", but `catalog/index` does not. */
 export function says(what: keyof typeof WORDS, name: string): boolean {
   return wordsOf(name).some((word, at, words) => {
     const pair = `${word}-${words[at + 1]}`;
@@ -23,7 +23,7 @@ export function says(what: keyof typeof WORDS, name: string): boolean {
   });
 }
 
-/** These two are for a request that is known to carry a password, or the name of an account. */
+/** Use this and `suggestsSignIn` only for requests that are known to carry a password or an account name. */
 export const suggestsSignUp = (name: string): boolean =>
   says("sign-up", name) || /\bjoin\b|\bsetup(?![a-z])|\binstall|create.?(?:admin|account|user)/i.test(name);
 export const suggestsSignIn = (name: string): boolean =>
@@ -39,11 +39,11 @@ const endingIn = (...ends: string[]): RegExp => new RegExp(`/(?:${ends.join("|")
 export const LOGIN_PAGE = new RegExp(`\\b${IN}\\b`, "i");
 export const SIGN_UP_PAGE = endingIn("sign[-_]?up|register");
 
-/** What is done once, before or while the first user signs in. */
+/** Matches one-time setup requests, which are sent before or during the first user's sign-in. */
 export const SETUP =
   /(?<!as|re)set[-_]?up|install|wizard|onboard|bootstrap|initiali[sz]|first.?run|accept.?(?:terms|tos|eula|licen)|\/(?:terms|eula)\b/i;
 
-/** In each list, the likeliest is first. */
+/** This list and the next two are ordered by likelihood, highest first. */
 export const SIGN_IN_PATHS = [
   endingIn(IN),
   endingIn(`${IN}/(?:e?mail|password|local|credentials)`, "auth/(?:local|password|e?mail)"),
@@ -54,7 +54,7 @@ export const SIGN_UP_PATHS = [
   endingIn(`${UP}(?:[/_-](?:e?mail|local|password|action|submit|user))?`),
   endingIn("users?|accounts?"),
 ];
-/** These create the first administrator, and only while there is no user. */
+/** Paths that create the first administrator, which works only while no user exists. */
 export const SET_UP_PATHS = [
   endingIn("(?:create|register|first|init|setup)[-_]?(?:first[-_]?)?(?:admin|owner|user)", `admin[-_]${UP}`),
   endingIn(
@@ -62,13 +62,13 @@ export const SET_UP_PATHS = [
   ),
 ];
 
-/** Only those that leave no doubt, since they are not counted: `POST /sessions` may book a session. */
+/** Session paths, which do not count as writes. Ambiguous names are omitted: `POST /sessions` may book an appointment. */
 const ABOUT_SESSION = endingIn(
   `(?:${IN}|${OUT}|sign[-_]?up)(?:[-_]?(?:action|submit))?`,
   "register|authenticate|auth|token|refresh(?:[-_]?token)?",
 );
 
-/** Also signing up and out. @param kind such as `POST /notes` */
+/** Whether the request signs in, up or out. `kind` is the method and path, such as `POST /notes`. */
 export const isSignInKind = (kind: string): boolean => kind.startsWith("POST ") && ABOUT_SESSION.test(kind);
 
 export const isSignUpKind = (kind: string): boolean =>
@@ -79,7 +79,7 @@ export const isWriteKind = (kind: string): boolean =>
     ? WRITING_GET.test(kind)
     : !isListener(kind) && !isSignInKind(kind) && !isPostedRead(kind);
 
-/** The name of an operation, with a number if it is taken. `taken` gets it. */
+/** Makes an operation name unique by appending a number if necessary, and adds it to `taken`. */
 export function numbered(base: string, taken: Set<string>, reserved?: RegExp): string {
   let name = base;
   for (let count = 2; taken.has(name) || reserved?.test(name); count++) name = `${base}-${count}`;

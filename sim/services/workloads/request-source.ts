@@ -1,54 +1,53 @@
-/** Where the requests of trials come from. A source makes the same request in several ways, so that two of them collide. */
+/** The interface that supplies requests for race and fault experiments. A source can vary a request so that two conflict. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { Effect } from "../effects/effect.ts";
 
-/** Its input may refer to the output of an earlier one: see `referenceTo`. */
+/** A request whose input may refer to the output of an earlier request. See `referenceTo`. */
 export type TrialRequest = Pick<PlanOperation, "f" | "key" | "input" | "user">;
 
 export interface RequestChoice {
-  /** Who sends it, and whose resources it names. */
+  /** `user` sends the request, and `owner` owns the resources that it refers to. */
   readonly user: 1 | 2;
   readonly owner: 1 | 2;
-  /** The resource that it names first. A second one of the same kind is the other. 2 is one that the service has created by itself. */
+  /** Selects the main resource: 0 or 1 for the two created during setup, or 2 for one that the service created by itself. */
   readonly resource: 0 | 1 | 2;
-  /** Equal numbers give equal texts. */
+  /** The seed for generated strings: equal seeds give equal strings. */
   readonly values: number;
   /** The value of all generated numbers. In a recorded request it replaces only `amountField`. */
   readonly amount: number;
-  /** One of the fields that `numbersOf` lists. */
+  /** The field that `amount` replaces in a recorded request. It must be listed by `numbersOf`. */
   readonly amountField?: string | undefined;
-  /** Added to recorded numbers. Default: `values` if the request has no text to vary, otherwise 0. */
+  /** An offset that is added to recorded numbers. Default: `values` if the request has no string to vary, otherwise 0. */
   readonly offset?: number;
-  /** One of the fields that `numbersOf` lists. Only this number gets the offset, which is then `values` by default. */
+  /** Applies `offset` only to this field from `numbersOf`. The offset then defaults to `values`. */
   readonly offsetField?: string;
-  /** An update sends only one half of its fields. Two halves of a POST share all but their names. */
+  /** Selects which half of its fields an update sends. For a POST, the halves differ only in fields such as the name. */
   readonly half?: 0 | 1;
-  /** Adds an `Idempotency-Key`, which is the same for equal values. */
+  /** Adds an `Idempotency-Key` header, which is the same for equal values. */
   readonly hasKey?: boolean;
-  /** One of the ways to fill a request, below `styleCount`. They are tried in turn until the service accepts one. */
+  /** The index of the strategy that fills in the request, below `styleCount`. Each is tried until the service accepts the request. */
   readonly style: number;
-  /** The id of another request of its kind, which a test has sent. */
+  /** The id of another recorded request of the same kind, to use in place of the default one. */
   readonly recorded?: string;
-  /** The requests that have followed the setup. A recorded session takes its ids from their responses. */
+  /** The requests that were sent after the setup. A recorded session takes its ids from their responses. */
   readonly before?: readonly PlanOperation[];
-  /** The ids of the earlier requests whose resources it names, although `owner` and `resource` ask for others. */
+  /** The ids of earlier requests whose resources this request must use, overriding `owner` and `resource`. */
   readonly shares?: readonly string[] | undefined;
-  /** Whether the copies include recorded writes that no link leads to, such as an approval. Default: if a second user needs them. */
+  /** Whether copying a resource also replays writes that yield no id, such as an approval. Default: if a second user needs them. */
   readonly repeatsWrites?: boolean;
-  /** Another account of a recording, which changes places with the recorded sender. */
+  /** Another account from the recording, which swaps roles with the recorded sender. */
   readonly sender?: string;
 }
 
-/** The operation that calls `login`. Its output has what the service answered meanwhile, for later requests to refer to. */
+/** The operation that calls `login`. Its output contains the service's responses, so that later requests can refer to them. */
 export const LOG_IN = "log-in-user";
 
-/** The operation that loads the stored state and the time that a test had before a request. Its input is the id of that. */
+/** The operation that restores the stored state and the clock from before a recorded test request. Its input is that request's id. */
 export const LOAD_STATE = "load-test-state";
 
 export const USUAL_CHOICE: RequestChoice = { user: 1, owner: 1, resource: 0, values: 0, amount: 1, style: 0 };
 
-/** A request that the service has accepted. */
 export interface Accepted {
   readonly id: string;
   readonly output: Data;
@@ -58,7 +57,7 @@ export interface Accepted {
 export interface ReplayedRequest {
   readonly request: PlanOperation;
   readonly output: Data;
-  /** The rows that it has added, or removed if the count is negative. */
+  /** The rows that the request added, or removed if the count is negative. */
   readonly effects: readonly Effect[];
 }
 
@@ -69,30 +68,29 @@ export type Replay = (
   options?: { readonly waitsFirst: boolean },
 ) => Promise<ReplayedRequest | null>;
 
-/** The result of replaying a whole session. */
 export interface SessionReplay {
   readonly requests: readonly PlanOperation[];
   /** The number of requests that were rejected, plus the number of writes that stored nothing. */
   readonly missCount: number;
-  /** Takes the checkpoints from this replay. */
+  /** Makes this replay's intermediate states the checkpoints from which searches start. */
   adopt(): void;
 }
 
 export interface RecordedSession {
-  /** Sends the requests in their recorded order. Reads without an effect or a link to them stay only with `keepsReads`. */
+  /** Sends the requests in recorded order. Reads with no effect and no dependents are dropped, unless `keepsReads` is set. */
   replay(send: Replay, options: { readonly keepsReads: boolean }): Promise<SessionReplay>;
   /**
-   * Creates the resources that a choice needs and the recording lacks, such as those of the second user.
+   * Creates the resources that `choice` needs and the recording lacks, such as the second user's.
    *
-   * @returns `choice.before`, followed by the requests that have created them
+   * @returns `choice.before`, followed by the requests that created those resources
    */
   extend(send: Replay, f: string, choice: RequestChoice): Promise<readonly PlanOperation[]>;
   isWrite(f: string): boolean;
-  /** The account that sends the operation, and then the others that it names. */
+  /** The account that sends the operation, followed by the other accounts that the request mentions. */
   accountsOf(f: string): string[];
-  /** Whether the replay got the operation accepted. */
+  /** Whether the service accepted the operation during the replay. */
   hasWorked(f: string): boolean;
-  /** The recorded requests that an operation stands for, including itself. None for the sign-in and the logout. */
+  /** All recorded requests that this operation represents, including itself. Empty for the sign-in and the logout. */
   repeatsOf(f: string): string[];
 }
 
@@ -104,49 +102,49 @@ export interface Repeat {
   /** The operation of the first request with this shape. */
   readonly first: string;
   readonly isRead: boolean;
-  /** It changes the same row as a write of another shape, and no earlier request of its own shape does. */
+  /** True if this is the first request of its shape to change the same row as a write of another shape. */
   readonly hasNewConflict?: boolean;
 }
 
 export interface RequestSource {
-  /** The names of its operations. Those that only read come first, if that is known. */
+  /** The names of the source's operations. Operations known to be read-only come first. */
   readonly operations: readonly string[];
-  /** Those of them that only the search for races sends, such as a login, each with the status that must refuse it, or null. */
+  /** Operations that only the race search sends, such as a login. Each maps to the status with which it must be rejected, or null. */
   readonly onlyForRaces?: ReadonlyMap<string, number | null>;
-  /** The recorded requests that `operations` omits, by name. The survey adds the reads, and the writes that behave differently. */
+  /** Repeated recorded requests that `operations` omits, by name. Reads, and writes that behave differently, are added later. */
   readonly repeats?: ReadonlyMap<string, Repeat>;
-  /** Further operations, which connect a client that stays. What it receives is an effect on the machine of the clients. */
+  /** Operations that keep a connection open, such as a WebSocket. Received messages count as effects on the client machine. */
   readonly listeners?: readonly string[];
   readonly styleCount: number;
-  /** Only for recordings: the states in which an operation is searched, the best first. Each is given by the requests that lead to it. */
+  /** For recordings: the states from which to search an operation, best first. Each state is given as the requests that lead to it. */
   readonly checkpointsOf?: (f: string) => (readonly (TrialRequest | PlanOperation)[])[];
   readonly session?: RecordedSession;
-  /** Only for recorded tests. The input of a request is then its id, as is the name of an operation. */
+  /** Set only for recorded tests, where both a request's input and its operation name are the recorded request's id. */
   readonly ofTests?: {
     readsAfter(id: string): TrialRequest[];
-    /** Two requests of one test, for the state before the first. Of each list, one pair is enough. */
+    /** Pairs of requests from one test, to be sent in the state before the first. Trying one pair from each list is enough. */
     readonly pairs: readonly (readonly (readonly [TrialRequest, TrialRequest])[])[];
   };
-  /** Whether `prepare` must not be refused. Otherwise it tries what works. */
+  /** True if the service must accept the requests of `prepare`. Otherwise `prepare` keeps whichever requests work. */
   readonly needsSetup?: boolean;
   /**
    * Logs users in, and creates resources.
    *
-   * @param keep sends a request, and makes it a part of the setup if it is accepted
+   * @param keep sends a request, and adds it to the setup if the service accepts it
    * @returns the number of users
    */
   prepare(keep: (request: TrialRequest) => Promise<Accepted | null>): Promise<number>;
-  /** Null if the operation has no such form. */
+  /** Builds a request for the operation `f`. Returns null if `choice` does not apply to that operation. */
   request(f: string, choice: RequestChoice): TrialRequest | null;
   /** Only for recordings: the fields of an operation that hold numbers, with their usual values. */
   readonly numbersOf?: (f: string) => (readonly [field: string, value: number])[];
-  /** The input of a request with another value in one field of its body. */
+  /** Returns a copy of a request's input with one body field changed. */
   readonly withField?: (input: Data, field: BodyField) => Data;
 }
 
 export type BodyField = { readonly path: readonly string[]; readonly value: string | number };
 
-/** A copy with the value of the field. Data that lacks the field stays as it is. */
+/** Returns a copy of `data` with the field set to `value`. Data that lacks the field is unchanged. */
 export function withFieldSet(data: Data, { path: [name, ...path], value }: BodyField): Data {
   if (name === undefined) return value;
   if (typeof data !== "object" || data === null || !Object.hasOwn(data, name)) return data;
@@ -156,10 +154,10 @@ export function withFieldSet(data: Data, { path: [name, ...path], value }: BodyF
     : { ...(data as Record<string, Data>), [name]: inner };
 }
 
-/** The values of the setup, which no trial uses. */
+/** Setup requests use `values` seeds from this number up, so that their strings differ from those of later requests. */
 export const SETUP_VALUES = 1000;
 
-/** @returns the login of each user. A login that knows no users has one */
+/** Logs in both users and returns the results. There is only one if the `login` function ignores `user`. */
 export async function logInUsers(
   keep: Parameters<RequestSource["prepare"]>[0],
   rest: Pick<TrialRequest, "input"> = {},
@@ -172,12 +170,12 @@ export async function logInUsers(
 
 const REFERENCE = /^\{\{([\w-]+)(\/.*?)(?:\|(text|number))?\}\}$/;
 
-/** Stands for a value in the output of an earlier request, such as `{{post-notes-1/body/id}}`. */
+/** Builds a placeholder for a value in an earlier request's output, such as `{{post-notes-1/body/id}}`. */
 export function referenceTo(request: string, path: readonly string[]): string {
   return `{{${[request, ...path.map(encodeURIComponent)].join("/")}}}`;
 }
 
-/** The same reference, converted when it is resolved. */
+/** Marks a reference so that its value is converted to `type` when it is resolved. */
 export const convertedTo = (reference: string, type: "text" | "number"): string =>
   REFERENCE.test(reference) ? `${reference.slice(0, -2)}|${type}}}` : reference;
 
@@ -187,7 +185,6 @@ export function referencesIn(input: Data | undefined): string[] {
   return typeof input === "object" && input !== null ? Object.values(input).flatMap(referencesIn) : [];
 }
 
-/** @param outputs by the id of the request */
 export function withReferencesResolved(input: Data, outputs: ReadonlyMap<string, Data>): Data {
   return JSON.parse(JSON.stringify(input), (_name, value: unknown): unknown => {
     const [, request = "", path = "", type] = (typeof value === "string" && REFERENCE.exec(value)) || [];

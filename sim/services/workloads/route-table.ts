@@ -1,4 +1,4 @@
-/** `routes()`: a short table in place of an OpenAPI description. */
+/** Implements `routes()`, which takes a short route table instead of an OpenAPI description. */
 import { type GeneratedOperations, openapi, type OpenapiSettings, type Shape } from "./declarations.ts";
 import { fieldsOf, isObject, mapFields } from "./openapi/json.ts";
 import { SOCKET_METHODS } from "./sockets/methods.ts";
@@ -11,24 +11,24 @@ const TABLE = Symbol.for("cache-sim.routes");
 export const REQUEST = new RegExp(
   String.raw`^(GET|POST|PUT|PATCH|DELETE|${SOCKET_METHODS.join("|")}) (/[^\s?]*)(?:\?(\S+))?$`,
 );
-/** The name of an event may have a colon too. */
+/** Matches path parameters such as `:id`, but not after `#`, where a socket event's name may contain a colon. */
 const PARAMETER = /:(?<!#.*)(\w+)/g;
 
 /**
- * The operations and checks of `openapi()`, for a service without a description.
+ * Generates the same operations and checks as `openapi()`, for a service without an OpenAPI description.
  *
- * @param table the body of each request, or null: `{ "POST /notes": { title: "string" }, "GET /notes/:id": null }`. A query has
- *   shapes too: `GET /notes?page=integer`
+ * @param table maps each request to its body's shape, or null: `{ "POST /notes": { title: "string" }, "GET /notes/:id": null }`.
+ * Query parameters take shapes too: `GET /notes?page=integer`
  */
 export function routes(
   table: Readonly<Record<string, Shape>>,
   settings: OpenapiSettings = {},
 ): GeneratedOperations {
-  // Not enumerable, so the description stays a plain one.
+  // The table is attached as a non-enumerable property, so that the description remains valid OpenAPI.
   return openapi(Object.defineProperty(descriptionOf(table), TABLE, { value: table }), settings);
 }
 
-/** The table from which `routes()` has made a description. */
+/** Returns the original route table if `routes()` created this description. */
 export const tableOf = (description: unknown): Readonly<Record<string, Shape>> | undefined =>
   Reflect.get(Object(description) as object, TABLE) as Readonly<Record<string, Shape>> | undefined;
 

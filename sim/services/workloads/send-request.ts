@@ -1,10 +1,9 @@
-/** Sends the requests of all generated workloads, of logins, and of `init`. */
+/** Sends HTTP requests for all generated workloads, for logins, and for the `init` command. */
 import { headersFor } from "./cookies.ts";
 
 type Fields = Readonly<Record<string, string>>;
 
 export interface Connection {
-  /** The origin of the service. */
   readonly url: string;
   readonly fetch: typeof fetch;
   readonly signal?: AbortSignal;
@@ -21,18 +20,18 @@ export interface EncodedRequest {
 export interface Received {
   readonly status: number;
   readonly headers: Headers;
-  /** Empty for a stream of events, which never ends. */
+  /** The response body. Empty for a server-sent event stream, which never ends. */
   readonly text: string;
   readonly location: string | undefined;
 }
 
-/** A `GET`, or with a body a `POST`. */
+/** Builds a JSON `POST` if there is a body, and otherwise a `GET`. */
 export const jsonRequest = (target: string, body?: object): EncodedRequest =>
   body === undefined
     ? { method: "GET", target, headers: {}, body: null }
     : { method: "POST", target, headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
 
-/** It follows no redirect, whose cookies would be lost. Rejects if there is no answer. */
+/** Sends a request without following redirects, because their cookies would be lost. Rejects if there is no response. */
 export async function sendRequest(
   { url, fetch, signal }: Connection,
   { method, target, headers: own, body }: EncodedRequest,

@@ -1,4 +1,4 @@
-/** Looks into the packages of a simulated program, to learn what it serves. No plan runs with a watch. */
+/** Instruments a simulated program's packages to discover its API. This is never active while a plan runs. */
 import type { ModuleClass } from "../nodejs/program/common-modules.ts";
 import type { Modules } from "../nodejs/program/module-access.ts";
 import { findModule, usualSearch, type Way } from "../nodejs/program/resolve/resolve.ts";
@@ -6,11 +6,10 @@ import { wrapMethod } from "../nodejs/replacement.ts";
 import { urlOfPath } from "../nodejs/host/paths.ts";
 
 export interface Watch {
-  /** Called before each start of the program, which waits for a promise. */
+  /** Called before each start of the program. If it returns a promise, the start waits for it. */
   start(modules: Modules, file: string): Promise<unknown> | undefined;
 }
 
-/** Calls the listener before each call of a method. */
 export function onCall(
   owner: unknown,
   method: string,
@@ -27,15 +26,15 @@ export function onCall(
   );
 }
 
-/** Undefined if there is nothing to wait for. */
+/** Like `Promise.all`, but returns undefined if there is nothing to wait for. */
 export function allOf(promises: readonly (Promise<unknown> | undefined)[]): Promise<unknown> | undefined {
   const open = promises.filter((each) => each !== undefined);
   return open.length === 0 ? undefined : Promise.all(open);
 }
 
 /**
- * Loads a package before the program does, in both forms if it has one for `import` and one for `require`. A package that is missing
- * or does not fit `patch` is left alone.
+ * Loads and patches a package before the program does, in both its `import` and `require` builds if they differ. Does nothing if
+ * the package is missing or `patch` throws.
  */
 export function watchPackage(
   modules: Modules,

@@ -1,4 +1,4 @@
-/** Which built-in checks read calls, and which fail a run. */
+/** Defines which built-in checks analyze recorded calls, and which checks can fail a run. */
 import { SUMMARIES } from "../../../campaign/trials/built-in-checks.ts";
 import { ALL_OR_NONE, checkedIn, NO_RACES, SCALES_OUT } from "../../../campaign/trials/trials.ts";
 import type { Invariant } from "../../../engine/contract/invariant.ts";
@@ -6,7 +6,7 @@ import type { Invariant } from "../../../engine/contract/invariant.ts";
 type CheckName = keyof typeof SUMMARIES;
 export const CHECK_NAMES = Object.keys(SUMMARIES) as readonly CheckName[];
 
-/** These read the calls of any run. The others need trials. */
+/** The checks that only need a run's recorded calls. The other checks need trials (controlled race or fault experiments). */
 export type CallCheckName = Exclude<CheckName, typeof NO_RACES | typeof ALL_OR_NONE | typeof SCALES_OUT>;
 export const CALL_CHECK_NAMES = CHECK_NAMES.filter(
   (name) => name !== NO_RACES && name !== ALL_OR_NONE && name !== SCALES_OUT,

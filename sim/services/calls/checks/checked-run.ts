@@ -1,6 +1,6 @@
 /**
- * A finished run as the built-in checks read it. A verdict must not depend on the `origin` of a call, which only a replay knows.
- * So a call belongs to the operation that has caused its event, which is a guess where a pool queues requests.
+ * The data that the built-in checks read from a finished run. Verdicts must not depend on a call's `origin`, which only a replay
+ * records. Calls are therefore attributed to the operation that caused their event, which can be wrong if a pool queues requests.
  */
 import type { SourceLine } from "../../../engine/contract/call.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
@@ -21,7 +21,7 @@ export interface CheckedRun extends Traffic {
 }
 
 export interface CheckFinding {
-  /** Without values and times, so that all runs with this defect have the same. */
+  /** Contains no values or times, so that every run with this defect produces the same summary. */
   readonly summary: string;
   readonly details: string;
   readonly advice: string;
@@ -29,26 +29,26 @@ export interface CheckFinding {
   readonly stack: readonly SourceLine[];
 }
 
-/** What has not moved for so long without faults counts as stuck. */
+/** Work counts as stuck if it makes no progress for this long while no fault is active. */
 export const STUCK_US = 3_000_000;
 
 export const isHttp = ({ request: { protocol } }: LiveCall): boolean =>
   protocol === "http" || protocol === "http2" || protocol === "grpc";
 
-/** Whether the caller has read an answer that is no error. */
+/** Whether the caller has received a successful response. */
 export const isConfirmed = ({ end, answer }: LiveCall): boolean =>
   end?.fate === "answered" && answer?.isError === false;
 
 export const isSubscription = ({ request }: LiveCall): boolean =>
   /^(?:[ps]?subscribe|listen)\b/i.test(request.kind);
 
-/** A command that waits for others by design. */
+/** Whether the command blocks by design, such as `BLPOP` or a wait for an advisory lock. */
 export function isBlocking({ request: { protocol, kind, body = "" } }: LiveCall): boolean {
   if (protocol === "redis") return /^(?:B[LRZ]|WAIT|MONITOR|XREAD.* BLOCK )/i.test(body);
   return /^getMore |\b(?:pg_advisory_\w*lock\w*|get_lock|(?:pg_)?sleep) ?\(/i.test(kind);
 }
 
-/** When the last incarnation of a machine began. Infinity if it is down. */
+/** When the machine last booted, or Infinity if it is down. */
 export function upSinceUs({ machines }: RunRecord, name: string): number {
   return machines.find(({ machine, isUp }) => machine === name && isUp)?.bootedAtUs ?? Infinity;
 }

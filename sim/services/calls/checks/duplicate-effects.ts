@@ -1,6 +1,6 @@
 /**
- * Keeps the meaning of plans that name `no-duplicate-effects` and have no trials: see docs/upgrading.md. It reads from their calls
- * that a program sent a request again, and that it took effect both times. All other runs leave duplicates to `trials/faults`.
+ * Finds requests that a program retried and that took effect twice. This check only serves saved plans that name
+ * `no-duplicate-effects` and have no trials (see docs/upgrading.md). In all other runs, `trials/faults` finds duplicates.
  */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { time } from "../../../engine/text/time-text.ts";
@@ -9,12 +9,12 @@ import type { LiveCall } from "../live-call.ts";
 import { KEPT_BYTES } from "../values.ts";
 import { type CheckedRun, type CheckFinding, isConfirmed, isHttp } from "./checked-run.ts";
 
-/** What follows sooner, while the first request still waits, is a batch and no retry. */
+/** An identical request sent sooner than this, while the first is still pending, is treated as a batch and not as a retry. */
 const TIMEOUT_US_MIN = 50_000;
-/** More of the same request is polling. */
+/** More identical requests than this are treated as polling, not as retries. */
 const SAME_MAX = 500;
 
-/** Whether a database does more when it gets this twice. */
+/** Whether the database command is not idempotent, such as an insert or an increment. */
 function accumulates({ request }: LiveCall): boolean {
   const { protocol, kind, body = "", isDeduplicated } = request;
   if (protocol === "redis") return onlyAdds(request) || /^(?:[HZ]?INCR|DECR|APPEND)/.test(kind);
@@ -40,7 +40,7 @@ export function* duplicateEffects(run: CheckedRun): Iterable<CheckFinding> {
 
   function isExecuted(call: LiveCall): boolean {
     if (routeEffect(call) !== undefined) return call.answer?.status.startsWith("4") !== true;
-    // A server cannot answer a client that has given up.
+    // The client gave up before the response, so assume that the server executed the request if it received it.
     if (isHttp(call) && call.answer === null) return call.receivedAt !== null;
     const commit = commitOf(call);
     if (call.transaction !== null && transactionOutcome(commit.request, commit.answer) !== "committed")
@@ -54,10 +54,10 @@ export function* duplicateEffects(run: CheckedRun): Iterable<CheckFinding> {
         from === to && order > (receivedAt?.order ?? Infinity) && order < (answeredAt?.order ?? Infinity),
     );
 
-  /** Null if the receiver may have recognized the repeat. */
+  /** Describes the evidence that both requests took effect. Returns null if the receiver may have deduplicated them. */
   function evidenceOf(first: LiveCall, second: LiveCall): string | null {
     if (!isHttp(first)) {
-      // A restart may have lost the first.
+      // If the database restarted between the two calls, it may have lost the first write.
       const isSameIncarnation =
         first.to === second.to &&
         ![...run.record.crashedAtUs].some(
@@ -108,7 +108,7 @@ export function* duplicateEffects(run: CheckedRun): Iterable<CheckFinding> {
       if (later.length === 0) continue;
       const attempts = attemptsOf(run, first, same);
       const confirmed = attempts.map(commitOf).filter(isConfirmed);
-      // Retries end with the first success. Periodic work goes on.
+      // Retries stop after the first success. Requests that continue afterwards are periodic work.
       if (confirmed.some(({ end }) => attempts.some(({ sentAt }) => sentAt.order > (end?.at.order ?? 0))))
         continue;
       const second = later.find((call) => attempts.includes(call) && isExecuted(call));
@@ -131,7 +131,7 @@ export function* duplicateEffects(run: CheckedRun): Iterable<CheckFinding> {
 const createdBy = ({ answer }: LiveCall): string | undefined =>
   answer?.headers?.["location"] ?? /^\{[^{]*?"_?id": ?("[^"]*"|\d+)/.exec(answer?.body ?? "")?.[1];
 
-/** Those of the same requests that were made for the same reason as the first. None if the reason is unknown. */
+/** Selects the identical requests that belong to the same operation as `first`. Returns none if that cannot be determined. */
 function attemptsOf(
   { record, operationOf }: CheckedRun,
   first: LiveCall,
@@ -140,7 +140,7 @@ function attemptsOf(
   const owner = operationOf(first);
   const attempts = same.filter((call) => (operationOf(call) ?? owner) === owner);
   if (owner === undefined || first.request.summary.includes(owner.id)) return attempts;
-  // A pool may have sent the request of another client as part of this operation.
+  // A connection pool may have sent another client's request during this operation, which would look like a retry.
   const lastUs = attempts.at(-1)?.sentAt.timeUs ?? 0;
   const senders = new Set(same.map(operationOf));
   const mayBeOfOther = record.history.some(

@@ -1,8 +1,8 @@
-/** Finds requests that a program had read when it ended after SIGTERM, and never answered. */
+/** Finds requests that a program had received but not responded to when it exited after SIGTERM. */
 import { time } from "../../../engine/text/time-text.ts";
 import { type CheckedRun, type CheckFinding, isHttp } from "./checked-run.ts";
 
-/** An older request may be a long poll, or the program has waited for it long enough. */
+/** Older requests are ignored: they may be long polls, or the program has already waited long enough for them. */
 const AGE_US_MAX = 1_000_000;
 
 export function* droppedRequests({

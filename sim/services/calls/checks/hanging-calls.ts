@@ -1,4 +1,4 @@
-/** Finds calls that still wait when the run ends, with no timer that could end them. */
+/** Finds calls that are still pending at the end of the run and have no timeout. */
 import { time } from "../../../engine/text/time-text.ts";
 import type { LiveCall } from "../live-call.ts";
 import { type CheckedRun, type CheckFinding, isBlocking, STUCK_US, upSinceUs } from "./checked-run.ts";
@@ -23,7 +23,7 @@ export function* hangingCalls(run: CheckedRun): Iterable<CheckFinding> {
   }
 }
 
-/** Null for what may be a long poll. If a program holds a request because its own call hangs, that call is reported. */
+/** Explains why the call hangs. Null for a possible long poll, or if the receiver's own hanging call is reported instead. */
 function reasonOf({ record, programs, operationOf }: CheckedRun, call: LiveCall): string | null {
   const { to, sentAt, receivedAt, answeredAt } = call;
   if (upSinceUs(record, to) > sentAt.timeUs) return `${to} went down without closing the connection`;
@@ -36,12 +36,12 @@ function reasonOf({ record, programs, operationOf }: CheckedRun, call: LiveCall)
   return isAwaited && !programs.has(to) ? `${to} has not answered` : null;
 }
 
-/** A timeout may be longer than the run, or have fired and left the connection open, as with `Promise.race`. */
+/** Whether a timer may guard the call. It may outlast the run, or have fired and left the connection open, as with `Promise.race`. */
 function mayHaveTimeout({ observer }: CheckedRun, { from, activity, sentAt: { timeUs } }: LiveCall): boolean {
   return [...observer.timers.values()].some((seen) => {
     const { instance, timer, isInternal, createdUs, startedUs } = seen;
     if (instance.machine.id !== from || timer._repeat !== null || startedUs > timeUs) return false;
-    // The idle timeout of a socket only emits an event.
+    // A socket's idle timeout only emits an event and does not end the call, so it counts only until it has fired.
     if (isInternal) return !timer._destroyed && startedUs === timeUs;
     const isOutlasting = !timer._destroyed || startedUs + timer._idleTimeout * 1000 > timeUs + 1000;
     return isOutlasting && (seen.activity === activity || createdUs === timeUs);

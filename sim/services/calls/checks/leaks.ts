@@ -4,7 +4,7 @@ import { time } from "../../../engine/text/time-text.ts";
 import { type LiveCall, waitingLines } from "../live-call.ts";
 import { type CheckedRun, type CheckFinding, isConfirmed, isSubscription, STUCK_US } from "./checked-run.ts";
 
-/** Fewer may be one for each part of a program. */
+/** The minimum count that is reported as a leak. With fewer, each module of the program may simply have its own. */
 const PILE_MIN = 5;
 
 type Calls = readonly [LiveCall, ...LiveCall[]];
@@ -24,12 +24,12 @@ function* openTransactions(run: CheckedRun, connections: readonly Calls[]): Iter
   const { record, serviceOf } = run;
   const open = connections.flatMap((calls) => {
     const { transaction, request, answer } = lastOf(calls);
-    // A transaction of MongoDB holds no connection.
+    // MongoDB transactions are skipped because they do not hold a connection.
     if (transaction === null || request.protocol === "mongodb" || request.action?.ends !== undefined)
       return [];
     const begin = calls.find((call) => call.transaction === transaction);
     if (begin === undefined || !isConfirmed(begin)) return [];
-    // MySQL rolls back the victim of a deadlock.
+    // Error 1213 is a MySQL deadlock, after which the server has already rolled back the transaction.
     return answer?.status === "1213" ? [] : [{ begin, last: lastOf(calls) }];
   });
   const stuck = open.filter(({ begin }) => {
@@ -42,7 +42,7 @@ function* openTransactions(run: CheckedRun, connections: readonly Calls[]): Iter
     );
     return !isAtWork;
   });
-  // A request that has forgotten its commit is answered. One that waits for a connection is not.
+  // A handler that forgot to commit still responds, whereas a handler that waits for a second connection does not.
   const waiting = open.filter(
     ({ begin: { from, activity }, last }) =>
       last.answer?.isError === false &&
@@ -77,7 +77,7 @@ function* openTransactions(run: CheckedRun, connections: readonly Calls[]): Iter
   }
 }
 
-/** A pool opens a connection when all others are busy. A leak opens one although the one before is idle for good. */
+/** Finds connections that were opened although earlier ones were idle. A healthy pool connects only when all are busy. */
 function* unusedConnections(run: CheckedRun, connections: readonly Calls[]): Iterable<CheckFinding> {
   const { record, serviceOf } = run;
   const groups = groupBy(connections, (calls) =>
@@ -90,7 +90,7 @@ function* unusedConnections(run: CheckedRun, connections: readonly Calls[]): Ite
     for (const calls of group.toSorted((a, b) => lastOf(a).sentAt.order - lastOf(b).sentAt.order)) {
       const last = lastOf(calls);
       if ((run.open.get(last.connection) ?? 0) <= idleUs) continue;
-      // The work that has used it last may have held it until its own end.
+      // The activity that used the connection last may have held it until that activity ended.
       const doneUs = run.calls.reduce(
         (us, { activity, end }) =>
           activity === last.activity ? Math.max(us, end?.at.timeUs ?? Infinity) : us,
@@ -123,7 +123,7 @@ function* intervals({ record, observer, serviceOf, operationOf }: CheckedRun): I
     const [first] = group;
     const { id } = first.instance.machine;
     const count = new Set(group.map(({ createdUs }) => createdUs)).size;
-    // One for each connection is a heartbeat, and one for each key a refresh.
+    // One interval per connection may be a heartbeat, and one per key may be a refresh, so neither is a leak.
     if (count < PILE_MIN || count <= Math.max(keyCount, observer.connectionCounts.get(first.instance) ?? 0))
       continue;
     yield {

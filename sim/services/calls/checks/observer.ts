@@ -1,4 +1,4 @@
-/** Notes what the checks need besides calls: timers, shutdowns, and whether repeated requests change a provider. */
+/** Records extra data for the checks: timers, shutdowns, and whether a repeated request changes a mock API's state. */
 import { inspect } from "node:util";
 import type { SourceLine } from "../../../engine/contract/call.ts";
 import type { Kernel } from "../../../engine/kernel/kernel.ts";
@@ -12,32 +12,32 @@ export interface SeenTimer {
   readonly isInternal: boolean;
   readonly activity: string;
   readonly createdUs: number;
-  /** Later than `createdUs` if it was refreshed, or repeats. */
+  /** When the timer last started. Later than `createdUs` if the timer was refreshed or is an interval. */
   startedUs: number;
   readonly stack: readonly SourceLine[];
 }
 
-/** A program that has ended after SIGTERM, and before it was killed. */
+/** A program that exited after SIGTERM, before it had to be killed. */
 export interface Shutdown {
   readonly machine: string;
   readonly signalledUs: number;
   readonly endedUs: number;
   readonly hasHandler: boolean;
-  /** Of `process.exit`. */
+  /** The stack of the `process.exit` call. */
   readonly stack: readonly SourceLine[];
 }
 
-/** Bounds the memory of a long run. Only the later half of the timers that are over is kept. */
+/** Bounds memory in long runs. After each batch of this many timers, finished timers are dropped, except for the newest half batch. */
 const TIMERS_MAX = 100_000;
 const WHOLE = { depth: null, maxArrayLength: null, maxStringLength: null, customInspect: false };
 
 export class Observer {
   readonly shutdowns: Shutdown[] = [];
-  /** By machine and time: whether a route of `http()` has changed its state. Null for a request that came for the first time. */
+  /** Whether a repeated request changed an `http()` mock's state, keyed by machine and time. Null for a first request. */
   readonly routeEffects = new Map<string, boolean | null>();
-  /** After the end, only those of programs that were still running. */
+  /** After `stop()`, this holds only the timers of programs that were still running. */
   readonly timers = new Map<TappedTimer, SeenTimer>();
-  /** How many connections the owners of these timers had at the end. */
+  /** The number of open connections at the end of the run, for each program that has a timer. */
   readonly connectionCounts = new Map<ProgramInstance, number>();
   private timerCount = 0;
   private readonly requests = new Set<string>();
@@ -97,7 +97,7 @@ export class Observer {
     return () => void this.routeEffects.set(moment, inspect(state, WHOLE) !== before);
   }
 
-  /** Call it before the programs are ended. */
+  /** Must be called before the programs are terminated. */
   stop(): void {
     timerTap.active = null;
     for (const [timer, { instance }] of this.timers) {

@@ -12,7 +12,7 @@ import {
   upSinceUs,
 } from "./checked-run.ts";
 
-/** Operations may still fail so long after the last fault. */
+/** Operations may still fail for this long after the backend is reachable again. */
 const RECOVERY_US = 1_000_000;
 const FAILURES_MIN = 2;
 
@@ -27,7 +27,7 @@ export function* missingReconnects(run: CheckedRun): Iterable<CheckFinding> {
     const subscription = calls.findLast((call) => isConfirmed(call) && isSubscription(call));
     for (const call of new Set([subscription, used])) {
       const lostUs = run.lost.get(call?.connection ?? -1);
-      // HTTP servers close idle connections all the time.
+      // HTTP is skipped because its servers routinely close idle connections.
       if (call === undefined || lostUs === undefined || isHttp(call)) continue;
       const backUs = Math.max(lostUs, run.calmUs, upSinceUs(record, call.to));
       if (record.endUs - backUs < STUCK_US || mayRetryLater(run, call.from, lostUs, calls)) continue;
@@ -45,7 +45,7 @@ export function* missingReconnects(run: CheckedRun): Iterable<CheckFinding> {
   }
 }
 
-/** A backoff may be longer than the run. */
+/** Whether a timer that was started at a failure is still pending. It may be a retry backoff that outlasts the run. */
 function mayRetryLater(
   { observer }: CheckedRun,
   machine: string,
@@ -72,7 +72,7 @@ function lostSubscription(call: LiveCall, calls: readonly LiveCall[]): string | 
   return isCancelled ? null : `It has not repeated ${call.request.kind}`;
 }
 
-/** The operations that used to succeed with this backend now reach the program, and all fail. */
+/** Describes the symptom if operations that used to succeed with this backend still reach the program but now all fail. */
 function failingOperations(run: CheckedRun, calls: readonly LiveCall[], backUs: number): string | null {
   const { from, sentAt } = calls.at(-1) as LiveCall;
   if (sentAt.timeUs > backUs) return null;

@@ -1,4 +1,3 @@
-/** Carries out the built-in checks after a run. */
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import type { CheckedRun, CheckFinding } from "./checked-run.ts";
 import { duplicateEffects } from "./duplicate-effects.ts";

@@ -6,10 +6,10 @@ import { decodeMysql, isMysqlGreeting } from "./mysql.ts";
 import { decodePostgres, isPostgres } from "./postgres.ts";
 import { decodeResp } from "./resp.ts";
 
-/** The type, flags and stream of the frame with which an HTTP/2 server may speak first. */
+/** The type, flags and stream id of the SETTINGS frame, which an HTTP/2 server may send before the client writes. */
 const SETTINGS = "\x04\0\0\0\0\0";
 
-/** Chooses the decoder by the first write on a connection. Ports say nothing: programs listen where they like. */
+/** Chooses the decoder from the first write on a connection. Ports are ignored, because programs can listen on any port. */
 export function detect(side: Side, bytes: Buffer): Decoder | null {
   const text = bytes.toString("latin1", 0, 65_536);
   if (side === "server") {

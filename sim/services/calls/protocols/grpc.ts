@@ -1,4 +1,4 @@
-/** gRPC over HTTP/2. The wire has no schema, so fields have their numbers, as with `protoc --decode_raw`. */
+/** Decodes gRPC over HTTP/2. No schema is available, so fields are shown by number, as with `protoc --decode_raw`. */
 import { unescape } from "node:querystring";
 import type { CallAnswer } from "../../../engine/contract/call.ts";
 import type { Request } from "../decoder.ts";

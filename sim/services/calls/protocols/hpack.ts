@@ -1,4 +1,4 @@
-/** Header compression (RFC 7541), from the tables and codes of hpack.js. Its own decompressor is a stream, and needs ticks. */
+/** Decodes HPACK headers (RFC 7541) with parts of hpack.js, whose own decompressor is unusable here because it is asynchronous. */
 // @ts-expect-error The package has no types.
 import untyped from "hpack.js";
 
@@ -21,10 +21,10 @@ interface Hpack {
 }
 
 const hpack = untyped as Hpack;
-/** Entries count from the newest, so a table that is larger than the sender's gives the same headers. */
+/** The table can safely be larger than the sender's, because entries are indexed from the newest. */
 const TABLE_BYTES = 1_048_576;
 
-/** For one direction of a connection. The function returns names and values in turn. */
+/** Creates a decoder for one direction of a connection. The decoder returns alternating header names and values. */
 export function createHeaderDecoder(): (block: Buffer) => string[] {
   const table = hpack.table.create({ maxSize: TABLE_BYTES });
   const bits = hpack.decoder.create();

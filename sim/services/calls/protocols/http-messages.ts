@@ -1,4 +1,4 @@
-/** What HTTP/1.1 and HTTP/2 have in common. */
+/** Message handling that the HTTP/1.1 and HTTP/2 decoders share. */
 import { brotliDecompressSync, constants, unzipSync } from "node:zlib";
 import type { CallAnswer } from "../../../engine/contract/call.ts";
 import type { Request } from "../decoder.ts";
@@ -8,12 +8,12 @@ import { Body, bytesText, isWord } from "../values.ts";
 const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 export const UNPACKED_BYTES_MAX = 16_777_216;
 
-/** The request line and the status are among the headers, as in HTTP/2. */
+/** A request or response. The method, path and status are stored as pseudo-headers, as in HTTP/2. */
 export class HttpMessage {
   readonly body = new Body();
   private readonly fields = new Map<string, string>();
 
-  /** @param list names and values in turn */
+  /** @param list alternating header names and values */
   addHeaders(list: readonly string[]): void {
     for (let at = 0; at < list.length; at += 2) {
       const [name, value] = [String(list[at]).toLowerCase(), String(list[at + 1])];
@@ -72,7 +72,7 @@ export function httpAnswer(message: HttpMessage, needsContent: boolean): CallAns
 const bodyText = (message: HttpMessage): string =>
   bytesText(unpacked(message.body.bytes, message.get("content-encoding")));
 
-/** Also unpacks a mere beginning. Returns the same bytes if it cannot. */
+/** Decompresses a body, even a truncated one. Returns the input unchanged on failure. */
 export function unpacked(bytes: Buffer, encoding: string): Buffer {
   const maxOutputLength = UNPACKED_BYTES_MAX;
   try {

@@ -1,4 +1,4 @@
-/** HTTP/1.1. Node's own parser is not used here: it runs the program's ticks, which would change the run. */
+/** Decodes HTTP/1.1. Node's own parser is avoided because it runs the program's `nextTick` callbacks, which would change the run. */
 import parsers from "http-parser-js";
 import type { Decoder, Exchange, Side } from "../decoder.ts";
 import type { Input, Reading } from "../../../engine/wire/input.ts";
@@ -53,7 +53,7 @@ export const decodeHttp1: Decoder = (conversation) => {
   return { client: requests(), server: answers() };
 };
 
-/** @param grown called after the head, and after each later write */
+/** @param grown called once the headers are complete, and after each later write */
 function* readMessage(
   input: Input,
   kind: "request" | "response" | "head",
@@ -73,11 +73,11 @@ function* readMessage(
     return kind === "head" || statusCode === 304 ? 1 : 0;
   };
   parser[HTTPParser.kOnBody] = (bytes, _start, length) => {
-    // The parser accepts a negative length, and would go back for ever.
+    // The parser accepts a negative length, which would make it loop forever.
     if (!(length > 0)) throw new RangeError(`${length} is not a length`);
     message.body.add(bytes);
   };
-  // The parser would go on with the next message, and has no way to pause.
+  // The parser cannot pause, so move its offset to the end to keep it from parsing the next message.
   parser[HTTPParser.kOnMessageComplete] = () => {
     seen.end = true;
     seen.length = Reflect.get(parser, "offset") as number;

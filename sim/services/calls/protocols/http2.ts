@@ -42,7 +42,7 @@ export const decodeHttp2: Decoder = (conversation) => {
     if (exchange !== undefined) exchange.extend(request);
     else exchanges.set(id, (stream.exchange = conversation.ask(request)));
   }
-  /** These outlive their streams: a client may cancel while the answer is under way. */
+  /** Exchanges outlive their streams, because a client may cancel while the response is in flight. */
   const exchanges = new Map<number, Exchange>();
 
   function* read(side: Side): Reading {
@@ -81,7 +81,7 @@ function unpadded({ flags, payload }: Frame): Buffer {
   return flags & FLAG.padded ? payload.subarray(1, payload.length - payload.readUInt8()) : payload;
 }
 
-/** The compressed headers of a frame and of its continuations. */
+/** Reads the compressed header block from a frame and its CONTINUATION frames. */
 function* readBlock(input: Input, first: Frame): Reading<Buffer> {
   const skippedBytes = first.type === TYPE.pushPromise ? 4 : first.flags & FLAG.priority ? 5 : 0;
   const parts = [unpadded(first).subarray(skippedBytes)];

@@ -49,7 +49,7 @@ export const decodeMongodb: Decoder = (conversation) => {
       const { exchange, request } = waiting.get(responseTo) ?? {};
       waiting.delete(responseTo);
       const answer = replyOf(document);
-      // The steps of a login carry proofs of the password.
+      // Omit the body of housekeeping replies, because login replies contain password proofs.
       exchange?.answer(request?.isHousekeeping === true && !answer.isError ? success("ok") : answer);
     }
   }

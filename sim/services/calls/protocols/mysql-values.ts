@@ -35,7 +35,7 @@ export function binaryValue(fields: Fields, { type, isUnsigned }: ValueType): Sq
   if (type === TYPE.null) return null;
   if (![TYPE.timestamp, TYPE.date, TYPE.time, TYPE.dateTime].includes(type))
     return bytesText(bytesOf(fields));
-  // Trailing parts that are zero are left out.
+  // MySQL omits trailing date and time parts that are zero, so pad the value.
   const parts = new Fields(Buffer.concat([fields.take(fields.byte())], 12));
   const two = (more = 0): string => String(more + parts.byte()).padStart(2, "0");
   const upToHour =

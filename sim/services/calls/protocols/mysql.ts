@@ -49,19 +49,19 @@ const LOCAL_FILE = 0xfb;
 const [IN_TRANSACTION, MORE_RESULTS] = [1, 8];
 const DEADLOCK = "1213";
 const TLS_REQUEST_BYTES = 32;
-/** With this id, MariaDB executes the statement that is still being prepared. */
+/** MariaDB's special statement id for the most recently prepared statement. */
 const LATEST = 0xffffffff;
 
 export const isMysqlGreeting = (first: Buffer): boolean =>
   first.length > 36 && first.readUInt32LE() === first.length - 4 && first[4] === 10;
 
-/** Types and columns are sent once, and hold for later executions. */
+/** A prepared statement. Its parameter types and columns are sent once, and apply to later executions too. */
 interface Statement {
   readonly sql: string;
   count: number;
   types: ValueType[];
   columns: Column[];
-  /** The parameters that were sent ahead. */
+  /** The indexes of the parameters that were sent separately with `COM_STMT_SEND_LONG_DATA`. */
   readonly streamed: Set<number>;
 }
 
@@ -90,10 +90,10 @@ class Session {
     readonly statement: Statement;
   }[] = [];
   private readonly statements = new Map<number, Statement>();
-  /** What both sides can do. */
+  /** The capability flags that both client and server support. */
   private flags = 0;
   private mariadbFlags = 0;
-  /** As the server has last reported it. */
+  /** The transaction state that the server last reported. */
   private isInTransaction = false;
 
   constructor(conversation: Conversation) {
@@ -113,7 +113,7 @@ class Session {
       housekeeping("mysql", "log in", database === "" ? "log in" : `log in to ${database}`),
     );
     for (;;) {
-      // Later packets of a sequence belong to a login or to a file.
+      // Only a packet with sequence number 0 starts a command. Later packets belong to a login or a file upload.
       const isFirst = (yield* client.peek(4))[3] === 0;
       if (isFirst && this.flags & CAN.compress) throw new RangeError("the connection is compressed");
       const fields = new Fields(yield* readPayload(client));
@@ -122,7 +122,8 @@ class Session {
   }
 
   private ask(command: number, sent: Request, statement = statementOf()): void {
-    // `BEGIN` commits the open transaction, whereas `XA START` fails in one. An unanswered command may yet end it.
+    // `BEGIN` implicitly commits an open transaction (`XA START` fails instead). While commands are pending, the state is
+    // unknown.
     const commits =
       this.isInTransaction &&
       this.waiting.length === 0 &&
@@ -209,7 +210,7 @@ class Session {
       else if (first[0] === LOCAL_FILE || (command === COMMAND.logIn && first[0] !== OK)) continue;
       else if (command === COMMAND.query) answer = yield* this.result(first, statement, textRow);
       else if (command === COMMAND.execute) answer = yield* this.result(first, statement, binaryRow);
-      // An error has no status flags.
+      // A deadlock rolls back the transaction, but error packets have no status flags to report that.
       if (answer.status === DEADLOCK) this.isInTransaction = false;
       this.waiting.shift()?.exchange.answer(answer);
     }

@@ -24,7 +24,7 @@ import { numberOrText, Rows, sqlRequest, type SqlValue } from "./sql.ts";
 import { failPostgres } from "./real-errors.ts";
 
 const [CANCEL, SSL, GSS] = [80_877_102, 80_877_103, 80_877_104];
-/** Those that matter here, by their letters. */
+/** The server message types that this decoder handles, by their type letter. */
 const SERVER_MESSAGES: Readonly<Record<string, string>> = {
   T: "rowDescription",
   n: "noData",
@@ -46,11 +46,11 @@ export const isPostgres = (first: Buffer): boolean =>
 
 interface Statement {
   readonly sql: string;
-  /** Clients ask for them once, and remember them. */
+  /** The result columns are stored because clients request their description only once. */
   columns: readonly Column[];
 }
 
-/** What the server has yet to answer, in order. */
+/** A client message that the server has not responded to yet. These are queued in order. */
 interface Expected {
   readonly type: "encryption" | "query" | "describe" | "execute" | "sync";
   readonly statement: Statement;
@@ -123,9 +123,9 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
     result = null;
   }
 
-  /** The last statement before a `Sync` is answered with that, since its commit may still fail. */
+  /** Handles a completed statement. The last one before a `Sync` stays pending until then, since its commit may still fail. */
   function completed(tag: string): void {
-    // A block that follows a statement, as that of `prolongPostgres`, says nothing of it.
+    // Keep the earlier statement's result if a `DO` block follows it, such as the one that `prolongPostgres` appends.
     if (tag === "DO" && result !== null) return;
     rows.followsChange = result !== null && result.noChange === undefined;
     result = rows.answer(tag.replaceAll(/ \d+/g, ""), tag.replace("INSERT 0", "INSERT"));
@@ -136,7 +136,7 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
   /** After an error the server skips everything up to the next `Sync`. */
   function failed(error: ReadonlyMap<string, string>): void {
     let answer = failure(error.get("C") ?? "", error.get("M") ?? "");
-    // Of a foreign key, only the detail names the other table. Its value may be private.
+    // For a foreign key violation, only the detail field names the other table. Omit the key's value, which may be private.
     const [lack] = /is not present in table ".*"/.exec(error.get("D") ?? "") ?? [];
     if (lack !== undefined) answer = { ...answer, body: `The key ${lack}` };
     rows = new Rows();

@@ -1,6 +1,6 @@
 /**
- * Makes a database fail one call. The server gets another request in its place, and so ends up as after the real error:
- * PostgreSQL aborts the transaction, MySQL only the statement, and pipelined answers keep their order.
+ * Makes one database call fail by replacing its request with one that raises an error. The server ends up in the same state as
+ * after a real error: PostgreSQL aborts the transaction, MySQL only the statement, and pipelined responses keep their order.
  */
 import { exists, hasFlag } from "@ioredis/commands";
 import { serialize } from "bson";
@@ -14,7 +14,7 @@ const POSTGRES_ERRORS = {
   deadlock: ["40P01", "deadlock detected"],
 };
 
-/** Where the last of whole messages begins. Null if one is cut off. */
+/** The offset of the last message in `bytes`, or null if that message is incomplete. */
 function lastMessageAt(bytes: Buffer, headBytes: number, lengthAt: (at: number) => number): number | null {
   const endOf = (at: number): number => (at + headBytes > bytes.length ? Infinity : at + lengthAt(at));
   let last = 0;
@@ -38,7 +38,7 @@ export const failPostgres: Substituter = (bytes, error) => {
   return { request: Buffer.concat([bytes.subarray(0, last), ...messages]) };
 };
 
-/** The statements of a simple query are one transaction. Others stay as they are. */
+/** Keeps a simple query's implicit transaction open for 20 ms longer by appending a sleep. Other requests are left unchanged. */
 export const prolongPostgres: Substituter = (bytes) => {
   if (
     bytes.length < 6 ||
@@ -50,7 +50,7 @@ export const prolongPostgres: Substituter = (bytes) => {
   return { request: message("Q", `${sql}\n; DO $$ BEGIN PERFORM pg_sleep(0.02); END $$`) };
 };
 
-/** A deadlock would also roll the transaction back, which one statement cannot do. A wait for a lock that times out does not. */
+/** `deadlock` is simulated as a lock wait timeout, because one statement cannot imitate a real deadlock's rollback. */
 const MYSQL_ERRORS = {
   cancel: ["70100", 1317, "Query execution was interrupted"],
   deadlock: ["HY000", 1205, "Lock wait timeout exceeded; try restarting transaction"],
@@ -79,10 +79,10 @@ export const failRedis: Substituter = (bytes, _error, { kind }) => {
   return { request: Buffer.from(respCommand(["EVAL", `return redis.error_reply("${text}")`, "0"])) };
 };
 
-/** After the head, the length of the document and the type of its first field. */
+/** The command name follows the message header, the document length (4 bytes) and the first field's type (1 byte). */
 const COMMAND_NAME_AT = HEAD_BYTES + 4 + 1;
 
-/** Its fail points need a server in test mode. So it refuses a misspelt command, and its answer is replaced. */
+/** MongoDB's fail points require test mode. Instead, misspell the command so that the server rejects it, and replace the response. */
 export const failMongodb: Substituter = (bytes, _error, { transaction }) => {
   const isPlain =
     bytes.length > COMMAND_NAME_AT &&

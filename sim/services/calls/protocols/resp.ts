@@ -27,7 +27,7 @@ const SCRIPT_LENGTH_MAX = 24;
 export const decodeResp: Decoder = (conversation) => {
   const { client, server, secrets } = conversation;
   conversation.substituter = failRedis;
-  /** A subscription is confirmed once for each of its channels. */
+  /** The pending commands. `channels` counts outstanding replies, because Redis confirms a subscription once per channel. */
   const waiting: { readonly exchange: Exchange; readonly name: string; args: string[]; channels: number }[] =
     [];
 
@@ -75,7 +75,7 @@ function commandOf(command: string, args: string[], secrets: Secrets): Request {
   const words = args.map((word, at) => {
     if (isLogin) return at > 0 || name === "AUTH" ? secrets.add(word) : word;
     if (places.includes(at)) return word;
-    // A value need not follow its key at once, as in `SETEX user:1:token 60 VALUE` or `HSET tokens FIELD VALUE`.
+    // A value does not always follow its key directly, as in `SETEX user:1:token 60 VALUE` or `HSET tokens FIELD VALUE`.
     const isValue = /^P?SETEX$/.test(name) ? at === 2 : at > (places[0] ?? at) && isRandom(word);
     const isOfSecretKey = isValue && isSecret(keys[0] ?? "", word);
     return isOfSecretKey || isNamedSecret(args, at) ? secrets.add(word) : word;
@@ -104,13 +104,13 @@ function setsMissingKey(command: string, args: readonly string[]): boolean {
   return command === "getset" || (options.includes("GET") && !options.includes("XX"));
 }
 
-/** `item:*` for `item:book`. */
+/** Generalizes a key to a pattern: `item:book` becomes `item:*`. */
 function keyPattern(key: string): string {
   const [prefix = "", ...rest] = key.split(":");
   return rest.length > 0 && isWord(prefix) ? `${prefix}:*` : "*";
 }
 
-/** Keys and fields stand before their values. A number is a fencing token or a time to live. */
+/** Whether the item follows a key or field with a secret's name. Numbers are not secrets, but fencing tokens or TTLs. */
 function isNamedSecret(list: readonly Value[], at: number): boolean {
   const [name, value] = [list[at - 1], list[at]];
   return (
@@ -121,7 +121,7 @@ function isNamedSecret(list: readonly Value[], at: number): boolean {
   );
 }
 
-/** What `GET user:1:token` or `HGET user:1 token` returns is secret, also if it was written before the run. */
+/** Registers the result of `GET user:1:token` or `HGET user:1 token` as a secret, since it may have been written before the run. */
 function noteRead(command: string, args: readonly string[], reply: Value, secrets: Secrets): void {
   if (!/^(?:get(?:del|ex|set)?|h?mget|hget|[lr]pop|lrange|smembers)$/.test(command)) return;
   for (const value of [reply].flat())

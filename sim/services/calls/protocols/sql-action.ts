@@ -1,6 +1,6 @@
 /**
- * Classifies the SQL of a call by its keywords. The text does not show everything: this knows nothing of the statement behind
- * `EXECUTE` or `CALL`, or of MySQL's `autocommit = 0`. MySQL's decoder adds the commit that `BEGIN` implies in an open transaction.
+ * Classifies a call's SQL by its keywords. It cannot see the statement behind `EXECUTE` or `CALL`, or the effect of MySQL's
+ * `autocommit = 0`. The MySQL decoder adds the implicit commit that `BEGIN` causes inside an open transaction.
  */
 import type { DatabaseAction } from "../../../engine/contract/call.ts";
 
@@ -24,7 +24,8 @@ const SHARED_RULES: readonly Rule[] = [
 ];
 const RULES: Readonly<Record<Dialect, readonly Rule[]>> = {
   postgres: [
-    // These two are sent outside of a transaction, and finish one that any connection may have prepared.
+    // `COMMIT PREPARED` and `ROLLBACK PREPARED` run outside of a transaction, and finish one that any connection may have
+    // prepared.
     [/^(?:commit|rollback) prepared /, {}],
     [/^prepare transaction \? /, { ends: "prepare" }],
     [/^end /, COMMIT],
@@ -53,7 +54,7 @@ export function sqlAction(words: Words, dialect: Dialect): DatabaseAction {
     const [, own = {}] = RULES[dialect].find(([pattern]) => pattern.test(head)) ?? [];
     const { begins: isOpen, ...earlier } = action;
     const begins = own.ends === undefined ? own.begins === true || isOpen === true : / and chain /.test(head);
-    // The earliest end is that of the transaction in which the call was sent.
+    // Earlier statements take precedence, because the first commit or rollback ends the transaction in which the call was sent.
     action = { ...own, ...earlier, ...(begins && { begins }) };
   }
   const [write, ...others] = new Set(statements.flatMap(writesOf));
@@ -69,7 +70,7 @@ function statementsOf(words: Words, dialect: Dialect): Words[] {
     if (word === "(") depth++;
     else if (word === ")") depth--;
     else if (word === "begin") isInBody ||= opensBody(statement, words[at + 1], dialect);
-    // MySQL's blocks nest, so there the body is taken to last to the end of the call.
+    // MySQL's blocks can nest, so for MySQL the body is assumed to extend to the end of the call.
     else if (word === "end" && dialect === "postgres" && [";", "atomic"].includes(words[at - 1] ?? ""))
       isInBody = false;
     if (word === ";" && depth === 0 && !isInBody) statements.push((statement = []));
@@ -85,7 +86,7 @@ function opensBody(before: Words, next: string | undefined, dialect: Dialect): b
   return next === "not" || (before[0] === "create" && before.some(isRoutine));
 }
 
-/** After `WITH`, each named query may write, and so may the main statement. */
+/** Lists a statement's writes. In a `WITH` statement, each named query may write, and so may the main statement. */
 function writesOf(statement: Words): NonNullable<Write>[] {
   if (statement[0] !== "with") return [writeAt(statement, 0) ?? []].flat();
   return statement.flatMap((word, at) =>

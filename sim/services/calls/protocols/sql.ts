@@ -1,4 +1,4 @@
-/** What a statement says, from its tokens: its kind, its text with the values in place, and its tables. */
+/** Derives a SQL statement's kind, its tables, and its text with the parameter values filled in. */
 import { Lexer } from "../../backends/schema/lexer.ts";
 import type { CallAccess, CallAnswer } from "../../../engine/contract/call.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
@@ -12,25 +12,25 @@ export type SqlValue = string | number | null;
 
 interface Token {
   readonly text: string;
-  /** In lower case and without quotes. Empty for a value. */
+  /** The token in lower case and without quotes. Empty for a literal or a parameter. */
   readonly name: string;
   readonly space: string;
-  /** The number of the parameter that it stands for, or 0. */
+  /** The parameter number if the token is a placeholder, otherwise 0. */
   readonly place: number;
 }
 
-/** All that follows from the text of a statement alone. */
+/** The properties of a statement that depend only on its text, not on its parameters. */
 interface Statement extends Pick<Request, "kind" | "action"> {
   readonly tokens: readonly Token[];
   readonly access: CallAccess;
   readonly isHousekeeping: boolean;
 }
 
-/** A service sends the same few texts again and again, with other parameters. */
+/** Memoizes parsed statements, because a service sends the same few statements repeatedly with different parameters. */
 const statements = new Map<string, Statement>();
 const KEPT = { statementsMax: 500, lengthMax: 4096 };
 
-/** Tokens that the lexer of scripts leaves in pieces. */
+/** Matches the tokens that the SQL script lexer would split, such as `$1` and `1.5`. */
 const WHOLE = /\$\d+|\d+\.\d+|`[^`]*`|(?<=[=(,] ?)-\d+(?:\.\d+)?/y;
 const SESSION =
   /^(?:set (?!transaction)|show |deallocate |discard |select (?:\?$|version\(|@@))|\bpg_(?:catalog|type)\b/i;
@@ -70,7 +70,7 @@ function statementOf(sql: string, dialect: Dialect): Statement {
     .replace(/(savepoint) \S+/i, "$1 ?");
   const access = accessOf(tokens);
   const isHousekeeping = access.writes.length === 0 && SESSION.test(kind);
-  // Saved plans name calls by their kinds, so a kind keeps MySQL's `#` comments.
+  // Strip MySQL's `#` comments only for classification. `kind` must keep them, because saved plans identify calls by `kind`.
   const code = dialect === "mysql" && sql.includes("#") ? tokensOf(sql, dialect, true) : tokens;
   const words = code.map(({ text, name }) => (name === "" ? "?" : text.toLowerCase()));
   return { tokens, kind, access, action: sqlAction(words, dialect), isHousekeeping };
@@ -108,9 +108,9 @@ function literal(value: SqlValue): string {
 const unquoted = ({ text }: Token): string => text.replaceAll(/^['"]|['"]$/g, "");
 
 /**
- * The values that follow the name of a secret, or are inserted into a column with such a name.
+ * Finds the values that follow a secret's name, or that are inserted into a column with such a name.
  *
- * @param isOfSecrets whether it writes to a table such as `tokens`, where a column may be called `value`
+ * @param isOfSecrets whether the statement writes to a table such as `tokens`, whose secret column may just be called `value`
  */
 function secretValues(tokens: readonly Token[], isOfSecrets: boolean): Set<Token> {
   const found = new Set<Token>();
@@ -129,7 +129,7 @@ function secretValues(tokens: readonly Token[], isOfSecrets: boolean): Set<Token
       const owner = listDepth >= 0 ? (columns[column] ?? "") : subject;
       const isFencingToken = owner.endsWith("token") && /^\d+$/.test(text);
       const value = unquoted(token);
-      // A row of settings has the name as a value: `('api_token', $1)`.
+      // In a settings table, the secret's name is the preceding value: `('api_token', $1)`.
       const before = tokens[at - 1]?.name === "," ? tokens[at - 2] : undefined;
       const isBeside =
         isOfSecrets || (before?.name === "" && /^'\w+'$/.test(before.text) && isSecretName(before.text));
@@ -158,7 +158,6 @@ function accessOf(tokens: readonly Token[]): CallAccess {
 
 const NO_ROWS_TAG = /^(?:(?:INSERT|UPDATE|DELETE|MERGE) 0|OK, 0 affected)$/;
 
-/** Collects the first rows of a result. */
 export class Rows {
   count = 0;
   /** True if an earlier statement of the same call may have changed something. */
@@ -170,7 +169,7 @@ export class Rows {
       this.kept.push(Object.fromEntries(values.map((value, at) => [columns[at] ?? at + 1, value])));
   }
 
-  /** @param tag what to say if there are no rows */
+  /** @param tag the summary to use if there are no rows */
   answer(status: string, tag: string): CallAnswer {
     if (this.count === 0) {
       const answer = success(status, status === "SELECT" ? "no rows" : tag);
@@ -183,6 +182,6 @@ export class Rows {
   }
 }
 
-/** A number, if that loses nothing. */
+/** Converts the text to a number if the conversion is lossless. */
 export const numberOrText = (text: string): SqlValue =>
   String(Number(text)) === text && text !== "NaN" ? Number(text) : text;

@@ -1,11 +1,11 @@
-/** Each message of a WebSocket is a call that needs no answer. */
+/** Records each WebSocket message as a one-way call. */
 import { type Conversation, housekeeping, type Side } from "../decoder.ts";
 import type { Reading } from "../../../engine/wire/input.ts";
 import { readMessages } from "../../wire/websocket.ts";
 import { bytesText } from "../values.ts";
 import { UNPACKED_BYTES_MAX } from "./http-messages.ts";
 
-/** Where JSON messages usually name their kind: in a field, or first in a list, as in Socket.IO. */
+/** Extracts a JSON message's event name from a field such as `type`, or from the first array element, as in Socket.IO. */
 const EVENT = /(?:"(?:type|event|action|method|op)": ?|^\d*\[)"([a-z_.:/ -]{1,40})"/i;
 
 export const eventOf = (message: string): string | undefined => EVENT.exec(message)?.[1];

@@ -1,4 +1,4 @@
-/** Makes a procedure of each query and mutation of a GraphQL schema. Only systems that use `graphql()` load this module. */
+/** Converts each query and mutation of a GraphQL schema to a `Procedure`. Only systems that use `graphql()` load this module. */
 import {
   getNamedType,
   getNullableType,
@@ -26,10 +26,10 @@ import { FREQUENCY } from "../openapi/schema-keywords.ts";
 type Field = GraphQLField<unknown, unknown>;
 type Argument = GraphQLArgument | GraphQLInputField;
 
-/** By the name of a scalar. A schema does not say what a custom one takes. */
+/** Guesses a JSON schema from a scalar's name, because a GraphQL schema does not say what a custom scalar accepts. */
 const SCALARS: readonly (readonly [RegExp, Fields])[] = [
   [/^ID$/, { type: "string", format: "int64" }],
-  // One input often serves creations and updates, so even a name is optional in it.
+  // Send optional strings most of the time: creations and updates often share an input type, in which even a name is optional.
   [/^String$/, { type: "string", [FREQUENCY]: 9 }],
   [/^Boolean$/, { type: "boolean" }],
   [/^Float$|Int$|^(?:long|money|decimal|numeric|float\d?|(?:big|small)int)$|Float$/i, { type: "integer" }],
@@ -43,11 +43,11 @@ const SCALARS: readonly (readonly [RegExp, Fields])[] = [
   [/string$/i, { type: "string" }],
 ];
 const ID_FIELD = /^(?:_?id|uuid)$/;
-/** Such a type only groups fields, as in `mutation { notes { add } }`. */
+/** Matches the names of types that only group fields, as in `mutation { notes { add } }`. */
 const NAMESPACE = /.(?:Mutations?|Query|Queries|Operations|Ops)$/;
-/** How far a selection follows objects without an id, such as payloads, connections and edges. */
+/** How deep a selection set descends into objects without an id, such as payloads, connections and edges. */
 const DEPTH_MAX = 3;
-/** Servers limit the cost of a query, and interfaces such as `Node` have many members. */
+/** Limits the member types selected from a union or interface. Servers limit query cost, and interfaces such as `Node` have many. */
 const MEMBERS_MAX = 12;
 
 const isNeeded = ({ type, defaultValue }: Argument): boolean =>
@@ -58,17 +58,17 @@ const fieldsIn = (type: GraphQLNamedType): Field[] =>
   isObjectType(type) || isInterfaceType(type) ? Object.values(type.getFields()) : [];
 const hasId = (type: GraphQLNamedType): boolean => fieldsIn(type).some(({ name }) => ID_FIELD.test(name));
 
-/** @param path of the endpoint */
+/** @param path the URL path of the GraphQL endpoint */
 export function graphqlProcedures(schema: GraphQLSchema, path: string): Procedure[] {
   const inputs = new Map<GraphQLNamedType, Fields>();
 
   function objectSchema(all: readonly Argument[]): Fields {
-    // A made-up value would be refused.
+    // Skip optional arguments of unknown custom scalar types, because the server would reject a made-up value.
     const sent = all.filter((each) => {
       const type = getNamedType(each.type);
       return isNeeded(each) || isInputObjectType(type) || isEnumType(type) || scalarSchema(type);
     });
-    // An optional `id` would name a row to overwrite.
+    // Never send an optional `id`, because it would select an existing row to overwrite.
     return {
       type: "object",
       properties: Object.fromEntries(
@@ -89,7 +89,7 @@ export function graphqlProcedures(schema: GraphQLSchema, path: string): Procedur
     if (isEnumType(type)) return { enum: type.getValues().map(({ name }) => name) };
     if (!isInputObjectType(type)) return scalarSchema(type) ?? { type: "string" };
     if (!inputs.has(type)) {
-      // Input types may refer to each other.
+      // Register the schema before filling it in, because input types may be recursive.
       const result = {};
       inputs.set(type, result);
       const fields = Object.values(type.getFields());
@@ -99,19 +99,19 @@ export function graphqlProcedures(schema: GraphQLSchema, path: string): Procedur
     return inputs.get(type) as Fields;
   }
 
-  /** Without those that need arguments, and those that lead back to the root. */
+  /** The type's fields, except those that require arguments or lead back to the query root. */
   const selectable = (type: GraphQLNamedType): Field[] =>
     fieldsIn(type).filter(
       (field) => !field.args.some(isNeeded) && getNamedType(field.type) !== schema.getQueryType(),
     );
 
-  /** All scalars of the resources in a result, and the ids of those that they refer to. */
+  /** Builds a selection set with all scalar fields of the returned resources, and only the ids of the resources that they refer to. */
   function selectionOf(type: GraphQLNamedType, depth: number, isInResource: boolean): string[] {
     if (isAbstractType(type) && !hasId(type)) {
       const seen = new Map<string, string>();
       const members = schema.getPossibleTypes(type).slice(0, MEMBERS_MAX);
       const fragments = members.flatMap((member) => {
-        // Fields of one name must have one type in all members.
+        // GraphQL requires fields with the same name to have the same type in all fragments.
         const agrees = ({ name, type: own }: Field): boolean =>
           seen.set(name, seen.get(name) ?? String(own)).get(name) === String(own) &&
           (isLeafType(getNamedType(own)) || !isInResource);
@@ -138,7 +138,7 @@ export function graphqlProcedures(schema: GraphQLSchema, path: string): Procedur
     });
   }
 
-  /** The nearest type with an id. */
+  /** Finds the nearest type with an id in a result type, by breadth-first search. */
   function resourceIn(result: GraphQLOutputType): Procedure["returns"] {
     const queue = [{ type: result, isList: false, depth: 0 }];
     for (const { type, depth, isList: isInList } of queue) {
@@ -189,7 +189,7 @@ export function graphqlProcedures(schema: GraphQLSchema, path: string): Procedur
 
   return (["query", "mutation"] as const).flatMap((operation) => {
     const root = operation === "query" ? schema.getQueryType() : schema.getMutationType();
-    // Federation adds `_service` and `_entities`, and `_empty` holds the place in an empty type.
+    // Skip Apollo Federation's `_service` and `_entities`, and placeholder fields such as `_empty`.
     const fields = (root ? fieldsIn(root) : []).filter(({ name }) => !name.startsWith("_"));
     return fields.flatMap((field) => {
       const type = getNamedType(field.type);

@@ -31,7 +31,10 @@ function introspected(result: unknown): IntrospectionQuery | undefined {
   return data["__schema"] ? (data as unknown as IntrospectionQuery) : undefined;
 }
 
-/** @param files SDL, or the result of an introspection as JSON @throws WorkloadError */
+/**
+ * @param files SDL files, or an introspection result as JSON
+ * @throws WorkloadError
+ */
 export function readSchema(files: readonly string[], machineFile: string): GraphQLSchema {
   try {
     const sources = files.map(
@@ -40,7 +43,7 @@ export function readSchema(files: readonly string[], machineFile: string): Graph
     const saved = introspected(jsonOf(sources[0]?.body ?? ""));
     if (saved !== undefined) return schemaOf(saved);
     const { definitions } = concatAST(sources.map((source) => parse(source)));
-    // Servers merge the `type Query` of each file, and take an extension without a definition.
+    // Like GraphQL servers, merge the `type Query` of every file, and accept an extension without a definition.
     const defined = new Set<string>();
     const merged = definitions
       .toSorted((a, b) => Number(isTypeExtensionNode(a)) - Number(isTypeExtensionNode(b)))
@@ -51,7 +54,7 @@ export function readSchema(files: readonly string[], machineFile: string): Graph
         const kind = node.kind.replace(/Definition|Extension/, isFirst ? "Definition" : "Extension");
         return { ...node, kind } as typeof node;
       });
-    // Directives are often defined in code.
+    // Skip validation, because directives are often defined in code and missing from the SDL.
     const schema = buildASTSchema({ kind: Kind.DOCUMENT, definitions: merged }, { assumeValid: true });
     if (!schema.getQueryType() && !schema.getMutationType()) throw new Error("it has no Query or Mutation");
     return schema;
@@ -63,20 +66,19 @@ export function readSchema(files: readonly string[], machineFile: string): Graph
   }
 }
 
-/** @throws WorkloadError */
 export const askForSchema = (ask: Ask, path: string, watch: SchemaWatch): Promise<GraphQLSchema> =>
   introspect(ask, path, watch).then(schemaOf);
 
-/** @throws WorkloadError */
+/** Gets the schema by introspection, or else from inside the running program. @throws WorkloadError */
 export async function introspect(ask: Ask, path: string, watch: SchemaWatch): Promise<IntrospectionQuery> {
   const askWith = (oneOf: boolean): ReturnType<Ask> =>
     ask(path, { query: getIntrospectionQuery({ descriptions: false, oneOf }) });
   const served = introspected(jsonOf((await askWith(true)).text));
   if (served !== undefined) return served;
-  // Before graphql 16.9, a server refuses the field `isOneOf`.
+  // Retry without `isOneOf`, which servers before graphql 16.9 reject.
   const { status, text } = await askWith(false);
   const older = introspected(jsonOf(text));
-  // Most servers refuse introspection in production.
+  // Also read the schema from inside the program, because most servers disable introspection in production.
   const own = introspected(await watch.introspect((document) => ask(path, { query: document })));
   if (older !== undefined) {
     const marked = new Set(

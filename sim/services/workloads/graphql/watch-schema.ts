@@ -1,9 +1,9 @@
-/** Reads the schema from a running program that refuses introspection, or whose introspection lacks `isOneOf`. */
+/** Reads the GraphQL schema from inside a running program that disables introspection, or whose introspection lacks `isOneOf`. */
 import type { Modules } from "../../nodejs/program/module-access.ts";
 import { onCall, type Watch, watchPackage } from "../watch-package.ts";
 
 export interface SchemaWatch extends Watch {
-  /** The introspection of the schema that the program uses during a request. Undefined if it uses none. */
+  /** Sends a query and introspects the schema that the program uses to serve it. Resolves to undefined if no schema was used. */
   introspect(send: (query: string) => Promise<unknown>): Promise<unknown>;
 }
 
@@ -28,7 +28,7 @@ interface Schema {
     | undefined;
 }
 
-/** Before graphql 16.9, plugins such as Envelop's enforce `@oneOf`. They find it in the SDL, or among the extensions of a type. */
+/** Introspects the schema and adds `isOneOf` from the SDL or type extensions, as plugins did before graphql 16.9. */
 function introspectionOf(graphql: Graphql, schema: Schema): unknown {
   const { __schema } = graphql.introspectionFromSchema(schema);
   const types = __schema.types.map((type) => {
@@ -53,13 +53,13 @@ export function watchSchema(): SchemaWatch {
       }),
     async introspect(send) {
       last = undefined;
-      // A server validates each document only once.
+      // Use a new query name each time, because servers validate each document only once.
       await send(`query Schema${++count} { __typename }`);
       const read = last as (() => unknown) | undefined;
       try {
         return read && (JSON.parse(JSON.stringify(read())) as unknown);
       } catch {
-        // The library refuses a schema that it takes for invalid, though the server may serve it.
+        // graphql-js throws for a schema that it considers invalid, even though the server may serve it.
         return undefined;
       }
     },

@@ -1,4 +1,4 @@
-/** Calls every operation without faults. Only what holds then is demanded after faults, and the rest is reported to the user. */
+/** Calls every operation without faults. Only behavior that holds here is required after faults; the rest becomes user notes. */
 import { pushTo } from "../../../engine/kernel/collections.ts";
 import { createDraw } from "../../../engine/kernel/draw.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
@@ -20,14 +20,14 @@ import { isMessage } from "../sockets/methods.ts";
 
 export interface Baseline {
   readonly succeeded: ReadonlySet<Route>;
-  /** The routes that have never failed, with the inputs that they have accepted. */
+  /** The routes that never failed, with the inputs that they accepted. */
   readonly healthy: ReadonlyMap<Route, readonly Input[]>;
-  /** The routes whose resources have stayed readable, and those whose resources have stayed deleted. */
+  /** `durable` holds the routes whose created resources stayed readable, and `deletable` those whose deleted resources stayed gone. */
   readonly durable: ReadonlySet<Route>;
   readonly deletable: ReadonlySet<Route>;
-  /** The routes whose entries have all stayed in their list. */
+  /** The POST routes whose entries all stayed visible in the matching GET list. */
   readonly inLists: ReadonlySet<Route>;
-  /** The labels of routes with a response that has not fit its schema. */
+  /** The labels of routes that returned a response that violated its schema. */
   readonly mismatched: ReadonlySet<string>;
   readonly logsInAgain: boolean;
   readonly outcomes: readonly Outcome[];
@@ -35,11 +35,11 @@ export interface Baseline {
 }
 
 const ROUNDS = 4;
-/** In each round. More are created than changed, so that some stay untouched. */
+/** Calls per creating route in each round. More resources are created than changed, so that some stay untouched. */
 const CREATIONS = 4;
-/** In a larger API, the later rounds leave out what is not needed. */
+/** In an API with more routes than this, rounds after the first skip unnecessary calls. */
 const ROUTES_MAX = 100;
-/** With these, the run ends in a few minutes of CPU time, and within its hour of virtual time. */
+/** These two limits keep the run to a few minutes of CPU time, and within its one hour of virtual time. */
 const REQUESTS_MAX = 1200;
 const DURATION_MS_MAX = 30 * 60_000;
 const TIMEOUT_MS = 2000;
@@ -48,7 +48,7 @@ const ANSWER_LENGTH_MAX = 100;
 interface Call extends Exchange {
   readonly drawn: Input;
   readonly changes: readonly SeenChange[];
-  /** Those of all accepted reads, also of later ones. */
+  /** The data changes observed during each successful read of the run, including reads after this call. */
   readonly ofReads: readonly (readonly SeenChange[])[];
 }
 
@@ -57,12 +57,12 @@ const hasStored = ({ route, changes, ofReads }: Call): boolean =>
   route.method !== "GET" && hasEffectInDatabase(route.label, changes, ofReads);
 const hasWorked = (call: Call): boolean => isSuccess(call) || (isFormRedirect(call) && hasStored(call));
 
-/** @param earlier its calls so far */
+/** How often to call the route in this round. `earlier` holds its calls so far. */
 function repeatsOf(route: Route, round: number, earlier: readonly Call[], isLarge: boolean): number {
   if (!isLarge || round === 0) return route.creates === undefined ? 1 : CREATIONS;
   if (!earlier.some(hasWorked))
     return Number(round === 1 || !earlier.every(({ status }) => [0, 401, 403, 501].includes(status)));
-  // Changes need resources, and what they have stored may break a read.
+  // Keep creating resources for updates to use, and repeat the reads in the last round, since stored data may have broken them.
   return Number(route.creates !== undefined || (route.method === "GET" && round === ROUNDS - 1));
 }
 
@@ -72,7 +72,7 @@ async function callAll(reader: Reader): Promise<{ calls: Call[]; hidden: Set<Exc
   const calls: Call[] = [];
   const ofReads: SeenChange[][] = [];
   const byRoute = new Map<Route, Call[]>();
-  /** Such as drafts. The final check tells them from lost resources. */
+  /** Creations that were unreadable from the start, such as drafts. They must not be mistaken for lost resources. */
   const hidden = new Set<Exchange>();
   const rank = ({ creates, method }: Route): number => (creates ? 0 : method === "DELETE" ? 1 : 2);
   const deletingEarly = api.routes.toSorted((a, b) => rank(a) - rank(b));
@@ -134,11 +134,11 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
     (route) => !callsOf(route).some((each) => hasWorked(each) || isFailure(each)),
   );
   const [durable, deletable] = [new Set(created.writes.keys()), new Set(deleted.writes.keys())];
-  // If nothing at all was stored, the service keeps its state in memory.
+  // Look for writes without effect only if some call stored data. Otherwise the service probably keeps its state in memory.
   const unseen = calls.some(hasStored)
     ? succeeded.filter((route) => isMeantToWrite(route) && !callsOf(route).some(hasWritten))
     : [];
-  // Unlike a POST, a message need not be meant to write.
+  // Unlike a POST, a socket message that stored nothing may not be meant as a write.
   const passing = unseen.filter(({ method }) => isMessage(method));
   const creations = (routes: readonly Route[]): string | null =>
     routes.length === 0 ? null : `data from ${listed(routes.map(({ label }) => label))}`;
@@ -202,13 +202,13 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
   };
 }
 
-/** @param login the request with which the clients sign in, whatever it is called */
+/** @param login the request with which the clients sign in, which does not count as a write */
 function outcomeOf(route: Route, calls: readonly Call[], login: string | undefined): Outcome {
   const { label, method } = route;
   const worked = calls.filter(hasWorked);
   if (worked.length > 0)
     return { label, isWrite: isMeantToWrite(route) || (isPostedRead(label) && worked.every(hasStored)) };
-  // A made-up id says less than another answer.
+  // Prefer any response over a 404, which usually just means that the id was made up.
   const worst = calls.findLast(({ status }) => status !== 404) ?? calls.at(-1);
   const isLogin = login === label || login === `${method} ${fullPath(route)}`;
   return {

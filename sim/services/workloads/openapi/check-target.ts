@@ -1,4 +1,4 @@
-/** Gives the final check the resources and requests of a described API, and adds the check of response schemas. */
+/** Supplies the final check with the resources and requests of an OpenAPI service, and adds response schema validation. */
 import { isSecretName } from "../../../engine/text/secret-names.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { type Checked, type CheckTarget, type Quoted, runFinalCheck } from "../final-check.ts";
@@ -56,7 +56,8 @@ function* probes(reader: Reader, baseline: Baseline): Generator<(attempt: number
   const renewed = new Set(session.exchanges.filter(isRenewed).map(({ route }) => route.creates?.kind));
   for (const machine of session.api.machines) {
     for (const [route, inputs] of baseline.healthy) {
-      // An older resource may be gone, or in a state that the run without faults has not tried.
+      // Use only resources that the final check itself created. Older ones may be gone, or in a state that the fault-free run
+      // never tested.
       const isFresh = route.slots.every(
         ({ kind }) => renewed.has(kind) || creatorsOf(kind).every((each) => each === route),
       );
@@ -71,7 +72,7 @@ function* probes(reader: Reader, baseline: Baseline): Generator<(attempt: number
   }
 }
 
-/** Whether the workload itself may have changed the account, or used up its attempts to log in. */
+/** Whether this request may have locked the user out, by changing the account's credentials or by hitting a rate limit. */
 function mayLockOut({ route, input, status }: Exchange): boolean {
   return (
     status === 429 ||

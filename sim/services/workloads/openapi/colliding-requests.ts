@@ -1,4 +1,4 @@
-/** The requests of trials for an API: two users, two resources of each kind, and values that repeat. */
+/** Generates API requests that are likely to race, by using two users, two resources per kind and repeated values. */
 import type { Data } from "../../../engine/contract/history.ts";
 import { createDraw } from "../../../engine/kernel/draw.ts";
 import {
@@ -35,15 +35,15 @@ import { IDEMPOTENCY_KEY, idempotencyKeyOf } from "./idempotency-key.ts";
 import { isListener, isOnSocket } from "../sockets/methods.ts";
 
 interface Resource {
-  /** The id of the request whose response has it. */
+  /** The id of the request whose response contained this resource. */
   readonly origin: string;
   readonly kind: string;
   readonly owner: number;
-  /** No request of ours has created it, as with the first member of a team. */
+  /** True if the resource was found in a list and not created by our requests, such as a team's first member. */
   readonly isListed: boolean;
-  /** References to a response, or else what was sent. By their plain names. */
+  /** The resource's fields by normalized name. Each is a reference into the response, or else the value that was sent. */
   readonly fields: ReadonlyMap<string, Id>;
-  /** The ids in the path that it came from, by kind. */
+  /** The ids in the path of the request that returned this resource, by resource kind. */
   readonly parents: ReadonlyMap<string, unknown>;
 }
 
@@ -51,12 +51,12 @@ interface Style {
   readonly isSmall: boolean;
   readonly sharesTexts: boolean;
   readonly usesExamples: boolean;
-  /** For a service that demands an idempotency key, and does not describe it. */
+  /** Adds an idempotency key, for services that require one without declaring it. */
   readonly hasKey?: boolean;
   readonly isMinimal?: boolean;
 }
 
-/** Small numbers reach limits soon. Texts of other resources make a request find them by a code or a name. */
+/** Strategies for filling in a request. Small numbers hit limits quickly; shared texts refer to resources by code or name. */
 const STYLES: readonly [Style, ...Style[]] = [
   { isSmall: true, sharesTexts: false, usesExamples: false },
   { isSmall: true, sharesTexts: true, usesExamples: false },
@@ -68,27 +68,27 @@ const STYLES: readonly [Style, ...Style[]] = [
   { isSmall: true, sharesTexts: false, usesExamples: false, hasKey: true },
 ];
 
-/** Stocks and capacities of new resources. */
+/** The value for numeric fields of new resources, such as stock or capacity. */
 const CAPACITY = 3;
 const READS_FIRST = 30;
-/** The lists that are searched for seed data. */
+/** The maximum number of list endpoints that are searched for seed data. */
 const LISTS_MAX = 20;
-/** Only the service can have chosen these. */
+/** Matches fields whose values the service issues, so they must be copied from a response. */
 const ISSUED = /(?:version|revision|token)$|^ifmatch$/;
 const OWN_ID = /^_?id$/;
-/** Such as `from` or `targetId`: the role of a resource, and not its kind. */
+/** Matches names that give a resource's role instead of its kind, as in `from` or `targetId`. */
 const ROLE = /^(?:from|to|source|target|destination|sender|recipient|receiver|other|parent)$/;
 
 export function createApiRequests({ routes, values }: Api, hasLogin: boolean): RequestSource {
   const byName = new Map(routes.map((route) => [route.name, route]));
   const resources: Resource[] = [];
-  /** What the references stood for when they were made. */
+  /** The value that each response reference had when it was created. */
   const seen = new Map<unknown, Id>();
   const namedBy = new WeakMap<TrialRequest, readonly Resource[]>();
   const hasKind = (kind: string): boolean => resources.some((each) => each.kind === kind);
-  /** The kinds of listed seed data that no request names. */
+  /** The kinds of seed data that were found in lists, but that no request refers to by name. */
   const unnamed: string[] = [];
-  /** The nouns by which writes name resources, in paths and in fields such as `productId`. */
+  /** The nouns by which write requests refer to resources, in paths and in fields such as `productId`. */
   const nouns = new Set(
     routes.flatMap((route) =>
       route.method === "GET"
@@ -112,7 +112,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       const last = names.at(-1) ?? "";
       const name = names.length > 1 ? plainName(last) : OUTER_FIELDS[last];
       if (!isInside || !isId(value) || name === undefined) continue;
-      // `refresh: { token }` is sent as `refreshToken`.
+      // Also register the field under its parent's name, so that `refresh: { token }` can be sent as `refreshToken`.
       for (const each of [name, plainName(names.slice(-2).join(""))])
         if (!fields.has(each)) fields.set(each, referenceTo(id, names));
       seen.set(referenceTo(id, names), value);
@@ -146,11 +146,11 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     function draw(count: number): Input {
       const seed = 4 * createDraw(`${f} ${choice.style} ${count}`).int("seed", 0, 1e8);
       const amount = isSmall ? choice.amount : undefined;
-      // Requests meet at the resources that they name, so the first style has the optional references too.
+      // Requests conflict only through resources that both refer to, so the first style also includes optional references.
       const included = choice.style === 0 ? route.idKinds : undefined;
       return drawInput(route, values, seed + (usesExamples ? 3 : 0), { amount, isMinimal, included });
     }
-    // Two halves of a POST have other names, and the same tags.
+    // When `choice.half` splits a POST into two requests, they get different names but share all other values, such as tags.
     const isShared = choice.half !== undefined && route.method === "POST";
     const { seed: _, ...drawn } = draw(isShared ? 0 : choice.values);
     if (isShared) drawn.body = withOtherNames(drawn.body, draw(choice.values).body);
@@ -158,12 +158,12 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     const half = isShared ? undefined : choice.half;
     const named: Resource[] = [];
 
-    /** The second resource of a kind in one request is not the first. */
+    /** Picks a resource of this kind. If the request already uses one, picks a different one where possible. */
     function pick(kind: string, isInPath = false): Resource | undefined {
       const all = resources.filter((each) => each.kind === kind);
       const own = all.filter(({ owner }) => owner === choice.owner);
       const isRepeat = named.some((each) => each.kind === kind);
-      // A user id in a body names somebody else, as in following or paying.
+      // A user id in the path of an action, such as following or paying, should refer to another user.
       const others = all.filter((each) => !own.includes(each));
       const list = kind === "user" && isInPath && !route.isItem ? [...others, ...own] : [...own, ...others];
       const listed = choice.resource === 2 && named.length === 0 ? list.slice(2) : [];
@@ -175,7 +175,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       return found;
     }
 
-    /** The kind of resource that a field such as `fromAccountId`, `couponCode` or `product` names, and its field. */
+    /** Resolves a field such as `fromAccountId`, `couponCode` or `product` to the matching value of an existing resource. */
     function referenceOf(name: string, isOutermost: boolean): Id | undefined {
       const given = route.idKinds?.get(name);
       const linked = given === undefined ? undefined : pick(given);
@@ -195,7 +195,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       return resource && findId(resource, ROLE.test(words[0] ?? "") ? "id" : name);
     }
 
-    /** The `id` in `product: { id }`, or in an item that repeats the fields of a resource, such as its name and price. */
+    /** Resolves a nested `id`, as in `product: { id }`, or in an item that repeats a resource's fields, such as its name and price. */
     function innerIdOf(owner: string, object: Fields): Id | undefined {
       const shared = ({ fields }: Resource): number =>
         Object.keys(object).filter((name) => !OWN_ID.test(name) && fields.has(plainName(name))).length;
@@ -206,7 +206,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       return resource && findId(resource, "id");
     }
 
-    /** For a reference to an unknown kind. Seed data begins at 1, or is in a list of another name, such as a catalog. */
+    /** Guesses an id for an unknown resource kind. Seed data usually starts at id 1, or is in another list, such as a catalog. */
     function guessOf(name: string, example: Id): Id | undefined {
       const noun = REFERENCE.exec(name)?.[1];
       if (!sharesTexts || noun === undefined || stemOf(noun) === route.creates?.kind) return undefined;
@@ -215,7 +215,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       return resource === undefined ? number : findId(resource, "id");
     }
 
-    /** A version or a token of the resource at hand, or a text such as a code that another one has. */
+    /** Copies a version or token from the target resource, or a text such as a code from another resource. */
     function sharedOf(name: string, value: unknown): Id | undefined {
       const plain =
         plainName(name) === "ifmatch" ? "etag" : plainName(name).replace(/^(?:expected|current)(?=.)/, "");
@@ -231,7 +231,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
         return value.slice(0, isSmall ? 1 : undefined).map((each) => filled(each, false, owner));
       if (!isObject(value)) return value;
       return mapFields(value, (field, name) => {
-        // A message is about the resource that its connection has subscribed to.
+        // A socket message must refer to the same resource that its connection subscribed to.
         if (isOnSocket(route.method) && (isOutermost || owner === "subscribe")) named.length = 0;
         const example = [field].flat()[0];
         const found =
@@ -259,9 +259,9 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       if (values.has(name) || isNew) continue;
       const resource = parents.has(kind) ? undefined : pick(kind, true);
       for (const [parent, id] of resource?.parents ?? []) parents.set(parent, id);
-      // Seed data begins at 1.
+      // The ids of seed data usually start at 1.
       const guess = typeof path[name] === "number" ? 1 + (choice.resource % 2) : path[name];
-      // A profile is named by the `username` of a user.
+      // A parameter such as a profile's `username` can come from another kind of resource, such as a user.
       const shared = resources.findLast(({ fields }) => /name$/i.test(name) && fields.has(plainName(name)));
       path[name] =
         parents.get(kind) ??
@@ -297,7 +297,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     return made;
   }
 
-  /** A POST that no `:id` follows creates something too, if there is a list of it or a write names it, as `fromAccountId` does. */
+  /** Whether the route creates a resource. A POST without an `/:id` route counts if it has a GET list or a write uses its kind. */
   const isCreation = (route: Route): boolean =>
     route.creates !== undefined ||
     (route.method === "POST" &&
@@ -345,7 +345,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     const missing = (): string[] =>
       [...nouns].filter((noun) => !ROLE.test(plainName(noun)) && !hasKind(stemOf(noun)));
 
-    /** Objects inside the answers so far: the `variants` of a product, or the items that have a `variantId`. */
+    /** Finds missing resources nested in earlier responses, such as a product's `variants` or items with a `variantId`. */
     function addNested(): void {
       for (const noun of missing()) {
         const [kind = "", last = ""] = kindsOf(noun);
@@ -354,7 +354,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
             ? isId(object["id"] ?? object["_id"])
             : Object.keys(object).some((key) => plainName(key) === `${plainName(noun)}id`);
         const found = answers.flatMap(([sent, accepted]) =>
-          // What a creation answers may be what was made up for it.
+          // Skip the top-level object of a creation's response, because it may just echo our made-up values.
           objectsIn(fieldsOf(accepted.output)["body"])
             .filter((each) => isNamed(each) && (each[0] !== "" || byName.get(sent.f)?.method === "GET"))
             .map(([, item]) => ({ sent, accepted, item })),
@@ -364,7 +364,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       }
     }
 
-    /** What is still missing may be seed data: its creation is for administrators, or it has no list of its own. */
+    /** Searches lists for the resources that are still missing. They may be seed data that only administrators can create. */
     async function addSeeds(): Promise<void> {
       addNested();
       const isWanted = ({ kind }: Route): boolean => missing().some((noun) => kindsOf(noun).includes(kind));
@@ -381,7 +381,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
       }
     }
 
-    /** An order has one invoice. Trials need two orders without one, so another takes the place of the first. */
+    /** Creates a replacement for a used-up parent. If an order can have only one invoice, trials still need two orders without one. */
     async function replace(spent: Resource | undefined): Promise<void> {
       const route = routes.find(
         (each) => isCreation(each) && (each.creates?.kind ?? each.kind) === spent?.kind,
@@ -394,7 +394,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     const logins = hasLogin ? await logInUsers(keep) : [];
     for (const [at, login] of logins.entries()) add("user", { f: LOG_IN, key: "k1", user: at + 1 }, login);
     const userCount = Math.max(1, logins.length);
-    // What no request creates may be in the seed data.
+    // List the resource kinds that no request creates, because the seed data may contain them.
     const needed = (kind: string): boolean =>
       !routes.some((route) => isCreation(route) && route.kind === kind) &&
       !resources.some((each) => each.kind === kind);
@@ -405,14 +405,14 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
         continue;
       await addListed(route, 2);
     }
-    // A body may name a kind that comes later.
+    // Creations are tried twice, because a body may refer to a kind of resource that is created later.
     const waiting = new Set(routes.filter(isCreation));
     async function createWaiting(): Promise<void> {
       for (const route of [...waiting, ...waiting]) {
         const first = waiting.has(route) ? await create(route, 1, 0) : null;
         if (first === null) continue;
         waiting.delete(route);
-        // If a user may have only one, the second user keeps room for it.
+        // If each user may have only one such resource, create none for the second user, so that a trial still can.
         if ((await create(route, 1, 1)) === null) await replace(namedBy.get(first)?.[0]);
         else if (userCount === 2) await create(route, 2, 2);
       }
@@ -421,7 +421,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
     const count = resources.length;
     await addSeeds();
     if (resources.length > count) await createWaiting();
-    // Creating a parent may have created a child.
+    // List child collections, because creating a parent may have created a child.
     for (const route of routes)
       if (
         route.method === "GET" &&
@@ -434,7 +434,7 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
   }
 
   const isRead = ({ method }: Route): boolean => method === "GET";
-  // Only the first operations are surveyed, so the reads of a large API must leave room for its writes.
+  // Only the first operations in the list are explored, so at most `READS_FIRST` reads come before the writes.
   const all = routes.filter(isRead);
   const isCreated = ({ kind }: Route): number => Number(routes.some(({ creates }) => creates?.kind === kind));
   const reads = all.length > READS_FIRST ? all.toSorted((a, b) => isCreated(b) - isCreated(a)) : all;
@@ -450,13 +450,13 @@ export function createApiRequests({ routes, values }: Api, hasLogin: boolean): R
   };
 }
 
-/** The fields of an output that may hold an id or a version. */
+/** The top-level fields of an operation's output that may hold an id or a version. */
 const OUTER_FIELDS: Readonly<Record<string, string>> = { body: "body", location: "location", etag: "etag" };
 
-/** The kinds that a noun such as `productVariant` may stand for, the likeliest first. */
+/** The resource kinds that a noun such as `productVariant` may mean, most likely first. */
 const kindsOf = (noun: string): string[] => [noun, ...wordsOf(noun).toReversed()].map(stemOf);
 
-/** Whether a route names a kind of resource, in its path or in the fields of its body. */
+/** Whether a route refers to a resource kind, in its path or in its body's fields. */
 const mentions = (route: Route, kind: string): boolean =>
   route.slots.some((slot) => slot.kind === kind) ||
   [...(route.idKinds?.values() ?? [])].includes(kind) ||

@@ -1,4 +1,4 @@
-/** Writes an input as the path, headers and body of a request, in the styles that the description gives. */
+/** Encodes an input as a request's path, headers and body, using the serialization styles in the OpenAPI description. */
 import {
   CONTENT_TYPES,
   DEFAULT_ACCEPT,
@@ -15,7 +15,7 @@ import { mapLeaves, partsOf } from "./schema-keywords.ts";
 
 const DELIMITERS: Fields = { spaceDelimited: " ", pipeDelimited: "|" };
 
-/** What is sent for a range of media types. */
+/** The concrete media type to send for each wildcard media type. */
 const TYPES_IN_RANGES: Fields = {
   "text/*": "text/plain",
   "image/*": "image/png",
@@ -24,7 +24,7 @@ const TYPES_IN_RANGES: Fields = {
   "multipart/*": "multipart/form-data",
 };
 const EXTENSIONS: Fields = { plain: "txt", "octet-stream": "bin", jpeg: "jpg", mpeg: "mp3" };
-/** A parameter with `allowReserved` keeps those that do not end its value. */
+/** The escapes that `allowReserved` undoes. Characters that would end the value, such as `&`, stay escaped. */
 const RESERVED = /%(?:3A|2F|3F|40|24|2C|3B)/g;
 const ACCEPT = { accept: DEFAULT_ACCEPT };
 
@@ -33,7 +33,7 @@ const itemsOf = (value: unknown): string[] =>
 const parameterOf = ({ parameters }: Route, place: string, name: string): Fields =>
   fieldsOf(parameters.find((each) => each["in"] === place && each["name"] === name));
 
-/** In the styles of paths and headers: `simple`, `label` and `matrix`. */
+/** Serializes a path or header parameter in OpenAPI's `simple`, `label` or `matrix` style. */
 function inline(value: unknown, parameter: Fields, escape: (text: string) => string): string {
   const { name, style, explode, content } = parameter;
   if (content !== undefined) return escape(contentOf(content, value));
@@ -49,7 +49,7 @@ function inline(value: unknown, parameter: Fields, escape: (text: string) => str
 const contentOf = (content: unknown, value: unknown): string =>
   JSON_TYPE.test(Object.keys(fieldsOf(content))[0] ?? "*/*") ? JSON.stringify(value) : plain(value);
 
-/** Without the query. */
+/** Builds the request's path, without the query string. */
 export function pathOf(route: Route, input: Input): string {
   return (
     route.basePath.replace(/\/$/, "") +
@@ -83,7 +83,7 @@ export function encodeRequest(route: Route, input: Input): EncodedRequest & { re
   };
 }
 
-/** @param encoding a parameter, or an entry of `encoding` */
+/** @param encoding an OpenAPI Parameter Object or Encoding Object */
 function pairsOf(name: string, value: unknown, encoding: Fields): string[][] {
   const { style = "form", explode = style === "form", content, contentType } = encoding;
   if (content !== undefined) return [[name, contentOf(content, value)]];
@@ -95,7 +95,7 @@ function pairsOf(name: string, value: unknown, encoding: Fields): string[][] {
     : itemsOf(value).map((item) => [name, item]);
 }
 
-/** Then `contentType` is ignored. */
+/** Whether the encoding sets `style` or `explode`, in which case OpenAPI ignores `contentType`. */
 const hasStyle = (encoding: Fields): boolean => "style" in encoding || "explode" in encoding;
 
 function formOf(fields: unknown, encodingOf: (name: string) => Fields): string {
@@ -119,14 +119,14 @@ const isBinary = (schema: unknown): boolean =>
     ({ format, contentMediaType }) => format === "binary" || contentMediaType !== undefined,
   );
 
-/** One type for a list such as `image/png, image/jpeg`, or for a range. */
+/** Picks one media type from a list such as `image/png, image/jpeg`, or from a wildcard. */
 function concreteType(given: string, isFile: boolean): string {
   const type = given.replace(/\s*,.*/, "");
   if (!type.includes("*")) return type;
   return textOf(TYPES_IN_RANGES[type]) || (isFile ? "application/octet-stream" : "application/json");
 }
 
-/** An id above 2^53 is kept as a text. Where the schema has a number, it is written as one. */
+/** Serializes JSON. Ids above 2^53 are held as strings, and are written as numbers wherever the schema expects a number. */
 function exactJson(value: unknown, schema: unknown): string {
   const text = JSON.stringify(value);
   if (!/"-?\d{16}/.test(text)) return text;
@@ -154,7 +154,7 @@ function bodyOf(body: NonNullable<Route["body"]>, value: unknown): [type: string
   return [CONTENT_TYPES.multipart, encodeMultipart(parts)];
 }
 
-/** @param schemas of the field, or of its items */
+/** @param schemas the field's schemas, or those of its items if it is an array */
 function formParts(
   name: string,
   field: unknown,

@@ -1,6 +1,7 @@
 /**
- * Which resources must exist after some requests, and which must not. A description does not say what a write does: an update may
- * rename or hide a resource, and a deletion may cascade. So nothing is expected of one that any write may have reached.
+ * Derives from a request history which resources must exist and which must not. OpenAPI does not say what a write does: an update
+ * may rename or hide a resource, and a deletion may cascade. Resources that any write may have affected are therefore not
+ * checked.
  */
 import { EXPIRY, MARK_LENGTH_MIN } from "../final-check.ts";
 import { type Created, type Exchange, isChange, isNotFound, isSuccess } from "./exchange.ts";
@@ -12,9 +13,9 @@ import { isListener } from "../sockets/methods.ts";
 
 export interface Expectation {
   readonly creation: Created;
-  /** Without it, the resource must exist. */
+  /** The request that deleted the resource. If absent, the resource must exist. */
   readonly deletion?: Exchange;
-  /** Whether a successful read shows this resource, and not another that has got its id. */
+  /** Whether a successful read returned this resource, and not another one that reuses its id. */
   readonly isShownBy: (read: Exchange) => boolean;
 }
 
@@ -24,13 +25,13 @@ const sentBy = ({ input }: Exchange): string[] => textsIn([input.path, input.que
 const isCreated = (exchange: Exchange): exchange is Created =>
   exchange.created !== undefined && exchange.endMs < Infinity;
 
-/** @param isUnderstood whether the run without faults has shown what a route does to resources that it does not name */
+/** @param isUnderstood whether the fault-free run showed how the route affects resources that it does not mention */
 export function expectationsOf(
   exchanges: readonly Exchange[],
   isUnderstood: (route: Route) => boolean,
 ): Expectation[] {
-  // Even a 4xx may have had an effect: many handlers answer any error of their database with 400. So may a deletion that
-  // got 404, if the service has retried it.
+  // A 4xx may still have had an effect, because many handlers return 400 for any database error. So may a DELETE that got 404, if
+  // the service retried it internally.
   const writes = exchanges.filter(
     (each) =>
       each.route.method === "DELETE" ||
@@ -53,7 +54,7 @@ export function expectationsOf(
   const lastWritesTo = relations.reaching(latestFirst, (write) => write);
   const deletionsOf = relations.reaching(writes.filter(hasDeleted), ({ path }) => path);
 
-  /** The texts that only this write has sent. */
+  /** The strings that only this write sent, which identify its data in a response. */
   const marksOf = (write: Exchange): string[] =>
     textsIn(write.input.body).filter((text) => text.length >= MARK_LENGTH_MIN && senders(text).length === 1);
 
@@ -63,7 +64,7 @@ export function expectationsOf(
     const others = [...lastWritesTo(creation), ...deletionsOf(creation)].filter(
       (write) => write !== creation,
     );
-    // The deletion of a parent may cascade later, in the background.
+    // Deleting a parent counts even if it finished earlier, because it may cascade later in the background.
     const mayRemove = (write: Exchange): boolean =>
       write.endMs >= creation.startMs || (hasDeleted(write) && write.path !== path);
     if (others.some(mayRemove) || unknown.some(mayRemove)) return [];
@@ -72,7 +73,7 @@ export function expectationsOf(
     );
     const shows = (read: Exchange, write: Exchange): boolean =>
       marksOf(write).some((mark) => textsIn(read.body).includes(mark));
-    // A counter that was lost with the data gives the same id again.
+    // If the id counter was lost along with the data, a later resource gets the same id.
     const isReplaced = (read: Exchange): boolean =>
       shows(creation, creation) &&
       !shows(read, creation) &&
@@ -89,7 +90,8 @@ export function expectationsOf(
     const recreations = sends(creation, id) ? senders(id).filter((write) => !isChange(write)) : [];
     if ([unknown, claimsOf(path), relations.naming(creation), recreations].some((each) => each.some(isLater)))
       return [];
-    // SQLite gives the id of a deleted row to the next one, whose response may have been lost.
+    // The id may have been reused: SQLite gives a deleted row's id to the next row, and that creation's response may have been
+    // lost.
     const isIdUnique =
       (id.length >= RANDOM_ID_LENGTH_MIN && /\d/.test(id)) ||
       posts.findLast((each) => isLater(each) && !(each.route === creation.route && isCreated(each))) ===

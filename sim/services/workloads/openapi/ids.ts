@@ -1,10 +1,10 @@
-/** Where an answer has the id of a resource, and which fields of a request name one. Runs and trials link by the same rules. */
+/** Heuristics that find resource ids in responses and id fields in requests. Random runs and race trials share them. */
 import { fieldsOf, type Id, isObject, listOf, plainName, stemOf, wordsOf } from "./json.ts";
 
-/** Such as `projectId`, `project_id` and `tagIds`. */
+/** Matches the names of id fields, such as `projectId`, `project_id` and `tagIds`. */
 export const REFERENCE = /^(.+?)(?:[_-](?:uu?)?id|I[dD]|Uu?id)s?$/;
 
-/** For the parameter `noteSlug`, that field, or else `slug`, or else what looks like the id. */
+/** Finds the resource's value for a parameter. For `noteSlug`, it tries the fields `noteSlug` and `slug`, then any id-like field. */
 export function findId(
   { kind, fields }: { readonly kind: string; readonly fields: ReadonlyMap<string, Id> },
   parameter: string,
@@ -23,7 +23,7 @@ export function findId(
   );
 }
 
-/** The objects of a list, also inside an envelope such as `{ data: { items: [] } }`. */
+/** Extracts the items of a list response, even from an envelope such as `{ data: { items: [] } }`. */
 export function itemsIn(body: unknown): readonly unknown[] {
   const inner = Object.values(fieldsOf(body));
   const list = [body, ...inner, ...inner.flatMap((each) => Object.values(fieldsOf(each)))].find((each) =>
@@ -40,6 +40,6 @@ export function lastSegment(location = ""): string | undefined {
   }
 }
 
-/** An id may have come from a result that has it as the other type. */
+/** Converts an id to a string or a number, because the response that it came from may use the other type. */
 export const idAs = (isText: boolean, id: unknown): unknown =>
   isText ? String(id) : /^\d{1,15}$/.test(String(id)) ? Number(id) : id;

@@ -1,7 +1,7 @@
-/** Lists by key. A search through all requests for each request would take quadratic time with a large description. */
+/** Indexes items by key. Scanning all requests for each request would take quadratic time on a large API. */
 import { pushTo } from "../../../engine/kernel/collections.ts";
 
-/** Returns a function that gives the items with a key, in their order. */
+/** Returns a function that looks up the items with a given key, in their original order. */
 export function indexBy<Key, T>(
   items: Iterable<T>,
   keysOf: (item: T) => readonly Key[],

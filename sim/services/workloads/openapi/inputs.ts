@@ -1,4 +1,4 @@
-/** Draws and shrinks the input of an operation. */
+/** Generates and shrinks random inputs for an operation. */
 import { isDeepStrictEqual } from "node:util";
 import fc, { type Arbitrary } from "fast-check";
 import { type Fields, fieldsOf, textOf } from "./json.ts";
@@ -14,20 +14,20 @@ import {
 type Values = Generation["values"];
 
 interface Limits extends Pick<Generation, "included"> {
-  /** Every number is the allowed one that is nearest to it. */
+  /** If set, every number in the input is the allowed value nearest to this amount. */
   readonly amount?: number | undefined;
-  /** Only what is required. */
+  /** If true, only required fields and parameters are generated. */
   readonly isMinimal?: boolean;
 }
 
-/** OpenAPI says to ignore parameters for the first three. `fetch` sets the others. */
+/** Headers that are never generated. OpenAPI says to ignore parameters for the first three, and `fetch` sets the others. */
 const RESERVED_HEADER = /^(?:accept|content-type|authorization|content-length|host|connection)$/i;
-/** A write to a made-up id must not hit a row that the database began with, such as the user who is logged in. */
+/** Made-up ids for writes start here, so that they cannot hit a seeded row, such as the logged-in user. */
 const UNUSED_ID = 1_000_000;
-/** Each takes a run. */
+/** Shrink attempts are limited because each one costs a full run. */
 const SHRINK_ATTEMPTS_MAX = 20;
 
-/** Every fourth seed uses the description's examples. */
+/** Builds the input generator for a route. Every fourth seed uses the examples from the OpenAPI description. */
 function inputArbitrary(
   route: Route,
   values: Values,
@@ -78,7 +78,7 @@ export function drawInput(route: Route, values: Values, seed: number, limits?: L
   return fc.sample(inputArbitrary(route, values, seed, limits), once(seed))[0] as Input;
 }
 
-/** An input that was edited or shrunk before stays as it is. */
+/** Searches for a simpler input that still fails. Skips inputs that were edited or already shrunk, as their seed no longer matches. */
 export async function shrinkInput(
   route: Route,
   values: Values,

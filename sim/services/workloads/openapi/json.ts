@@ -1,4 +1,4 @@
-/** Reads JSON of unknown shape: descriptions have mistakes, and services may answer anything. */
+/** Helpers for JSON of unknown shape, since API descriptions contain mistakes and services may return anything. */
 
 export type Fields = Readonly<Record<string, unknown>>;
 export type Id = string | number;
@@ -19,7 +19,7 @@ export function mapFields<T>(value: unknown, change: (field: unknown, name: stri
 export const withLowerCaseNames = <T>(fields: Readonly<Record<string, T>>): Record<string, T> =>
   Object.fromEntries(Object.entries(fields).map(([name, value]) => [name.toLowerCase(), value]));
 
-/** All texts and numbers with the names of their fields, the outermost first. */
+/** All strings and numbers in a value, with their field names, outermost first. */
 export function leavesOf(value: unknown): (readonly [name: string, value: Id])[] {
   const all: (readonly [string, unknown])[] = [["", value]];
   for (const [name, each] of all) {
@@ -31,7 +31,7 @@ export function leavesOf(value: unknown): (readonly [name: string, value: Id])[]
 
 export const textsIn = (data: unknown): string[] => leavesOf(data).map(([, value]) => String(value));
 
-/** All objects below a value with the names of their fields, the outermost first. */
+/** All objects in a value, with their field names, outermost first. */
 export function objectsIn(value: unknown): (readonly [name: string, object: Fields])[] {
   const all = [value]
     .flat()
@@ -43,30 +43,30 @@ export function objectsIn(value: unknown): (readonly [name: string, object: Fiel
   return all;
 }
 
-/** In lower case. */
+/** Splits an identifier into lower-case words. */
 export const wordsOf = (name: string): string[] =>
   name
     .split(/[^\p{L}\d]+|(?<=[a-z\d])(?=[A-Z])/u)
     .filter(Boolean)
     .map((word) => word.toLowerCase());
 
-/** The same for `user_id`, `userId` and `UserID`. */
+/** Normalizes a name, so that `user_id`, `userId` and `UserID` are equal. */
 export const plainName = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\d]/gu, "");
 
-/** The same for the singular and the plural of most English nouns. */
+/** Reduces a noun to a stem that is the same for the singular and plural of most English nouns. */
 export const stemOf = (noun: string): string => plainName(noun).replace(/(?<=.)(?:ies?|y|s*e?s?)$/, "");
 
-/** More digits than a number holds exactly. */
+/** Matches integers that may be too long for a JavaScript number to hold exactly. */
 export const LONG_INTEGER = /^-?\d{16,}$/;
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
-/** What is no JSON stays as it is. */
+/** Parses JSON, or returns the text unchanged if it is not JSON. */
 export function jsonOf(text: string): unknown {
   const value = parsedJson(text);
   return value === undefined ? text : value;
 }
 
-/** Undefined if it is no JSON. Integers above 2^53 become texts, so that ids stay exact. */
+/** Parses JSON, or returns undefined if it is invalid. Integers above 2^53 become strings, so that ids stay exact. */
 export function parsedJson(text: string): unknown {
   const quoted = (token: string): string =>
     LONG_INTEGER.test(token) && !Number.isSafeInteger(Number(token)) ? `"${token}"` : token;

@@ -24,33 +24,32 @@ import { isOnSocket } from "../sockets/methods.ts";
 
 interface Resource {
   readonly kind: string;
-  /** The operation that created it. Undefined if it was only seen in a response. */
+  /** The operation that created the resource. Undefined if the resource was only seen in a response. */
   readonly creator: string | undefined;
-  /** By their plain names. */
+  /** The resource's fields, keyed by normalized name. */
   readonly fields: ReadonlyMap<string, Id>;
-  /** The ids in the path that it came from, by kind. */
+  /** The ids in the path of the request that returned this resource, by resource kind. */
   readonly parents: ReadonlyMap<string, unknown>;
-  /** The results of `idOf`. */
   readonly ids: Map<string, Id | undefined>;
   isDeleted: boolean;
 }
 
 export interface KnownIds {
-  /** Also sets `created`. */
+  /** Collects the ids in a response. If the request created a resource, this also sets `exchange.created`. */
   learn(exchange: Exchange): void;
-  /** @param operation what it has created itself is preferred */
+  /** Replaces the made-up ids in `input` with known ones, preferring resources that `operation` created itself. */
   fill(route: Route, input: Input, operation: string): Input;
 }
 
-/** Changes go to so many of the oldest resources. They collide there, and the others stay untouched for the final check. */
+/** Writes target only this many of the oldest resources, so that they conflict, and the rest stay untouched for the final check. */
 const CONTENDED = 2;
 const LISTED_MAX = 20;
-/** Other requests name one of so many of the newest. */
+/** Ids that are not the target of a write are chosen from this many of the newest resources. */
 const CANDIDATES_MAX = 200;
 
-/** @param fixed names whose values the user has given */
+/** @param fixed the field names whose values the user configured, which are never replaced */
 export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
-  /** The oldest first. */
+  /** Indexes of the known resources. Each list is ordered oldest first. */
   const [byKind, byParent, byField] = [
     new Map<string, Resource[]>(),
     new Map<string, Resource[]>(),
@@ -64,7 +63,7 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
     { route, input }: Exchange,
     creator?: string,
   ): Resource {
-    // In `/classes/{name}`, the name of the collection belongs to each of its resources.
+    // In `/classes/{name}`, the collection's name also counts as a field of each resource in it.
     const ofPath = route.isItem ? [] : route.slots.filter((slot) => slot.kind === kind);
     leaves.push(...ofPath.flatMap(({ name }) => leavesOf({ [name]: input.path?.[name] })));
     const fields = new Map(leaves.toReversed().map(([name, value]) => [plainName(name), value]));
@@ -79,7 +78,7 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
     return resource;
   }
 
-  /** The ids of objects inside other results, such as the `variants` of a product. By the stem of their field. */
+  /** The ids of objects nested in responses, such as a product's `variants`, keyed by the stem of the field name. */
   const nested = new Map<string, Id[]>();
 
   function learnNested({ body }: Exchange): void {
@@ -139,7 +138,7 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
     fill(route, input, operation) {
       const draw = createDraw(input.seed ?? 0);
       const changes = isChange({ route });
-      /** By kind, so that the path and the body agree. */
+      /** The id chosen for each resource kind, so that the path and the body refer to the same resource. */
       const chosen = new Map<string, unknown>();
 
       function choose(kind: string, name: string, isTarget: boolean, label = name): Id | undefined {
@@ -150,7 +149,7 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
         const candidates = isTarget
           ? (isOwnOnly ? own : live).slice(0, CONTENDED)
           : live.slice(-CANDIDATES_MAX);
-        // The choice stays the same when shrinking removes other resources.
+        // Rank each resource independently, so that the choice stays the same when shrinking removes other resources.
         const rank = (each: Resource): number =>
           draw.at(label).uniform(each.creator ?? String(idOf(each, name)));
         const resource =
@@ -169,7 +168,7 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
         return idOf(resource, name);
       }
 
-      /** For a field that no kind is named after, such as `fromAccountId` or `productVariantId`. */
+      /** Chooses an id for a field whose full name matches no resource kind, such as `fromAccountId` or `productVariantId`. */
       function chooseByWords(noun: string, label: string): Id | undefined {
         const kinds = [noun, wordsOf(noun).at(-1) ?? ""].map(stemOf);
         const [, last = ""] = kinds;
@@ -196,7 +195,7 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
             );
             return id === undefined ? field : inPlaceOf(field, id);
           }
-          // Also in a list of changes.
+          // An `id` at the top level, or in an item of a batch update, identifies the resource being changed.
           const isSelf = name === "id" && /^(?:(?:\/input)?\/\d+)?$/.test(label) && changes;
           const noun = REFERENCE.exec(name)?.[1];
           const inner = { allOf: parts.map(({ properties }) => fieldsOf(properties)[name]) };
@@ -246,7 +245,7 @@ function inPlaceOf(field: unknown, id: Id): unknown {
   return Array.isArray(field) ? [typed] : typed;
 }
 
-/** Without a list of required fields, nobody knows. */
+/** Whether the field is required. If the schema has no `required` list, assume that it is. */
 function isRequired(parts: ReturnType<typeof partsOf>, name: string): boolean {
   return (
     parts.every(({ required }) => required === undefined) ||

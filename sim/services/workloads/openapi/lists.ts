@@ -1,4 +1,4 @@
-/** Finds lost entries of a collection that has only `POST /notes` and `GET /notes`, by the texts that were sent. */
+/** Finds lost entries in a collection that has only `POST /notes` and `GET /notes`, by searching the list for the posted strings. */
 import { MARK_LENGTH_MIN } from "../final-check.ts";
 import { retried } from "../read-back.ts";
 import { type Exchange, isSuccess } from "./exchange.ts";
@@ -19,7 +19,7 @@ interface Loss {
   readonly answer: Exchange;
 }
 
-/** Undefined unless the route posts to a collection that nothing else below its path changes. */
+/** Finds the GET route that lists what this route posts. Undefined if another write under the path could change the list. */
 function listOf(route: Route, { api: { routes } }: Session): Route | undefined {
   if (route.method !== "POST" || route.slots.length > 0 || route.creates?.read !== undefined)
     return undefined;
@@ -36,7 +36,7 @@ function listOf(route: Route, { api: { routes } }: Session): Route | undefined {
   return routes.find(({ method, path }) => method === "GET" && path === route.path);
 }
 
-/** By route, the acknowledged posts that have a text of their own, and that no write of another kind can have removed. */
+/** Looks up a route's acknowledged posts that contain a unique string, and that no other kind of write can have removed. */
 function entriesIn({ exchanges }: Session, mayRemove: (route: Route) => boolean): (route: Route) => Entry[] {
   const writes = exchanges.filter((each) => each.route.method !== "GET" && !isListener(each.route.method));
   const sendings = indexBy(
@@ -59,7 +59,7 @@ function entriesIn({ exchanges }: Session, mayRemove: (route: Route) => boolean)
     });
 }
 
-/** The routes of which the list shows every entry, after a run without faults. */
+/** Finds the POST routes whose list shows every posted entry after the fault-free run. */
 export async function listedRoutes(reader: Reader): Promise<Set<Route>> {
   const listed = new Set<Route>();
   const entriesOf = entriesIn(reader.session, () => false);
@@ -76,7 +76,7 @@ export async function listedRoutes(reader: Reader): Promise<Set<Route>> {
 export const hasLists = (session: Session): boolean =>
   session.api.routes.some((route) => listOf(route, session) !== undefined);
 
-/** One for each route at most. */
+/** Yields at most one lost entry per route. */
 export async function* lostEntries(reader: Reader, listed: ReadonlySet<Route>): AsyncGenerator<Loss> {
   const entriesOf = entriesIn(reader.session, (each) => !listed.has(each) && each.creates === undefined);
   for (const route of listed) {
@@ -85,7 +85,7 @@ export async function* lostEntries(reader: Reader, listed: ReadonlySet<Route>): 
   }
 }
 
-/** A list may be one page, or filtered. So an entry is lost only if the same request now adds it to the list, and displaces nothing. */
+/** Lists may be paginated or filtered, so a missing entry is lost only if posting it again shows it and lengthens the list. */
 async function lostEntry(reader: Reader, route: Route, entries: readonly Entry[]): Promise<Loss | undefined> {
   if (entries.length === 0) return undefined;
   const list = (): Promise<Exchange> => send(reader, listOf(route, reader.session) as Route, {});
@@ -104,7 +104,7 @@ async function lostEntry(reader: Reader, route: Route, entries: readonly Entry[]
     : undefined;
 }
 
-/** Also inside an envelope such as `{ data: [] }`. */
+/** The length of the list in a response body, even inside an envelope such as `{ data: [] }`. */
 function lengthOf(body: unknown): number {
   if (Array.isArray(body)) return body.length;
   return typeof body === "object" && body !== null ? Math.max(0, ...Object.values(body).map(lengthOf)) : 0;

@@ -1,4 +1,4 @@
-/** Makes the workload and the invariants of `openapi()`. Only systems that use it load this module. */
+/** Builds the workload and the invariants for `openapi()`. Only systems that use it load this module. */
 import { z } from "zod";
 import type { Data } from "../../../engine/contract/history.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -70,10 +70,10 @@ const settingsSchema = z.strictObject({
 });
 
 const CREATION_WEIGHT = 4;
-/** The run without faults makes about 12 requests for each operation, and each other run makes one. */
+/** Limits the API's size, because the fault-free run sends about 12 requests per operation, and every other run sends one. */
 const OPERATIONS_MAX = 2000;
 
-/** @throws WorkloadError */
+/** @throws WorkloadError if the settings or the API description are invalid */
 export async function loadOpenapi(given: unknown, context: WorkloadContext): Promise<GeneratedWorkload> {
   const { exclude, skip, ...settings } = settingsOf(settingsSchema, given);
   const { machines, port, variants } = context;
@@ -180,7 +180,6 @@ const namesOf = ({ label, operationId, name }: Route): string[] => [
   name,
 ];
 
-/** @param pattern an entry of `exclude` */
 export function matching(routes: readonly Route[], pattern: string): Route[] {
   const test = wildcardOf(pattern);
   return routes.filter((route) => namesOf(route).some((name) => test.test(name)));

@@ -1,4 +1,4 @@
-/** Gets the operations of a service: from its description, a table of routes, its GraphQL schema and its tRPC router. */
+/** Collects a service's operations from its OpenAPI description, route table, GraphQL schema and tRPC router. */
 import { credentialsOf } from "../credentials.ts";
 import type { OpenapiSettings } from "../declarations.ts";
 import {
@@ -28,7 +28,7 @@ interface Sources {
   readonly trpc?: string | undefined;
 }
 
-/** @throws WorkloadError */
+/** @throws WorkloadError if a description or schema cannot be read */
 export async function loadRoutes(
   { description, basePath, routes: table = {}, graphql, trpc }: Sources,
   context: WorkloadContext,
@@ -83,7 +83,7 @@ async function servedAt(request: string, ask: Ask): Promise<Uint8Array> {
   throw new WorkloadError(`${request} got HTTP ${found.status}: ${advice}`);
 }
 
-/** Logs in first. If that fails, the run without faults will say why. */
+/** Starts the service, logs in and runs `work`. A failed login is ignored here, because the baseline run reports it later. */
 function askService<T>(
   context: WorkloadContext,
   subject: string,

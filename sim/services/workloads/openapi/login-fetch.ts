@@ -1,10 +1,9 @@
-/** The `fetch` of a login. In place of a URL it takes a mutation, such as `mutation login`, and then its input as the body. */
+/** A `fetch` for `login` functions. It also accepts an operation such as `mutation login` as the URL, and its input as the body. */
 import { didYouMean } from "../../../engine/text/suggest.ts";
 import { encodeRequest } from "./encode-request.ts";
 import { jsonOf, textOf } from "./json.ts";
 import type { Route } from "./routes.ts";
 
-/** @param url the origin of the service */
 export function loginFetch(plain: typeof fetch, url: string, routes: readonly Route[]): typeof fetch {
   return async (target, init) => {
     if (typeof target !== "string" || !/^(?:mutation|query) /.test(target)) return plain(target, init);

@@ -1,4 +1,4 @@
-/** Applies the options `bodies` and `ids`, which say what a description or the names in a path do not. */
+/** Applies the options `bodies` and `ids`, which supply details that cannot be inferred from the API description. */
 import { didYouMean } from "../../../engine/text/suggest.ts";
 import type { OpenapiSettings } from "../declarations.ts";
 import { WorkloadError } from "../generated-workload.ts";
@@ -8,7 +8,7 @@ import { fieldNames, inCallOrder, type Route, routesOf, SLOT } from "./routes.ts
 
 export type Overrides = Required<Pick<OpenapiSettings, "bodies" | "ids">>;
 
-/** `/notes/{id}` and `/notes/:id` are the same. */
+/** Normalizes `/notes/{id}` to `/notes/:id`, so that both spellings match. */
 export const requestOf = (label: string): string => label.replaceAll(SLOT, ":$1");
 
 const routeNamed = (routes: readonly Route[], label: string): Route | undefined =>
@@ -20,7 +20,7 @@ export const overrideOf = <T>({ label }: Route, table: Readonly<Record<string, T
 export const routeWith = (shape: Shape, method = "POST"): Route =>
   routesOf(descriptionOf({ [`${method} /`]: shape }))[0] as Route;
 
-/** With that body and query. Its other parameters and its responses stay. */
+/** Returns the route with the body and query from `shape`. Its other parameters and its responses are unchanged. */
 export function withShape(route: Route, shape: Shape | undefined): Route {
   if (shape === undefined) return route;
   const { body, parameters } = routeWith(shape, isObject(fieldsOf(shape)["$query"]) ? route.method : "POST");
@@ -30,7 +30,7 @@ export function withShape(route: Route, shape: Shape | undefined): Route {
   return { ...route, body, parameters: [...others, ...parameters] };
 }
 
-/** Those that can take an id. */
+/** The names of the route's parameters and body fields that can take an id. */
 export const inputNames = (route: Route): string[] => [
   ...route.parameters.flatMap((each) =>
     each["in"] === "path" || each["in"] === "query" ? String(each["name"]) : [],
@@ -41,7 +41,7 @@ export const inputNames = (route: Route): string[] => [
 export const canGiveIds = ({ method, slots }: Route): boolean =>
   method === "POST" || (method === "GET" && slots.length === 0);
 
-/** @param routes with their `bodies` @throws WorkloadError */
+/** Throws a `WorkloadError` if the options refer to unknown operations or fields. `routes` must already have `bodies` applied. */
 export function checkOverrides(routes: readonly Route[], { bodies, ids }: Overrides): void {
   function find(option: string, label: string): Route {
     const route = routeNamed(routes, label);
@@ -68,9 +68,9 @@ export function checkOverrides(routes: readonly Route[], { bodies, ids }: Overri
 }
 
 /**
- * Gives each parameter in `ids` the kind of resource that its source creates or lists. A source that is not among the routes is ignored.
+ * Assigns to each parameter in `ids` the resource kind that its source operation creates or lists. Unknown sources are ignored.
  *
- * @param routes as `withCreations` returns them
+ * @param routes the result of `withCreations`
  */
 export function withIdSources(routes: readonly Route[], ids: Overrides["ids"]): Route[] {
   const sourcesOf = (route: Route): (readonly [name: string, source: Route])[] =>
@@ -93,13 +93,13 @@ export function withIdSources(routes: readonly Route[], ids: Overrides["ids"]): 
     if (own === undefined)
       return { ...base, ...(target !== undefined && { kind: target, creates: undefined }) };
     const creates = route.method === "POST" ? { kind: own, read: undefined, links: {} } : undefined;
-    // In `POST /comment/{postId}`, the last parameter names the parent.
+    // The route is not an item route: in `POST /comment/{postId}`, the last parameter identifies the parent.
     return { ...base, kind: own, isItem: false, creates: route.creates ?? creates };
   }
   return inCallOrder(routes.map(linked));
 }
 
-/** The paths of `POST /notes/add` and `POST /tags/add` suggest the same kind, so each gets its own. */
+/** The resource kind that `source` supplies. Uses the label if paths are ambiguous, as `POST /notes/add` and `POST /tags/add` are. */
 function kindOf(source: Route, routes: readonly Route[]): string {
   const { creates, kind, label } = source;
   const isNamed = routes.some(

@@ -1,7 +1,7 @@
 /**
- * Turns the fields of GraphQL and the procedures of tRPC into routes. Each gets the method and the path that a REST API would have
- * for it: `updateNote(id, input)` becomes `PATCH /note/{id}`. Ids are linked and resources are checked by these, and only
- * `Procedure.encode` knows what is really sent.
+ * Converts GraphQL fields and tRPC procedures to routes. Each gets the method and path that a REST API would use: `updateNote(id,
+ * input)` becomes `PATCH /note/{id}`. Id tracking and resource checks work on these routes, and `Procedure.encode` builds the
+ * real request.
  */
 import { says, suggestsSignIn } from "../request-names.ts";
 import { idAs } from "./ids.ts";
@@ -9,12 +9,12 @@ import { type Fields, fieldsOf, isObject, listOf, stemOf, wordsOf } from "./json
 import { type Input, type ProcedureCall, type Route, uniqueName } from "./routes.ts";
 
 export interface Procedure extends Omit<ProcedureCall, "inputOf"> {
-  /** Such as `addNote` or `notes.add`. */
+  /** The procedure's name, such as `addNote` or `notes.add`. */
   readonly name: string;
   readonly isWrite: boolean;
-  /** The JSON schema of its input. Undefined if it takes none. */
+  /** The JSON schema of the input, or undefined if the procedure takes none. */
   readonly input: Fields | undefined;
-  /** The type of the resources in its result. Undefined if there are none, or if nothing tells. */
+  /** The resource type in the result. Undefined if there is none or it is unknown. */
   readonly returns?: { readonly type: string; readonly isList: boolean } | undefined;
 }
 
@@ -30,15 +30,15 @@ const FILLER =
 const PREPOSITION = /^(?:by|to|from|for|of|in|into|on|with)$/;
 const TYPE_SUFFIX = /(?<=.)(?:Dto|DTO|Type|Entity|Model|Object|Node|Response|Output|Gql)$/;
 
-/** What a name says. */
+/** The meaning that is inferred from a procedure's name and result type. */
 interface Meaning {
   readonly verb: Verb | undefined;
-  /** The words before a preposition, without the verb. */
+  /** The words of the name before any preposition, without the verb. */
   readonly noun: readonly string[];
-  /** The stem of that noun, or else of the router's name. */
+  /** The stem of `noun`, or else the stem of the router's name. */
   readonly subject: string;
   readonly namespace: string;
-  /** The kind of resource in its result. */
+  /** The resource kind in the procedure's result. */
   readonly returned: string | undefined;
   readonly isList: boolean;
 }
@@ -53,7 +53,7 @@ function meaningOf({ name, isWrite, returns }: Procedure): Meaning {
     .filter((word) => !FILLER.test(word) && !(isWrite && VERBS.some(([test]) => test.test(word))));
   const namespace = stemOf(outer.replace(/(?<=.)(?:Router|Mutations?|Query|Queries)$/, ""));
   return {
-    // `removeTagFromNote` deletes neither.
+    // `removeTagFromNote` is not a deletion: both the tag and the note still exist.
     verb: isWrite && !(verb === "delete" && words.includes("from")) ? verb : undefined,
     noun,
     subject: stemOf(noun.join("")) || namespace,
@@ -63,7 +63,7 @@ function meaningOf({ name, isWrite, returns }: Procedure): Meaning {
   };
 }
 
-/** `addComment` may return the post, and `addTagToNote` creates no note. */
+/** The resource kind that a procedure creates. The result type alone is not enough: `addComment` may return the post. */
 function createdKind({ verb, subject, returned }: Meaning, { name }: Procedure): string | undefined {
   if (verb !== "create") return undefined;
   if (returned === undefined) return subject || undefined;
@@ -71,9 +71,9 @@ function createdKind({ verb, subject, returned }: Meaning, { name }: Procedure):
   return isSame ? returned : undefined;
 }
 
-/** The field of an input that names one resource. */
+/** The input field that identifies one resource. */
 interface Key {
-  /** Empty if the input is the id itself. */
+  /** The path to the field. Empty if the whole input is the id. */
   readonly at: readonly string[];
   readonly schema: Fields;
 }
@@ -127,21 +127,21 @@ interface Place extends Pick<Route, "method" | "path" | "kind"> {
   readonly key?: Key & { readonly kind: string };
 }
 
-/** @param kinds those that any procedure creates or returns */
+/** Chooses the REST method and path for a procedure. `kinds` holds all resource kinds that any procedure creates or returns. */
 function placeOf(procedure: Procedure, meaning: Meaning, kinds: ReadonlySet<string>): Place {
   const { name, isWrite, input = {} } = procedure;
   const { verb, noun, subject, namespace, returned, isList } = meaning;
   const action = name.replace(/.*\./, "");
   const method = isWrite ? "POST" : "GET";
 
-  // `init` finds a login by these paths.
+  // Use `/register` and `/login`, because the `init` command detects authentication by these paths.
   if (hasPassword(input) && !/reset|change|update|verify|confirm/i.test(action)) {
     if (says("sign-up", action)) return { method: "POST", path: "/register", kind: "register" };
     if (suggestsSignIn(action) || /token|session/i.test(action))
       return { method: "POST", path: "/login", kind: "login" };
   }
   const created = createdKind(meaning, procedure);
-  // In `post.addComment({ id })`, the id is that of the post.
+  // In `post.addComment({ id })`, the id belongs to the post, so the route is nested under the post.
   const isBelow = namespace !== created && kinds.has(namespace) && isRequired(input, "id");
   if (created !== undefined && !isBelow) return { method, path: `/${created}`, kind: created };
 
@@ -155,7 +155,7 @@ function placeOf(procedure: Procedure, meaning: Meaning, kinds: ReadonlySet<stri
     (subject || stemOf(action));
   const isAboutKind = subject === kind || subject === "" || (returned === kind && !isWrite);
   const found = keyOf(input, kind, !isList);
-  // Others of its kind are no parents: `notes(ids)` and `search(text)` are lists.
+  // A query that lists its own kind, such as `notes(ids)` or `search(text)`, takes a filter and not a parent's id.
   const isFilter = !isWrite && isList && (returned ?? subject) === kind;
   if (found !== undefined && !(isFilter && !kinds.has(namespace)) && !(isFilter && isAboutKind)) {
     const key = { ...found, kind };
@@ -169,7 +169,7 @@ function placeOf(procedure: Procedure, meaning: Meaning, kinds: ReadonlySet<stri
     const listed = returned === undefined ? subject : isList ? returned : stemOf(action);
     return { method, path: listed === subject ? `/${listed}` : `/${action}`, kind: listed };
   }
-  // `init` leaves out what may lock its user out.
+  // Put `password` in the path, so that the `init` command excludes this route, which could lock the user out.
   if (hasPassword(input)) return { method, path: `/${kind}/password`, kind: stemOf(action) };
   if (verb === "delete" && listOf(input["required"]).length === 0)
     return { method: "DELETE", path: `/${kind}`, kind };
@@ -184,7 +184,7 @@ const hasPassword = (input: Fields): boolean =>
     Object.keys(propertiesOf(each)).some((name) => /pass/i.test(name)),
   );
 
-/** @param taken the names of the other routes. Gets those of these */
+/** @param taken the route names already in use. The new routes' names are added to it */
 export function procedureRoutes(procedures: readonly Procedure[], taken: Set<string>): Route[] {
   const all = procedures.map((procedure) => ({ procedure, meaning: meaningOf(procedure) }));
   const kinds = new Set(
@@ -198,7 +198,7 @@ function routeOf(procedure: Procedure, { key, ...place }: Place, taken: Set<stri
   const isItem = place.path.endsWith("}");
   const slots = key === undefined ? [] : [{ name: slotName(key), kind: key.kind }];
   const rest = input && key ? without(input, key.at) : input;
-  // Trials vary the outermost fields, so an argument such as `input` that holds all others is taken off.
+  // Unwrap a single argument such as `input` that holds all fields, because race trials vary only top-level fields.
   const [only, ...others] = Object.entries(propertiesOf(rest));
   const wrapper =
     place.method !== "GET" && others.length === 0 && fieldsOf(only?.[1])["properties"] ? only : undefined;
@@ -206,12 +206,12 @@ function routeOf(procedure: Procedure, { key, ...place }: Place, taken: Set<stri
   const hasQuery = place.method === "GET" && isObject(rest?.["properties"]);
   const query = Object.entries(propertiesOf(hasQuery && rest))
     .map(([each, field]) => ({ name: each, in: "query", required: isRequired(rest, each), schema: field }))
-    // Another way to name the resource, such as a slug, would contradict its id.
+    // Drop optional arguments when reading by id, because a second identifier such as a slug would contradict the id.
     .filter(({ required }) => required || !isItem);
   const idSchema = fieldsOf(key?.schema["items"] ?? key?.schema);
 
   function inputOf({ path, query: given = {}, body }: Input): unknown {
-    // A login may be written with the wrapper.
+    // A user's login may already include the wrapper argument, which must not be added twice.
     const isBare = wrapper && (!(wrapper[0] in fieldsOf(body)) || wrapper[0] in propertiesOf(schema));
     const sent = hasQuery ? given : isBare ? { [wrapper[0]]: body ?? {} } : body;
     return key === undefined ? sent : withValue(sent, key.at, typed(path?.[slotName(key)], key.schema));
@@ -234,7 +234,7 @@ function routeOf(procedure: Procedure, { key, ...place }: Place, taken: Set<stri
     slots,
     isItem,
     parameters: [
-      // A number is drawn so that it names no row of the seed data.
+      // Declare GraphQL ids as integers, so that generated ids are large numbers that match no seeded row.
       ...slots.map((slot) => ({
         name: slot.name,
         in: "path",

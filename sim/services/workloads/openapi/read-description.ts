@@ -1,4 +1,4 @@
-/** Reads a description and resolves its references. Only files are read: a reference to a URL stands for any value. */
+/** Reads an OpenAPI description and resolves its references. Only files are read; a reference to a URL accepts any value. */
 import { unescape } from "node:querystring";
 import { pathToFileURL } from "node:url";
 import { decodeText, TextError } from "@phyxius/text";
@@ -11,7 +11,7 @@ import { inputExists, readInput } from "../../nodejs/files/inputs.ts";
 import { dirname, relative, resolve } from "../../nodejs/host/paths.ts";
 
 /**
- * @param source a path, the description itself, or the bytes that a service has sent
+ * @param source a file path, the description itself, or the bytes that a service returned
  * @throws WorkloadError
  */
 export function readDescription(source: string | object, machineFile: string): Description {

@@ -1,6 +1,6 @@
 /**
- * Replaces each `$ref` of a description by its target. What a `$ref` means depends on where it stands: in an example it is data,
- * and the keywords beside it apply in addition to its target in a schema of OpenAPI 3.1, and are ignored in one of 3.0.
+ * Replaces each `$ref` in an OpenAPI description with its target. Inside an example, a `$ref` is plain data. In a schema, its
+ * sibling keywords apply in addition to the target in OpenAPI 3.1, and are ignored in 3.0.
  */
 import { unescape } from "node:querystring";
 import { WorkloadError } from "../generated-workload.ts";
@@ -8,33 +8,33 @@ import { type Fields, fieldsOf, isObject, listOf, textOf } from "./json.ts";
 import { isAssertion, SUBSCHEMA_MAPS, SUBSCHEMAS, SUBTYPES } from "./schema-keywords.ts";
 
 export interface Description {
-  /** Recursive schemas are cycles in it. A `$ref` remains only where it was not followed. */
+  /** The resolved document. Recursive schemas become object cycles, and a `$ref` remains only where it was not followed. */
   readonly document: Fields;
   readonly unfollowed: readonly string[];
-  /** The keywords that have no effect, since they stand beside a `$ref` in OpenAPI 3.0. */
+  /** The keywords that were ignored because they are siblings of a `$ref` in OpenAPI 3.0. */
   readonly ignored: readonly string[];
 }
 
 export interface Files {
   /** The URL of the description's own file. */
   readonly root: string;
-  /** Undefined for a file that may not be read, or that is optional and missing. */
+  /** Returns undefined if reading the file is not allowed, or if the file is optional and missing. */
   read(url: string, isOptional: boolean): unknown;
 }
 
-/** With a scheme or a host. One letter is a drive. */
+/** Matches references with a URL scheme or a host. A single letter before the colon is a Windows drive, not a scheme. */
 export const REMOTE = /^\s*(?:[a-z][a-z\d+.-]+:|[/\\]{2})/i;
 
-/** `schemas` is a map of schemas, and `object` any other part of a description. */
+/** The role of a node in the description. `schemas` is a map of schemas, `data` is a literal value, and `object` is anything else. */
 type Kind = "schema" | "schemas" | "object" | "data";
 
-/** The URL of the file that has an object, and the URL that the nearest `$id` gives it. */
+/** The location of an object: the URL of its file, and the base URL from the nearest `$id`. */
 interface Place {
   readonly file: string;
   readonly base: string;
 }
 
-/** The outermost `$dynamicAnchor` of each name on the way to a schema. A schema is copied once for each scope that reaches it. */
+/** A JSON Schema dynamic scope, with the outermost `$dynamicAnchor` of each name. A schema is copied once per scope. */
 interface Scope {
   readonly anchors: ReadonlyMap<string, Fields>;
   readonly copies: Readonly<Record<Exclude<Kind, "data">, Map<Fields, Fields>>>;
@@ -53,7 +53,7 @@ const isBare = (value: unknown): boolean => isReference(value) && Object.keys(va
 
 function kindOf(parent: Kind, key: string, value: unknown): Kind {
   if (parent === "schemas") return "schema";
-  // No specification allows a reference for these, but tools do.
+  // The specifications do not allow a `$ref` for these keywords, but common tools accept one.
   if (isBare(value) && /^(?:enum|required|value)$/.test(key)) return "object";
   if (parent === "schema")
     return SUBSCHEMAS.has(key) ? "schema" : SUBSCHEMA_MAPS.has(key) || key === SUBTYPES ? "schemas" : "data";
@@ -61,15 +61,15 @@ function kindOf(parent: Kind, key: string, value: unknown): Kind {
   return /^(?:components|definitions|description|example|value|x-.*)$/.test(key) ? "data" : "object";
 }
 
-/** @throws WorkloadError */
+/** @throws WorkloadError if a reference has no target or refers to itself */
 export function resolveReferences(root: Fields, files: Files, name: string): Description {
   const isOld = /^3(?:\.0|$)/.test(String(root["openapi"]));
   const places = new Map<unknown, Place>();
-  /** Files, and schemas with an `$id` or an anchor. */
+  /** The reference targets by URL: files, and schemas with an `$id` or an anchor. */
   const byUrl = new Map<string, unknown>();
   const dynamicAnchors = new Map<string, Map<string, Fields>>();
   const [unfollowed, ignored] = [new Set<string>(), new Set<string>()];
-  /** Chains of schemas are too long for recursion. */
+  /** A work queue, because long chains of schemas would overflow the stack if copied recursively. */
   const pending: (() => void)[] = [];
 
   function register(url: string, value: unknown): void {
@@ -109,14 +109,14 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
       }, resource);
   }
 
-  /** Undefined if it is not followed. */
+  /** Returns the reference's target, or undefined if the reference is not followed (a remote URL, for example). */
   function targetOf(holder: Fields, keyword = "$ref"): unknown {
     const reference = textOf(holder[keyword]);
     const { file, base } = places.get(holder) as Place;
     const [byId, byFile] = [splitUrl(reference, base), splitUrl(reference, file)];
     const known = byId && lookUp(byId);
     if (known !== undefined) return known;
-    // Generators write an `$id`, and still mean `#/components` of the file.
+    // Fall back to resolving against the file, because generators emit an `$id` but still mean the file's `#/components`.
     if (byFile !== undefined && !byUrl.has(byFile[0]) && !REMOTE.test(reference)) {
       const content = files.read(byFile[0], !base.startsWith("file:"));
       if (content !== undefined) addFile(byFile[0], content);
@@ -129,7 +129,6 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
   }
 
   const following = new Set<Fields>();
-  /** Follows a chain of references. */
   function endOf(value: unknown): unknown {
     if (!isReference(value)) return value;
     if (following.has(value))
@@ -153,7 +152,7 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
     if (Array.isArray(value)) return value.map((each) => copy(each, kind, outer));
     if (!isObject(value)) return value;
     const scope = scopeOf(value, outer);
-    // One step at a time, since each may have keywords of its own.
+    // Follow only one reference at a time, because each schema in the chain may have its own keywords.
     if (isBare(value) && endOf(value) !== undefined) return copy(targetOf(value), kind, scope);
     const known = scope.copies[kind].get(value);
     if (known !== undefined) return known;
@@ -171,16 +170,17 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
     return result;
   }
 
-  /** The fields beside a reference only add to its target, as for a path. */
+  /** Merges a reference's sibling fields with its target, as for a Path Item. The target's fields take precedence. */
   function objectFields(value: Fields): [string, unknown][] {
     if (!isReference(value)) return Object.entries(value);
     return Object.entries({ ...value, ...fieldsOf(endOf(value)) }).filter(([key]) => key !== "$ref");
   }
 
-  /** A reference becomes a part of `allOf`. */
+  /** Returns the schema's fields, with any reference converted to an entry of `allOf`. */
   function schemaFields(schema: Fields, { anchors }: Scope): [string, unknown][] {
     const fields = new Map(Object.entries(schema));
-    // Those that assert nothing stay: authors write `nullable` and `readOnly` there, and mean them.
+    // In OpenAPI 3.0, drop the assertions next to a `$ref`. Keep annotations such as `nullable` and `readOnly`, which authors do
+    // intend.
     for (const keyword of isOld && isReference(schema) ? fields.keys() : [])
       if (keyword !== "$ref" && isAssertion(keyword) && fields.delete(keyword)) ignored.add(keyword);
     for (const keyword of ["$ref", "$dynamicRef"]) {
@@ -195,7 +195,7 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
     return [...fields];
   }
 
-  /** Those of `mapping`, and by their own names the alternatives, or else the schemas that extend this one. */
+  /** A discriminator's subtypes: its `mapping`, plus the `oneOf` or `anyOf` alternatives, or else the schemas that extend this one. */
   function subtypesOf(schema: Fields): Fields {
     const place = places.get(schema) as Place;
     const named = fieldsOf(fieldsOf(root["components"])["schemas"]);
@@ -206,7 +206,7 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
       try {
         return targetOf(holder);
       } catch {
-        // Mappings are often left behind when a schema is renamed.
+        // Ignore a broken mapping, because mappings often go stale when a schema is renamed.
         return undefined;
       }
     }
@@ -233,7 +233,7 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
   return { document, unfollowed: [...unfollowed].sort(), ignored: [...ignored].sort() };
 }
 
-/** The absolute URL, and its decoded fragment. */
+/** Splits a reference into its absolute URL and its decoded fragment. */
 function splitUrl(reference: string, base: string): readonly [url: string, fragment: string] | undefined {
   const [path = "", ...rest] = reference.split("#");
   if (path !== "" && !URL.canParse(path, base)) return undefined;

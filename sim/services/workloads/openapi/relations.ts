@@ -1,15 +1,15 @@
-/** Which resources a write may reach, judged by the ids in requests and responses. In doubt, it may. */
+/** Estimates which resources a write may affect, from the ids in requests and responses. When in doubt, it assumes an effect. */
 import { pushTo } from "../../../engine/kernel/collections.ts";
 import { type Created, type Exchange, isChange } from "./exchange.ts";
 import { indexBy } from "./index-by.ts";
 import { leavesOf, plainName, stemOf } from "./json.ts";
 
 export interface Relations {
-  /** The changes that have the resource as their target. */
+  /** The writes that directly target the resource. */
   naming(resource: Created): readonly Exchange[];
   /**
-   * Returns which of these writes may reach a resource, or one that it belongs to: at least the first two with different labels.
-   * So the first is known also if those with one label are left out.
+   * Returns a lookup of the writes that may affect a resource or its owner. It yields at least the first two with different
+   * labels, so that the caller can exclude one label and still know the first remaining write.
    */
   reaching(
     writes: readonly Exchange[],
@@ -18,10 +18,10 @@ export interface Relations {
   shareParent(a: Created, b: Created): boolean;
 }
 
-/** The resources that an id may stand for, such as `note/7`. Equal mentions are the same array. */
+/** The resources that an id may refer to, as keys such as `note/7`. Equal mentions share one array, so they compare by identity. */
 type Mention = readonly string[];
 
-/** Stands for the kinds that no request has named together with the id. */
+/** A wildcard for the resource kinds that no request has mentioned together with the id. */
 const OTHER_KINDS = "*";
 
 export function createRelations(writes: readonly Exchange[], creations: readonly Created[]): Relations {
@@ -32,7 +32,7 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
   const created = new Set(writes.map(({ route }) => route.creates?.kind));
   const ids = new Set(creations.map((each) => each.created.id));
   const known = new Map<string, string[]>();
-  /** By id. They are filled when all requests have been read. */
+  /** The resource keys for each id. `open` holds the ambiguous mentions, which get these keys once all requests have been read. */
   const named = new Map<string, string[]>();
   const open: { readonly keys: string[]; readonly id: string; readonly except: string | undefined }[] = [];
 
@@ -42,7 +42,7 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
     return known.get(key) ?? (known.set(key, [key]).get(key) as Mention);
   }
 
-  /** Tables count their rows alike, so a number stands for one kind of resource if its name says which. */
+  /** Numeric ids repeat across tables, so a number refers to a single resource kind if its field name identifies that kind. */
   function mentionOf(kind: string, value: unknown, except?: string): Mention {
     const id = String(value);
     if (created.has(kind) && /^\d+$/.test(id)) return exactly(kind, id);
@@ -53,13 +53,14 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
     return keys;
   }
 
-  // A source in the option `ids` may only have the same numbers as the right one.
+  // An id from the `ids` option may belong to any kind, because the configured source may only share its numbers with the right
+  // one.
   const inPath = ({ route, input }: Exchange): Mention[] =>
     route.slots.map(({ kind, name }) =>
       mentionOf(route.idKinds?.has(name) ? OTHER_KINDS : kind, input.path?.[name]),
     );
 
-  /** @param own the kind of the outermost `id` */
+  /** @param own the resource kind that the outermost `id` field belongs to */
   function inData(data: unknown, own: string): Mention[] {
     const leaves = leavesOf(data).map(([name, value]) => [plainName(name), value] as const);
     const ownAt = leaves.findIndex(([name]) => name === "id");
@@ -69,7 +70,7 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
         kinds.has(kind) ||
         /ids?$|^parent|^owner|^author$|^$/.test(name) ||
         (typeof value === "string" && ids.has(value));
-      // The `userId` of a note names no other note, also if no route is about users.
+      // A note's `userId` never refers to another note, even if the API has no user routes.
       const isOfUser = name === "userid" && !/user|account|member|profile|customer/.test(own);
       return isReference ? [mentionOf(kind, value, isOfUser ? own : undefined)] : [];
     });
@@ -81,7 +82,7 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
       .filter(([name]) => route.idKinds?.has(name))
       .map(([, value]) => mentionOf(OTHER_KINDS, value)),
   ];
-  /** `PATCH /lists/1/tasks/2` changes the task. `POST /lists/1/merge` may change all that it names. */
+  /** Each write's direct targets. `PATCH /lists/1/tasks/2` changes the task; `POST /lists/1/merge` may change any id in it. */
   const targets = new Map(
     writes
       .filter(isChange)
@@ -90,7 +91,7 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
         write.route.isItem ? inPath(write).slice(-1) : [...inPath(write), ...sentBy(write)],
       ]),
   );
-  /** What a write has changed or created may belong to all that the write mentions. */
+  /** Possible ownership: a resource that a write changed or created may belong to any resource that the write mentions. */
   const links = [
     ...targets,
     ...creations.map((each) => [each, [exactly(each.route.creates?.kind, each.created.id)]] as const),
@@ -107,11 +108,11 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
   const changesOf = indexBy(targets.keys(), (write) => targets.get(write) ?? []);
   const creationsAt = indexBy(creations, ({ path }) => [path]);
 
-  /** What a write to a whole collection, such as `POST /tasks/purge`, may change. */
+  /** The resources that a write to a whole collection, such as `POST /tasks/purge`, may change. */
   function inCollections(write: Exchange): string[] {
     const { route, path } = write;
     if (!targets.has(write) || route.isItem || /search|query|count/i.test(route.path)) return [];
-    // The name of `clearCompleted` does not say of which kind.
+    // A procedure such as `clearCompleted` does not name a resource kind, so it may delete anything.
     if (route.procedure !== undefined && route.method === "DELETE") return creations.map(keyOf);
     return Array.from(path, (_, at) => creationsAt(path.slice(0, at + 1)))
       .flat()
@@ -119,7 +120,7 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
       .map(keyOf);
   }
 
-  /** A deletion may also take along what its target refers to, such as the address of an order. */
+  /** The resources that a deletion may also remove because its target refers to them, such as an order's address. */
   function takenAlong(write: Exchange): Set<Mention> {
     const keys =
       write.route.method === "DELETE" && write.route.isItem ? (targets.get(write) ?? []).flat() : [];
@@ -133,7 +134,8 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
         .flat()
         .some((key) => sentBy(b).flat().includes(key)),
     reaching(candidates, labelOf) {
-      // A write goes from its targets to all that belongs to them, and stops where it adds nothing. So each step is taken twice at most.
+      // Propagate each write from its targets to everything they own. A node keeps at most two writes, so each edge is followed
+      // at most twice.
       const [changed, passed, taken] = [createMarks(labelOf), createMarks(labelOf), createMarks(labelOf)];
       for (const write of candidates) {
         const reached: Mention[] = [...(targets.get(write) ?? []), inCollections(write)];

@@ -1,4 +1,4 @@
-/** Builds the requests with which the baseline and the final check read a described API. */
+/** Builds the read requests that the fault-free run and the final check send to an OpenAPI service. */
 import {
   type ExpectedResource,
   type Patience,
@@ -29,7 +29,7 @@ export function send(
 export function read(reader: Reader, { route, created, input }: Created): Promise<Exchange> {
   const reading = route.creates?.read as Route;
   const drawn = drawInput(reading, reader.session.api.values, 0);
-  // A header or a query may name the tenant.
+  // Reuse the creation's query, headers and cookies, because they may select the tenant.
   const place = (name: "query" | "header" | "cookie") =>
     Object.fromEntries(
       reading.parameters.flatMap((each) => {
@@ -65,7 +65,7 @@ export const expectedResource = (
   confirmLoss: () => wouldBeReadable(reader, creation),
 });
 
-/** Some inputs make a resource that its creator cannot read, such as a draft. Unless it was read before, the same input is tried again. */
+/** Rules out a resource that was never readable, such as a draft. Unless it was read earlier, creates and reads a copy. */
 async function wouldBeReadable(reader: Reader, creation: Created): Promise<boolean> {
   const isRead = (each: Exchange): boolean => each.route.method === "GET" && resultOf(each) === "shown";
   const { exchanges } = reader.session;
@@ -83,7 +83,7 @@ async function wouldBeReadable(reader: Reader, creation: Created): Promise<boole
   return copy.created !== undefined && isRead(await read(reader, { ...copy, created: copy.created }));
 }
 
-/** Null if it has succeeded, or else the error. */
+/** Logs in with retries. Resolves to null on success, or else to the error message. */
 export function logIn(reader: Reader): Promise<string | null> {
   const { session, id, machine, timeoutMs } = reader;
   const attempt = (): Promise<string | null> =>

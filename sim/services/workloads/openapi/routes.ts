@@ -1,4 +1,4 @@
-/** The operations of a description, and which of them create and read the same kind of resource. */
+/** Extracts the routes from an OpenAPI description, and infers which routes create and read the same kind of resource. */
 import { FINAL_CHECK } from "../generated-workload.ts";
 import { isWriteKind, numbered } from "../request-names.ts";
 import { type Fields, fieldsOf, isObject, listOf, stemOf, textOf } from "./json.ts";
@@ -6,56 +6,56 @@ import { partsOf } from "./schema-keywords.ts";
 import { SOCKET_METHODS } from "../sockets/methods.ts";
 
 export interface Route {
-  /** The name in plans. */
+  /** The operation name that plans use for this route. */
   readonly name: string;
   readonly operationId: string;
-  /** Such as `GET /notes/{id}`. */
+  /** The method and path, such as `GET /notes/{id}`. */
   readonly label: string;
   readonly method: string;
   readonly path: string;
   readonly basePath: string;
-  /** The parameters in the path, each with the kind of resource that it names. */
+  /** The path parameters, each with the kind of resource that it identifies. */
   readonly slots: readonly { readonly name: string; readonly kind: string }[];
-  /** The stem of the last word in the path. */
+  /** The kind of resource that the route handles: the stem of the last word in its path. */
   readonly kind: string;
-  /** Whether the path ends with a parameter that names one resource. */
+  /** Whether the path ends with a parameter that identifies one resource. */
   readonly isItem: boolean;
   readonly parameters: readonly Fields[];
   readonly body: { readonly type: string; readonly media: Fields } | undefined;
   readonly responses: Fields;
   readonly creates?: Creation | undefined;
-  /** From the option `ids`: the kind of resource that a parameter or a field names. */
+  /** The resource kind that each parameter or field refers to, as configured in the `ids` option. */
   readonly idKinds?: ReadonlyMap<string, string>;
-  /** Those fields that their source has too, for its own parent. They take its id, and not that field. */
+  /** Fields such as `parentId` that the id's source resource has too. They get the source's id, not its own `parentId`. */
   readonly parentFields?: ReadonlySet<string>;
-  /** For a field of GraphQL or a procedure of tRPC. Its method and path are made up: see `procedures.ts`. */
+  /** Set for a GraphQL field or a tRPC procedure, whose `method` and `path` are synthetic. See `procedures.ts`. */
   readonly procedure?: ProcedureCall;
 }
 
-/** What an operation is called with. The ids in it are used only if the run has none to put in their place. */
+/** The arguments of one request. Its generated ids are replaced with real ones whenever the run knows any. */
 export interface Input {
   readonly body?: unknown;
   readonly path?: Fields;
   readonly query?: Fields;
   readonly header?: Fields;
   readonly cookie?: Fields;
-  /** Has drawn the rest, and chooses among the ids of the run. */
+  /** The random seed that generated the other fields. It also decides which of the run's real ids are used. */
   readonly seed?: number;
 }
 
 export interface ProcedureCall {
-  /** As the service gets it. */
+  /** Converts an `Input` to the argument that the service's procedure receives. */
   inputOf(input: Input): unknown;
-  /** A request with a body is posted as JSON. */
+  /** Builds the HTTP request. If it has a body, it is sent as a JSON POST. */
   encode(input: unknown): { readonly target: string; readonly body?: object };
-  /** The result alone, or else the errors, with a status as a REST API would give it. */
+  /** Extracts the result or the errors from a response, with the status that a REST API would have returned. */
   decode(status: number, body: unknown): { readonly status: number; readonly body: unknown };
 }
 
 export interface Creation {
   readonly kind: string;
   readonly read: Route | undefined;
-  /** From `links`: where the response has the value of a parameter, such as `$response.body#/code`. */
+  /** The OpenAPI `links` expressions that locate each parameter's value in the response, such as `$response.body#/code`. */
   readonly links: Fields;
 }
 
@@ -72,7 +72,7 @@ const METHODS = [
 ];
 const BODY_TYPES = [JSON_TYPE, /urlencoded/, /^multipart\/(?:form-data|\*)/, /./];
 
-/** @param names those that are taken. It gets the new ones */
+/** @param names the route names already in use. The new routes' names are added to it */
 export function routesOf(document: Fields, names = new Set([FINAL_CHECK])): Route[] {
   return Object.entries(fieldsOf(document["paths"])).flatMap(([path, value]) => {
     const item = fieldsOf(value);
@@ -112,13 +112,13 @@ export function routesOf(document: Fields, names = new Set([FINAL_CHECK])): Rout
   });
 }
 
-/** The name under which a field looks for its value in the source that `ids` gives it. */
+/** The field of the source resource (configured in `ids`) that supplies the value for the field `name`. */
 export const nameInSource = ({ parentFields }: Route, name: string): string =>
   parentFields?.has(name) ? "id" : name;
 
 export const fullPath = ({ basePath, path }: Route): string => basePath.replace(/\/$/, "") + path;
 
-/** By its method and name. Signing in is no write. */
+/** Whether the route looks like a write, judging by its method and name. Signing in does not count. */
 export const isMeantToWrite = ({ procedure, method, path, label }: Route): boolean =>
   procedure === undefined ? isWriteKind(label) : method !== "GET" && !/^\/(?:login|register)$/.test(path);
 
@@ -128,7 +128,7 @@ export const uniqueName = (text: string, taken: Set<string>): string =>
 const kindOf = (path: string): string =>
   stemOf(path.split("/").findLast((part) => part !== "" && !part.includes("{")) ?? "");
 
-/** The host is dropped: requests go to the simulated service. */
+/** The path of the first server URL. The host is dropped, because requests go to the simulated service. */
 function basePathOf(servers: unknown): string {
   const { url, variables } = fieldsOf(listOf(servers)[0]);
   return textOf(url)
@@ -137,9 +137,9 @@ function basePathOf(servers: unknown): string {
     .replace(/^\/*/, "/");
 }
 
-/** Adds `creates`, and sorts with `inCallOrder`. */
+/** Sets `creates` on the routes that create resources, and sorts all routes with `inCallOrder`. */
 export function withCreations(given: readonly Route[]): Route[] {
-  // The last parameter of `POST /classes/{name}` names a collection, if `/classes/{name}/{id}` follows.
+  // In `POST /classes/{name}`, the parameter identifies a collection and not an item if `/classes/{name}/{id}` also exists.
   const shapes = new Set(given.filter(({ method }) => method === "GET").map(shapeOf));
   const collections = new Set(
     given.filter((each) => each.method === "POST" && shapes.has(`${shapeOf(each)}/{}`)).map(shapeOf),
@@ -153,7 +153,7 @@ export function withCreations(given: readonly Route[]): Route[] {
   return inCallOrder(routes.map((route) => ({ ...route, creates: creationOf(route, routes, items) })));
 }
 
-/** An order in which each operation can succeed: parents are created first, and deleted last. */
+/** Sorts routes so that each can succeed: parents are created first, and deleted last. */
 export function inCallOrder(routes: readonly Route[]): Route[] {
   const rank = ({ creates, method, slots }: Route): number =>
     method === "DELETE"
@@ -164,7 +164,7 @@ export function inCallOrder(routes: readonly Route[]): Route[] {
   return routes.toSorted((a, b) => rank(a) - rank(b));
 }
 
-/** Of the body, at any depth. */
+/** The names of all fields in the request body's schema, at any depth. */
 export function fieldNames({ body }: Route): string[] {
   const schemas = new Set([fieldsOf(body?.media["schema"])]);
   for (const { properties, items, allOf, anyOf, oneOf } of schemas)
@@ -182,7 +182,7 @@ const shapeOf = ({ path }: Route): string => path.replaceAll(SLOT, "{}").replace
 const propertiesOf = (schema: unknown): Fields =>
   Object.assign({}, ...partsOf(schema).map(({ properties }) => properties)) as Fields;
 
-/** The schema of a JSON Patch allows any path. This one replaces a field that the resource is put or created with. */
+/** Narrows a JSON Patch schema, which allows any path, to replacing one of the fields in the resource's PUT or POST body. */
 function asJsonPatch(route: Route, routes: readonly Route[]): Route["body"] {
   const { body, method } = route;
   if (body === undefined || method !== "PATCH") return undefined;

@@ -1,4 +1,4 @@
-/** Texts and numbers for a schema. They are ordinary values, since a request that validation refuses meets no fault. */
+/** Generates strings and numbers for a schema. It avoids edge cases, since a request that fails validation never reaches a fault. */
 import fc, { type Arbitrary } from "fast-check";
 import { type Fields, textOf } from "./json.ts";
 
@@ -11,7 +11,7 @@ const word = (n: number): string =>
     .replaceAll(/./g, (digit) => String.fromCodePoint(97 + Number.parseInt(digit, 26)));
 const instant = (n: number): string => new Date(Date.UTC(2040, 0, 1 + (n % 3650))).toISOString();
 
-/** By format, or else by the name of the field. Each text comes from one number, so it shrinks in one step. */
+/** String generators, selected by format or else by field name. Each string derives from one number, so it shrinks in one step. */
 const TEXTS: readonly (readonly [RegExp, (n: number) => string])[] = [
   [/e-?mail(?:_?address)?$/i, (n) => `${word(n)}@example.com`],
   [/password/i, (n) => `Aa1!${word(n)}`],
@@ -46,7 +46,7 @@ export function textArbitrary(schema: Fields, name: string): Arbitrary<string> {
   try {
     const pattern = new RegExp(schema["pattern"], schema["pattern"].includes("\\p{") ? "u" : "");
     if ([0, 123_456_789, 2_000_000_000].every((n) => pattern.test(sized(n)))) return plain;
-    // A filter would never end if no text has the right length.
+    // Sample a fixed number of strings, because a filter would never terminate if no match has an allowed length.
     const matching = fc.stringMatching(new RegExp(`^(?:${pattern.source})$`, pattern.flags));
     return fc.nat().map((seed) => {
       const texts = fc.sample(matching, { seed, numRuns: 10, unbiased: true });
@@ -56,12 +56,12 @@ export function textArbitrary(schema: Fields, name: string): Arbitrary<string> {
       );
     });
   } catch {
-    // fast-check has no lookahead, and other languages have other syntax.
+    // The pattern is unsupported: fast-check cannot handle lookahead, and other languages use different regex syntax.
     return typeof schema["example"] === "string" ? fc.constant(schema["example"]) : plain;
   }
 }
 
-/** One of the `count` allowed values that are nearest above `from`. */
+/** Generates one of the first `count` allowed values, starting at `from`. */
 export function numberArbitrary(schema: Fields, from: number, count = 100): Arbitrary<number> {
   const { minimum, maximum, exclusiveMinimum, exclusiveMaximum, multipleOf, type } = schema;
   const low = Math.max(numberOr(exclusiveMinimum, -Infinity), numberOr(minimum, -Infinity));

@@ -1,4 +1,4 @@
-/** Turns a schema into an arbitrary of fast-check. */
+/** Converts a JSON schema to a fast-check arbitrary (a random value generator). */
 import { isDeepStrictEqual } from "node:util";
 import fc, { type Arbitrary } from "fast-check";
 import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "./json.ts";
@@ -6,20 +6,20 @@ import { numberArbitrary, numberOr, textArbitrary } from "./scalar-arbitraries.t
 import { FREQUENCY, isMarked, partsOf, SUBTYPES } from "./schema-keywords.ts";
 
 export interface Generation {
-  /** The user's, by the name of a field. */
+  /** The values that the user configured, by field name. */
   readonly values: ReadonlyMap<string, readonly unknown[]>;
-  /** Examples know rules that the schema lacks, but they collide where a value must be unique. */
+  /** Whether to use the schema's examples. They satisfy undocumented rules, but collide where a value must be unique. */
   readonly usesExamples: boolean;
   readonly numbersFrom: number;
   /** How many numbers there are to choose from. Default: 100. */
   readonly numberCount?: number;
-  /** Leaves out optional fields, unless they have a frequency. */
+  /** Omits optional fields, unless their schema sets `x-frequency`. */
   readonly isMinimal?: boolean;
   /** The names of optional fields that are always present. */
   readonly included?: Pick<ReadonlySet<string>, "has"> | undefined;
 }
 
-/** Below the first depth only what is required is generated, and below the second nothing. That ends recursive schemas. */
+/** Depth limits that end recursive schemas: from `optional` on, only required fields are generated, and beyond `max` only null. */
 const DEPTH = { optional: 3, max: 10 };
 const ITEMS_MAX = 100;
 
@@ -49,11 +49,11 @@ export function schemaArbitrary(
   return choose(partsOf(given), []);
 }
 
-/** The schemas that extend one with a `discriminator`. A request has to be one of them, unless its mapping names the parent too. */
+/** The subtypes of a schema with a `discriminator`. A request must use one of them, unless the mapping also lists the parent. */
 const childrenOf = (part: Fields): readonly unknown[] =>
   (part["oneOf"] ?? part["anyOf"]) ? [] : Object.values(fieldsOf(part[SUBTYPES]));
 
-/** For each `discriminator`, a schema that gives its field the name of the subtype among the parts. */
+/** For each `discriminator` in `parts`, builds a schema that fixes the discriminator field to the chosen subtype's name. */
 function tagsOf(parts: readonly Fields[]): Fields[] {
   return parts.flatMap((part) => {
     const field = textOf(fieldsOf(part["discriminator"])["propertyName"]);
@@ -62,13 +62,13 @@ function tagsOf(parts: readonly Fields[]): Fields[] {
     const value = [...parts.filter((each) => each !== part), part]
       .flatMap((each) => Object.entries(fieldsOf(part[SUBTYPES])).filter(([, subtype]) => subtype === each))
       .map(([key]) => key)
-      // The subtype knows better than the name of its schema.
+      // The subtype's own `const` or `enum` takes precedence over its schema name.
       .find((key) => !("const" in own) && listOf(own["enum"] ?? [key]).includes(key));
     return { required: [field], properties: value === undefined ? {} : { [field]: { const: value } } };
   });
 }
 
-/** The keywords that all parts demand together. The examples of the outermost part come first. */
+/** Merges schemas into one that has all their constraints. The outermost schema's examples take precedence. */
 export function merged(parts: readonly Fields[]): Fields {
   const result = new Map<string, unknown>();
   for (const [keyword, value] of parts.flatMap((part) => Object.entries(part))) {
@@ -97,11 +97,11 @@ function both(keyword: string, a: unknown, b: unknown): unknown {
   if (keyword !== "enum" && keyword !== "type") return b;
   const [these, those] = [[a].flat(), [b].flat()];
   const common = those.filter((each) => these.some((other) => isDeepStrictEqual(each, other)));
-  // The only different types that agree are `number` and `integer`.
+  // The only distinct types that overlap are `number` and `integer`, in which case `integer` wins.
   return common.length > 0 ? common : keyword === "type" && these.includes("integer") ? a : b;
 }
 
-/** An example of a schema that requests and responses share has the fields of both. */
+/** Removes `readOnly` fields from an example, which has them if requests and responses share the schema. */
 export function withoutReadOnly(example: unknown, schema: unknown): unknown {
   const { properties, items } = merged(partsOf(schema));
   if (Array.isArray(example)) return example.map((each) => withoutReadOnly(each, items));
@@ -149,7 +149,7 @@ function objectArbitrary(schema: Fields, how: Generation, depth: number): Arbitr
   const needed = new Set(required);
   for (const name of names) if (needed.size < numberOr(schema["minProperties"], 0)) needed.add(name);
   for (const name of names) if (depth < DEPTH.optional && how.included?.has(name) === true) needed.add(name);
-  // Many descriptions do not say what is required.
+  // Send optional fields more often if a small schema has no `required` list, because many descriptions just omit it.
   const usual = required.length === 0 && names.length <= 8 ? 9 : 5;
   const weightOf = (name: string): number =>
     numberOr(fieldsOf(properties[name])[FREQUENCY], how.isMinimal ? 0 : usual);
@@ -157,7 +157,7 @@ function objectArbitrary(schema: Fields, how: Generation, depth: number): Arbitr
     names
       .filter((name) => needed.has(name) || (depth < DEPTH.optional && weightOf(name) > 0))
       .map((name) => {
-        // Built when it is drawn: schemas that refer to each other have too many paths.
+        // Build the generator lazily, because mutually recursive schemas would otherwise expand exponentially.
         const value = fc.constant(null).chain(() => schemaArbitrary(properties[name], name, how, depth + 1));
         return [name, needed.has(name) ? value : sometimes(value, weightOf(name))];
       }),
@@ -181,7 +181,7 @@ function arrayArbitrary(schema: Fields, name: string, how: Generation, depth: nu
     );
 }
 
-/** The value in so many of 10 cases, or else undefined, to which it shrinks first. */
+/** Generates the value in `weight` out of 10 cases, and otherwise undefined. Shrinking tries undefined first. */
 export function sometimes(arbitrary: Arbitrary<unknown>, weight: number): Arbitrary<unknown> {
   return fc.oneof(
     { withCrossShrink: true },
@@ -190,7 +190,7 @@ export function sometimes(arbitrary: Arbitrary<unknown>, weight: number): Arbitr
   );
 }
 
-/** Leaves out fields that are undefined. */
+/** Generates an object from its fields' generators, omitting the fields that are undefined. */
 export function recordOf(fields: readonly (readonly [string, Arbitrary<unknown>])[]): Arbitrary<Fields> {
   return fc
     .tuple(...fields.map(([name, arbitrary]) => arbitrary.map((value) => [name, value] as const)))

@@ -1,4 +1,4 @@
-/** Validates a response against its schema of OpenAPI 3.0 or 3.1, by translating that into JSON Schema 2020-12. */
+/** Validates a response against its OpenAPI 3.0 or 3.1 schema, by translating the schema to JSON Schema 2020-12. */
 import { type Schema, validate } from "@cfworker/json-schema";
 import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "./json.ts";
 import { JSON_TYPE, type Route } from "./routes.ts";
@@ -16,15 +16,15 @@ const jsonSchemas = (response: unknown): unknown[] =>
     .filter(([type]) => JSON_TYPE.test(type))
     .map(([, media]) => fieldsOf(media)["schema"]);
 
-/** Those of all statuses that are checked. */
+/** The route's JSON response schemas, except those for 5xx statuses, which are not checked. */
 export const responseSchemas = ({ responses }: Route): unknown[] =>
   Object.entries(responses).flatMap(([status, response]) =>
     status.startsWith("5") ? [] : jsonSchemas(response),
   );
 
-/** Undefined if the description has no JSON schema for this status. */
+/** The route's JSON schema for this status, or undefined if the description has none. */
 export function responseSchema({ responses }: Route, status: number): unknown {
-  // Beside a documented success, `default` describes errors. Alone, it describes success.
+  // If a 2xx response is documented, `default` describes errors. Otherwise it describes success.
   const isDefault = status >= 400 === Object.keys(responses).some((each) => each.startsWith("2"));
   const schemas = jsonSchemas(
     responses[status] ?? responses[`${Math.floor(status / 100)}XX`] ?? (isDefault && responses["default"]),
@@ -33,15 +33,15 @@ export function responseSchema({ responses }: Route, status: number): unknown {
 }
 
 interface Context {
-  /** The schemas that have led here, for the same value. With a discriminator, parent and child refer to each other. */
+  /** The enclosing schemas for the same value, used to detect cycles such as between a discriminator's parent and child. */
   readonly outer: readonly unknown[];
-  /** Other schemas for the same value, from other parts of the enclosing schema. */
+  /** Other schemas that apply to the same value, from other parts of the enclosing schema. */
   readonly peers: readonly unknown[];
-  /** In a condition, `required` asks whether a field is there, also of one that is `writeOnly`. */
+  /** True inside `if`, `not` or `oneOf`, where `required` tests for a field's presence even if the field is `writeOnly`. */
   readonly isCondition: boolean;
 }
 
-/** Translated when the validator first reaches it: schemas that refer to each other have no end. */
+/** Translates a schema only when the validator first reaches it, because recursive schemas would expand forever. */
 function lazily(schema: unknown, context: Context): Schema | boolean {
   if (!isObject(schema) || context.outer.includes(schema)) return schema !== false;
   let parts: Schema[] | undefined;
@@ -112,7 +112,7 @@ function translate(schema: Fields, context: Context): Schema {
 
   const { oneOf, allOf, ...result } = mapFields(own, valueOf);
   const alternatives = { anyOf: listOf(skipped.includes("$schema") ? [] : schema["oneOf"]).map(here) };
-  // Alternatives that differ only in `writeOnly` fields all fit a response.
+  // Accept several matches if no alternative matches strictly, because alternatives may differ only in `writeOnly` fields.
   const choice =
     oneOf === undefined
       ? alternatives
@@ -123,7 +123,7 @@ function translate(schema: Fields, context: Context): Schema {
   return (schema["nullable"] === true ? { if: { type: "null" }, else: whole } : whole) as Schema;
 }
 
-/** The validator reports these before the error that is their cause. */
+/** Keywords whose errors only wrap a more specific error, which the validator lists later. */
 const WRAPPERS = /^(?:properties|patternProperties|items|prefixItems|allOf|if|dependentSchemas)$/;
 
 export function createSchemaCheck(): (schema: unknown, value: unknown) => string | undefined {

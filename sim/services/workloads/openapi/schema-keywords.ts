@@ -1,19 +1,19 @@
-/** The keywords of JSON Schema (drafts 4 and 2020-12) and of OpenAPI: which have schemas in them, and which can be checked. */
+/** Classifies the keywords of JSON Schema (drafts 4 and 2020-12) and OpenAPI: which contain schemas, and which can be checked. */
 import { type Fields, fieldsOf, isObject, listOf, mapFields } from "./json.ts";
 
 const setOf = (words: string): ReadonlySet<string> => new Set(words.split(/\s+/));
 
-/** Their value is a schema, or a list of schemas. */
+/** The keywords whose value is a schema or a list of schemas. */
 export const SUBSCHEMAS =
   setOf(`allOf anyOf oneOf not if then else items prefixItems additionalItems unevaluatedItems
   contains additionalProperties unevaluatedProperties propertyNames`);
-/** Their value has a schema for each name. */
+/** The keywords whose value maps names to schemas. */
 export const SUBSCHEMA_MAPS = setOf("properties patternProperties dependentSchemas dependencies");
 
-/** Set beside a `discriminator` when references are resolved: the schema for each value of its field. */
+/** An internal keyword that maps each `discriminator` value to its schema. It is added when references are resolved. */
 export const SUBTYPES = "x-subtypes";
 
-/** In how many of 10 requests an optional field is sent. */
+/** An internal keyword that says in how many out of 10 requests an optional field is sent. */
 export const FREQUENCY = "x-frequency";
 
 const TYPES: ReadonlySet<unknown> = setOf("null boolean integer number string array object");
@@ -24,7 +24,7 @@ const areNames = (value: unknown): boolean =>
 const hasFields = (value: unknown, test: (field: unknown, name: string) => boolean): boolean =>
   isObject(value) && Object.entries(value).every(([name, field]) => test(field, name));
 
-/** For each keyword that limits a value, whether it can be checked as it is written. */
+/** For each validation keyword, a test of whether its value is well-formed enough to be checked. */
 const RULES: readonly (readonly [RegExp, (value: unknown) => boolean])[] = [
   [/^type$/, (value) => [value].flat().every((each) => TYPES.has(each))],
   [/^const$/, () => true],
@@ -41,16 +41,16 @@ const RULES: readonly (readonly [RegExp, (value: unknown) => boolean])[] = [
   [/^(?:properties|dependentSchemas|dependencies)$/, isObject],
   [/^patternProperties$/, (value) => hasFields(value, (_, name) => patternOf(name) !== undefined)],
   [/^dependentRequired$/, (value) => hasFields(value, areNames)],
-  // JSON Schema makes these annotations, and tools disagree about them.
+  // These keywords are never checked: JSON Schema treats them as annotations, and tools disagree about them.
   [/^(?:format|contentEncoding|contentMediaType|contentSchema|discriminator)$/, () => false],
-  // References that are left were not followed.
+  // Any remaining reference could not be resolved, so it cannot be checked.
   [/^\$(?:ref|dynamicRef|recursiveRef)$/, () => false],
 ];
 
 const ruleOf = (keyword: string) => RULES.find(([name]) => name.test(keyword))?.[1];
 export const isAssertion = (keyword: string): boolean => ruleOf(keyword) !== undefined;
 
-/** The pattern for the flag `u`, which refuses needless escapes such as `\_`, and `[\w-.]`. Undefined if it is none of JavaScript. */
+/** Rewrites a pattern for the regex flag `u`, which rejects `\_` and `[\w-.]`. Returns undefined if it is not valid in JavaScript. */
 export function patternOf(written: string): string | undefined {
   const escaped = (sign: string): string => `\\x${sign.codePointAt(0)?.toString(16)}`;
   const source = written.replaceAll(/\\(?:([ -/:-@[-`{-~])|([dsw])-)/gi, (_, sign?: string, set?: string) =>
@@ -63,7 +63,7 @@ export function patternOf(written: string): string | undefined {
   }
 }
 
-/** In a dialect of its own, any keyword may mean something else. */
+/** Whether the schema declares a custom dialect, in which any keyword may have a different meaning. */
 const hasOwnDialect = ({ $schema }: Fields): boolean =>
   typeof $schema === "string" && !/^https?:\/\/(?:json-schema|spec\.openapis)\.org\//.test($schema);
 
@@ -86,7 +86,7 @@ function subschemasOf(schema: Fields): Fields[] {
 
 const exact = new WeakSet<Fields>();
 
-/** Whether all of these schemas is checked, so that a value that passes does fit. */
+/** Whether every keyword in these schemas can be checked, so that a value that passes is certainly valid. */
 function isExact(schemas: unknown): boolean {
   const reached = new Set([schemas].flat().filter(isObject));
   for (const schema of reached) {
@@ -101,8 +101,8 @@ function isExact(schemas: unknown): boolean {
 const skipped = new WeakMap<Fields, readonly string[]>();
 
 /**
- * The keywords of a schema that are not checked. A subschema that is checked only in part passes too many values, and under `not`
- * it would refuse correct ones. So keywords that depend on such a subschema are not checked either.
+ * The schema's keywords that are not checked. A partly checked subschema accepts too many values, so under `not` it would reject
+ * valid ones. Keywords that depend on a partly checked subschema are therefore skipped too.
  */
 export function skippedKeywords(schema: Fields): readonly string[] {
   const known = skipped.get(schema);
@@ -113,7 +113,7 @@ export function skippedKeywords(schema: Fields): readonly string[] {
   const dependents: Readonly<Record<string, () => boolean>> = {
     not: () => !isExact(schema["not"]),
     if: () => !isExact(schema["if"]),
-    // With a discriminator, the alternatives often differ only by it.
+    // Skip `oneOf` if there is a discriminator, because the alternatives often differ only in that unchecked field.
     oneOf: () => own.includes("discriminator") || !isExact(schema["oneOf"]),
     maxContains: () => !isExact(schema["contains"]),
     items: () => own.includes("prefixItems"),
@@ -127,7 +127,7 @@ export function skippedKeywords(schema: Fields): readonly string[] {
   return all;
 }
 
-/** For the user: the keywords that are not checked, in these schemas or below. */
+/** Lists the unchecked keywords in these schemas and their subschemas, for a note to the user. */
 export function uncheckedKeywords(schemas: readonly unknown[]): string[] {
   const reached = new Set(schemas.filter(isObject));
   const found = new Set<string>();
@@ -136,7 +136,7 @@ export function uncheckedKeywords(schemas: readonly unknown[]): string[] {
       const showsValue = /^(?:type|required|pattern|\$.*)$/.test(keyword);
       const addition =
         keyword === "oneOf" ? " (counts as anyOf)" : showsValue ? `: ${JSON.stringify(schema[keyword])}` : "";
-      // The description lists the references that were not followed.
+      // Unresolved references are reported in a separate note.
       if (keyword !== "$ref") found.add(keyword + addition);
     }
     for (const each of subschemasOf(schema)) reached.add(each);
@@ -144,7 +144,7 @@ export function uncheckedKeywords(schemas: readonly unknown[]): string[] {
   return [...found].sort((a, b) => a.length - b.length);
 }
 
-/** The schema and all that its `allOf` includes. */
+/** The schema and all schemas that its `allOf` includes, recursively. */
 export function partsOf(schema: unknown, parts: Fields[] = []): Fields[] {
   if (!isObject(schema) || parts.includes(schema)) return parts;
   parts.push(schema);
@@ -152,7 +152,7 @@ export function partsOf(schema: unknown, parts: Fields[] = []): Fields[] {
   return parts;
 }
 
-/** The schemas that may apply to a value to which these apply. Of alternatives, one that is among them excludes the others. */
+/** All schemas that may apply to the same value as `schemas`. If `schemas` contains one alternative, its siblings are excluded. */
 export function applicable(schemas: readonly unknown[]): Fields[] {
   const found = new Set(schemas.filter(isObject));
   for (const schema of found) {
@@ -166,7 +166,7 @@ export function applicable(schemas: readonly unknown[]): Fields[] {
   return [...found];
 }
 
-/** Whether a part of the schema has the mark, or each of its alternatives other than `null`. */
+/** Whether the schema is `readOnly` or `writeOnly`: through any `allOf` part, or through all of its non-null alternatives. */
 export function isMarked(
   schema: unknown,
   mark: "readOnly" | "writeOnly",
@@ -182,7 +182,7 @@ export function isMarked(
   );
 }
 
-/** Changes what is no list or object in a value. `change` gets the schemas that may apply to it, and the names that lead to it. */
+/** Maps each primitive inside a value. `change` also receives the schemas that may apply to the primitive, and its path. */
 export function mapLeaves(
   value: unknown,
   schema: unknown,

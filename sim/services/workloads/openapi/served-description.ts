@@ -1,21 +1,20 @@
-/** Gets a description from a service: as a file, or out of a page of Swagger UI, Scalar, Redoc or their like. */
+/** Fetches a service's OpenAPI description, either directly or from a documentation page such as Swagger UI, Scalar or Redoc. */
 import { type Node, oxc, walk } from "../../nodejs/program/transform/syntax.ts";
 import { fieldsOf, isObject, jsonOf } from "./json.ts";
 
 export interface Served {
-  /** 0 without an answer. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number;
   readonly text: string;
-  /** Of a redirect. */
   readonly location?: string | undefined;
 }
 
-/** Sends a request to the service. One with a body is a `POST` of JSON. */
+/** Sends a request to the service: a JSON `POST` if there is a body, and otherwise a `GET`. */
 export type Ask = (target: string, body?: object) => Promise<Served>;
 
-/** A page may redirect, and then load a script that names the file. */
+/** Several requests may be needed: a page may redirect, and then load a script that contains the description's URL. */
 const REQUESTS_MAX = 8;
-/** Larger scripts are the viewers themselves. */
+/** Larger scripts are not parsed, because they are the documentation viewer's own code. */
 const SCRIPT_LENGTH_MAX = 20_000_000;
 const ORIGIN = "http://service";
 const VIEWER = /swagger|openapi|redoc|scalar|api-reference|rapi-?doc|elements-api/i;
@@ -29,9 +28,9 @@ const isDescription = (value: unknown): boolean =>
 const isYaml = (text: string): boolean => /^["']?(?:openapi|swagger)["']?: *["']?\d/m.test(text);
 
 /**
- * Follows redirects and links, but only by their paths: no other host is asked.
+ * Searches for the description by following redirects and links. Only their paths are used, so no other host is contacted.
  *
- * @returns the description with the path that has it, or else the answer of `path`
+ * @returns the description and its path, or else the response for `path`
  */
 export async function findDescription(
   ask: Ask,
@@ -55,7 +54,7 @@ export async function findDescription(
   return first as Served;
 }
 
-/** @param links gets the addresses at which it may be instead */
+/** Extracts a description from a response body. Other URLs at which it may be found are added to `links`. */
 function descriptionIn(text: string, links: string[]): string | undefined {
   const isPage = /^\s*</.test(text);
   if (!isPage && (isDescription(jsonOf(text)) || isYaml(text))) return text;
@@ -79,7 +78,7 @@ function unescaped(html: string): string {
   );
 }
 
-/** The code is parsed, and never run. It may also be JSON. */
+/** Searches JavaScript or JSON for an embedded description or a link to one. The code is only parsed, never run. */
 function inScript(code: string, links: string[]): string | undefined {
   if (code.length > SCRIPT_LENGTH_MAX) return undefined;
   const { program } = oxc().parseSync("page.js", jsonOf(code) === code ? code : `(${code})`);
@@ -109,7 +108,7 @@ function keyOf(node: Node): string {
   return String(name ?? value);
 }
 
-/** Undefined for what would have to be computed. */
+/** Evaluates a literal AST node. Returns undefined for expressions that would have to be executed. */
 function literalOf(node: Node | null): unknown {
   if (node?.type === "Literal") return node.value;
   if (node?.type === "TemplateLiteral" && node.expressions.length === 0) return node.quasis[0]?.value.cooked;

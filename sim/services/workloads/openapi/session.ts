@@ -1,4 +1,4 @@
-/** The requests of one run. All clients act as one user, so whatever one of them creates is read with the same rights. */
+/** Sends and records the requests of one run. All clients act as one user, so each can read what the others create. */
 import { type Credentials, credentialsOf } from "../credentials.ts";
 import type { OpenapiSettings } from "../declarations.ts";
 import { isUndecided } from "../final-check.ts";
@@ -13,10 +13,10 @@ import { type Input, JSON_TYPE, type Route } from "./routes.ts";
 import { responseSchema } from "./schema-check.ts";
 import { demandsKey, IDEMPOTENCY_KEY, idempotencyKeyOf } from "./idempotency-key.ts";
 
-/** What all runs share. */
+/** The API's routes and settings, which all runs share. */
 export interface Api {
   readonly routes: readonly Route[];
-  /** Also those that are excluded, which `login` may call. */
+  /** All routes, including excluded ones, because `login` may call those. */
   readonly allRoutes: readonly Route[];
   readonly machines: readonly [string, ...string[]];
   readonly port: number;
@@ -33,20 +33,20 @@ interface Caller {
 export interface Session {
   readonly api: Api;
   readonly client: Client;
-  /** In the order of their starts. */
+  /** All requests so far, ordered by start time. */
   readonly exchanges: readonly Exchange[];
   readonly fill: KnownIds["fill"];
-  /** If it fails, the earlier credentials stay. */
+  /** Calls the user's `login` function. If it fails, the previous credentials are kept. */
   logIn(caller: Caller): Promise<void>;
   /** The last request with a body that `login` has sent to the service, such as `POST /enter`. */
   loginRequest(): string | undefined;
-  /** With the credentials that there are, whatever the answer is. */
+  /** Sends the request with the current credentials, and never retries or logs in. */
   sendOnce(route: Route, input: Input, caller: Caller): Promise<Exchange>;
-  /** Rejects only if nobody could log in yet. */
+  /** Sends the request, and logs in again after a 401. Rejects only if no login has succeeded yet. */
   send(route: Route, input: Input, caller: Caller): Promise<Exchange>;
 }
 
-/** What clients have seen. A power loss must not take it, or nobody would miss what the service has lost. */
+/** The clients' observations. They must survive a simulated power loss, or data lost by the service would go unnoticed. */
 interface Memory {
   ids?: KnownIds;
   exchanges?: Exchange[];
@@ -57,14 +57,14 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
   const { login } = (client.declared as { readonly $openapi: OpenapiSettings }).$openapi;
   const ids = (memory.ids ??= createKnownIds(new Set(api.values.keys())));
   const exchanges = (memory.exchanges ??= []);
-  // The monotonic clock begins again with the machine.
+  // Continue from the last recorded time, because the monotonic clock restarts when the machine does.
   const earlierMs = (memory.lastMs ?? 0) + 1 - client.nowMs();
   const nowMs = (): number => (memory.lastMs = earlierMs + client.nowMs());
   const urlOf = ({ machine }: Caller): string => `http://${machine}:${api.port}`;
   let credentials: Credentials | undefined = login === undefined ? {} : undefined;
   let loginRequest: string | undefined;
   let loggingIn: { readonly done: Promise<void>; readonly signal: AbortSignal } | undefined;
-  /** A route such as `POST /login` answers 401 to fresh credentials too. */
+  /** Routes that return 401 even with fresh credentials, such as `POST /login`. Their 401s do not trigger a new login. */
   const unauthorized = new Set<Route>();
 
   async function callLogin(caller: Caller): Promise<void> {
@@ -85,7 +85,7 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
     if (loggingIn?.signal.aborted !== false)
       loggingIn = { done: callLogin(caller).finally(() => (loggingIn = undefined)), signal: caller.signal };
     const { done } = loggingIn;
-    // The user's function may ignore the signal.
+    // Reject on abort here, because the user's `login` function may ignore the signal.
     return new Promise((resolve, reject) => {
       caller.signal.addEventListener("abort", () => reject(new Error("login failed: no answer")));
       done.then(resolve, reject);

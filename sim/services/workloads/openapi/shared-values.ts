@@ -1,13 +1,13 @@
-/** A body that shares only some values with another: two articles with the same new tag, or two users of the same new team. */
+/** Builds request bodies that share only some values, such as two articles with the same new tag. */
 import { REFERENCE } from "./ids.ts";
 import { fieldsOf, isObject, leavesOf, mapFields } from "./json.ts";
 
-/** Fields that are often unique, so that a second request with the same value is refused before it does anything. */
+/** Fields that often must be unique, so that a second request with the same value would be rejected before doing anything. */
 const IDENTIFYING = /^(?:title|name|slug|user_?name|e-?mail|login|handle|code|sku|key|url|subject)$/i;
-/** Texts that no service looks up. */
+/** Free-text fields, which services do not look up and which therefore cannot cause a conflict. */
 const FREE_TEXT = /pass|body|text|content|description|comment|message|note|bio|summary|first|last/i;
 
-/** The first body with the identifying fields of the second. Undefined if it has none, or no other text that could collide. */
+/** Returns `first` with the identifying fields of `second`. Undefined if there are none, or no other string could conflict. */
 export function withOtherNames(first: unknown, second: unknown): unknown {
   const fields = Object.entries(fieldsOf(first));
   const [envelope, inner] = fields[0] ?? [""];

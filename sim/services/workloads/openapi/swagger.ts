@@ -1,10 +1,10 @@
-/** Rewrites a description in Swagger 2.0 as OpenAPI 3.0, as far as requests and checks use it. */
+/** Converts a Swagger 2.0 description to OpenAPI 3.0. Only the parts that requests and checks use are converted. */
 import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "./json.ts";
 
 const STYLES: Fields = { ssv: "spaceDelimited", pipes: "pipeDelimited" };
 const FORM = /form-data|urlencoded/;
 
-/** Before references are resolved. Its schemas differ from those of 3.0 in two keywords. */
+/** Converts the two schema keywords that differ in OpenAPI 3.0, `discriminator` and `x-nullable`. Call before resolving references. */
 export function withKeywordsOf3(root: Fields): Fields {
   const copy = JSON.parse(JSON.stringify(root), (_, value: unknown): unknown => {
     const { discriminator, "x-nullable": nullable } = fieldsOf(value);
@@ -18,7 +18,7 @@ export function withKeywordsOf3(root: Fields): Fields {
   return { ...copy, openapi: "3.0.3", components: { schemas: copy["definitions"] } };
 }
 
-/** After references are resolved. */
+/** Converts the paths and operations. Call after resolving references. */
 export function fromSwagger(document: Fields): Fields {
   const paths = mapFields(document["paths"], (item) => {
     const { parameters: shared, ...operations } = fieldsOf(item);
@@ -66,7 +66,7 @@ function formContent(fields: readonly Fields[], consumes: readonly string[]): Fi
   };
 }
 
-/** A parameter has the keywords of its schema itself. */
+/** In Swagger 2.0, schema keywords such as `type` are written directly on the parameter. */
 function schemaOf(parameter: Fields): Fields {
   const { required: _, schema, ...keywords } = parameter;
   return keywords["type"] === "file" ? { type: "string", format: "binary" } : fieldsOf(schema ?? keywords);

@@ -1,4 +1,4 @@
-/** Sends the requests of trials as they are, each as its user. Unlike other clients it never logs in again by itself. */
+/** Sends the requests of race and fault trials unchanged, each as its own user. Unlike other clients, it never renews a login. */
 import type { OpenapiSettings } from "../declarations.ts";
 import type { Client, WorkloadCall } from "../generated-workload.ts";
 import { answerText, isFailure } from "./exchange.ts";
@@ -30,7 +30,7 @@ export function createTrialClient(api: Api, client: Client): (call: WorkloadCall
         url,
         signal,
         fetch: noting(fetch),
-        // A function that never reads this has only one account.
+        // Detects whether `login` supports several users: a function that never reads `user` has only one account.
         get user() {
           output.knowsUsers = true;
           return user;

@@ -1,4 +1,4 @@
-/** Reads `text/event-stream`, as in section 9.2.6 of the HTML standard. @returns takes the next bytes */
+/** Parses `text/event-stream` (HTML standard, section 9.2.6). Returns a function that takes each chunk of bytes. */
 export function createEventReader(
   onEvent: (event: string, data: string) => void,
 ): (bytes: Uint8Array) => void {

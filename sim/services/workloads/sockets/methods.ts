@@ -1,28 +1,28 @@
 /**
- * What a client does on a socket is written as a request with a method of its own, so that links, logins and placeholders work as for
- * HTTP. The path may end with `#event`, `#/namespace` or `#/namespace#event`.
+ * Socket actions are written as requests with pseudo-methods such as `EMIT`, so that id references, logins and placeholders work
+ * as they do for HTTP. The path may end with `#event`, `#/namespace` or `#/namespace#event`.
  */
 
-/** By the method of a message, that of its connection. */
+/** Maps each pseudo-method that sends a message to the pseudo-method that opens its connection. */
 export const CONNECTION_OF: Readonly<Record<string, string>> = { EMIT: "SOCKETIO", SEND: "WEBSOCKET" };
 export const SOCKET_METHODS = ["SOCKETIO", "WEBSOCKET", "SSE", "EMIT", "SEND"];
 
 const methodIn = (label: string): string => label.split(" ", 1)[0] as string;
 
-/** These three take a method, or a label such as `EMIT /socket.io/#bid`. */
+/** This predicate and the next two accept a method, or a label such as `EMIT /socket.io/#bid`. */
 export const isOnSocket = (label: string): boolean => SOCKET_METHODS.includes(methodIn(label));
 export const isMessage = (label: string): boolean => Object.hasOwn(CONNECTION_OF, methodIn(label));
 export const isListener = (label: string): boolean => isOnSocket(label) && !isMessage(label);
 
-/** Ends the name of the activity in which a client connects, subscribes and disconnects. That is no part of its message. */
+/** The name suffix of the activity in which a client connects, subscribes and disconnects, as opposed to sending its message. */
 export const HANDSHAKE = "/handshake";
 
-/** Stands for the token in the login's `Authorization`, in `auth`, in a message or in the query. */
+/** A placeholder for the token from the login's `Authorization` header. It can be used in `auth`, in a message or in the query. */
 export const TOKEN = "$token";
 
-/** A header that is not sent. Requests with the same value share a connection, which stays open. */
+/** A pseudo-header that is never sent. Requests with the same value share one connection, which stays open. */
 export const KEEP_OPEN = "x-keep-open";
 
-/** A namespace or an event, as the end of a path. */
+/** Encodes a Socket.IO namespace or event name as a URL fragment. */
 export const fragmentOf = (name: string): string =>
   `#${encodeURIComponent(name).replaceAll("%3A", ":").replaceAll("%2F", "/")}`;

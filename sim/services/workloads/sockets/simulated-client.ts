@@ -1,4 +1,3 @@
-/** Runs a client of sockets on the simulated machine of the clients. */
 import { type Cause, operationCause } from "../../../engine/kernel/cause.ts";
 import type { Kernel } from "../../../engine/kernel/kernel.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -10,18 +9,17 @@ import type { StartedInstance } from "../../nodejs/start-instance.ts";
 import { HANDSHAKE } from "./methods.ts";
 import { SocketClient } from "./socket-client.ts";
 
-/** What it needs of a run. */
 export interface SocketRun {
   readonly kernel: Kernel;
-  /** Of the clients' machine. */
+  /** The kernel's scheduling lane for the client machine. */
   readonly lane: number;
-  /** Empty unless the plan itself has them decoded: a replay must wait as long as the search did. */
+  /** The decoded calls. Empty unless the plan itself requires decoding, so that a replay waits exactly as long as the original run. */
   readonly calls: () => readonly LiveCall[];
   readonly pushes: Effect[] | undefined;
 }
 
 const QUIET_MS = 50;
-/** A call may wait for ever, as for the next entry of a stream. */
+/** Limits the wait for the server's calls to finish, because a call such as a blocking stream read may never return. */
 const SETTLE_MS_MAX = 1000;
 
 export function simulatedSocketClient(

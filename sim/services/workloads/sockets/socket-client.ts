@@ -1,6 +1,6 @@
 /**
- * Answers a request on a socket as `fetch` would. Each has a connection of its own, with the handshake and the subscriptions that it
- * names, so it can go to any machine at any time, and needs nothing of an earlier trial.
+ * Performs a socket action behind a `fetch`-like interface. Each request opens its own connection, with its own handshake and
+ * subscriptions, so it can go to any machine at any time and does not depend on earlier requests.
  */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { isErrorBody } from "../../calls/error-body.ts";
@@ -11,11 +11,11 @@ import { isOnSocket } from "./methods.ts";
 import { fieldsOf } from "../openapi/json.ts";
 
 export interface Surroundings extends Platform {
-  /** Waits until the server has had time for what was just sent, since nothing answers it. */
+  /** Waits until the server has had time to process a message that gets no acknowledgement. */
   readonly settle: () => Promise<void>;
-  /** Does work that is no part of the operation, and then goes on in that. */
+  /** Runs `work` without attributing it to the current operation, and then resumes that operation. */
   readonly aside: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Gets what listeners receive. Without it, they disconnect at once. */
+  /** Collects the messages that listening clients receive. If it is undefined, they disconnect immediately. */
   readonly pushes?: Effect[] | undefined;
 }
 
@@ -24,12 +24,12 @@ interface Connection {
   /** Rejects when the connection ends. */
   readonly ended: Promise<never>;
   readonly opened: Promise<void>;
-  /** Gives the acknowledgement. Without one, an error that has come meanwhile, or undefined. */
+  /** Resolves to the acknowledgement. If none is requested, resolves to an error message received in the meantime, or undefined. */
   send(message: Message): Promise<unknown>;
   close(): void;
 }
 
-/** @param clientOf is called only for a request on a socket */
+/** Wraps `fetch` so that it also handles socket pseudo-methods. `clientOf` is called only for those. */
 export const withSockets =
   (plain: typeof fetch, clientOf: () => SocketClient): typeof fetch =>
   (url, init) =>
@@ -37,7 +37,7 @@ export const withSockets =
       ? clientOf().fetch(url, init)
       : plain(url, init);
 
-/** No status stands beside it, so a field `error` is enough. */
+/** A socket message has no status code, so any `error` field marks it as an error. */
 const isError = (data: unknown): boolean => isErrorBody(data) || Boolean(fieldsOf(data)["error"]);
 
 export class SocketClient {
@@ -49,7 +49,7 @@ export class SocketClient {
     this.surroundings = surroundings;
   }
 
-  /** 202 is a message without an acknowledgement. Rejects if the connection breaks. */
+  /** Responds with 202 for a message without an acknowledgement. Rejects if the connection breaks. */
   async fetch(url: string, init: RequestInit): Promise<Response> {
     const { Response } = this.surroundings.global;
     try {
@@ -79,7 +79,7 @@ export class SocketClient {
     let stays = false;
     try {
       await aside(async () => {
-        // A server may add its handlers only after it has looked the user up.
+        // Wait before sending, because a server may register its handlers only after it has looked up the user.
         await whileOpen(connection.opened.then(settle));
         for (const each of subscriptions) await whileOpen(connection.send(each));
       });
@@ -111,7 +111,7 @@ export class SocketClient {
         opened: open,
         ended: end,
         received(table, data) {
-          // graphql-ws has the type `error`, and NestJS sends `{ status: "error" }`.
+          // graphql-ws reports errors with `type: "error"`, and NestJS with `{ status: "error" }`.
           if (isError(data) || fieldsOf(data)["type"] === "error" || table.endsWith(" error"))
             refusal = { error: data ?? table };
           const row = { listener, instance: request.url.hostname, data };

@@ -1,26 +1,26 @@
-/** Reads the arguments of `fetch` as what a client is to do on a socket. */
+/** Parses `fetch` arguments into a socket action: the connection, the subscriptions and the message to send. */
 import { unescape } from "node:querystring";
 import { type Fields, fieldsOf, isObject } from "../openapi/json.ts";
 import { CONNECTION_OF, isMessage, KEEP_OPEN, TOKEN } from "./methods.ts";
 
 export interface Message {
-  /** For a WebSocket it only names the operation. */
+  /** The Socket.IO event name. For a plain WebSocket, it only labels the operation and is not sent. */
   readonly event: string;
   readonly args: readonly unknown[];
   readonly hasAck: boolean;
 }
 
 export interface SocketRequest {
-  /** The method that connects. */
+  /** The connection's pseudo-method: `WEBSOCKET`, `SOCKETIO` or `SSE`. */
   readonly transport: string;
   readonly url: URL;
   readonly namespace: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly auth: Fields;
   readonly subscriptions: readonly Message[];
-  /** Undefined for a listener. */
+  /** The message to send. Undefined if the client only listens. */
   readonly message: Message | undefined;
-  /** Names its connection, if that stays open for others. */
+  /** The key of the connection, if it stays open for other requests to reuse. */
   readonly shared: string | undefined;
 }
 
@@ -57,7 +57,7 @@ export function socketRequestOf(address: string, init: RequestInit): SocketReque
     namespace: names[0] ?? "/",
     headers,
     auth: fieldsOf(auth),
-    // `join#2` is a second `join`.
+    // A suffix such as `join#2` allows a second subscription with the same event name.
     subscriptions: Object.entries(fieldsOf(subscribe)).map(([event, each]) =>
       messageOf(event.replace(/#\d+$/, ""), each),
     ),

@@ -1,4 +1,4 @@
-/** One connection of a client: with `ws`, with `socket.io-client`, or a stream of server-sent events. None of them reconnects. */
+/** Client connections over `ws`, `socket.io-client` and server-sent events. None of them reconnects. */
 import type { EventEmitter } from "node:events";
 import type * as ws from "ws";
 import type { Data } from "../../../engine/contract/history.ts";
@@ -6,7 +6,7 @@ import { contentOf, jsonOrText } from "../../effects/store.ts";
 import { createEventReader } from "./event-stream.ts";
 import type { Message, SocketRequest } from "./socket-request.ts";
 
-/** The server has refused or closed the connection on purpose. */
+/** The server deliberately rejected or closed the connection. */
 export class SocketRefusal extends Error {
   override readonly name = "SocketRefusal";
   readonly status: number;
@@ -17,7 +17,7 @@ export class SocketRefusal extends Error {
   }
 }
 
-/** Of the machine on which the client runs. */
+/** The `require` function and the global object of the machine on which the client runs. */
 export interface Platform {
   readonly require: (name: string) => unknown;
   readonly global: typeof globalThis;
@@ -25,20 +25,20 @@ export interface Platform {
 
 interface Events {
   readonly opened: () => void;
-  /** @param kind such as `socket.io event room` */
+  /** @param kind a label for the message, such as `socket.io event room` */
   readonly received: (kind: string, data: Data) => void;
   readonly ended: (error: Error) => void;
 }
 
 export interface Transport {
-  /** @returns the acknowledgement, if one is asked for */
+  /** @returns the acknowledgement, if the message requests one */
   send(message: Message): Promise<unknown> | undefined;
   close(): void;
 }
 
 type Connect = (request: SocketRequest, events: Events, platform: Platform) => Transport;
 
-/** RFC 6455, 7.4.1: going away, no close frame, and troubles of the server. */
+/** Close codes that mean a failure and not a rejection (RFC 6455, 7.4.1): going away, no close frame, and server errors. */
 const FAILURE_CODES = new Set([1001, 1006, 1011, 1012, 1013, 1014]);
 
 const connectWebSocket: Connect = ({ url, headers: all }, { opened, received, ended }, { require }) => {
@@ -66,13 +66,13 @@ const connectWebSocket: Connect = ({ url, headers: all }, { opened, received, en
 };
 
 interface IoSocket extends EventEmitter {
-  /** False after the server has refused it. */
+  /** False once the server has rejected the connection. */
   readonly active: boolean;
   onAny(listener: (event: string, ...args: unknown[]) => void): void;
   disconnect(): void;
 }
 
-/** One argument stands for itself. */
+/** Converts event arguments to one JSON value: a single argument as it is, and several as an array. */
 export const valueOfArguments = (args: readonly unknown[]): Data =>
   JSON.parse(JSON.stringify(args.length > 1 ? args : (args[0] ?? null))) as Data;
 

@@ -1,15 +1,15 @@
-/** The JSON schema of what a procedure of tRPC takes. */
+/** Derives a JSON schema from a tRPC procedure's input validator. */
 import { z } from "zod";
 import { type Fields, fieldsOf, listOf, mapFields } from "../openapi/json.ts";
 import { resolveReferences } from "../openapi/references.ts";
 
-/** The keyword for the type that superjson must restore. */
+/** An internal schema keyword that names the type, such as `Date`, that superjson must restore. */
 export const NATIVE_TYPE = "x-native-type";
 
 const DATE = { type: "string", format: "date-time", [NATIVE_TYPE]: "Date" };
 const BIGINT = { type: "integer", [NATIVE_TYPE]: "bigint" };
 
-/** Reads Zod 3 and 4, and validators that implement Standard JSON Schema. Undefined for others. */
+/** Supports Zod 3, Zod 4 and validators that implement Standard JSON Schema. Returns undefined for any other validator. */
 export function inputSchema(parser: unknown): Fields | undefined {
   const { _zod, _def, "~standard": standard } = Object(parser) as Fields;
   try {
@@ -18,7 +18,7 @@ export function inputSchema(parser: unknown): Fields | undefined {
     const { jsonSchema } = fieldsOf(standard) as { jsonSchema?: { input(options: object): object } };
     return jsonSchema && resolved(jsonSchema.input({ target: "draft-2020-12" }));
   } catch {
-    // It has a part that JSON Schema cannot express.
+    // The validator contains something that JSON Schema cannot express.
     return undefined;
   }
 }
@@ -43,7 +43,7 @@ function ofZod4(parser: z.ZodType): object {
 interface Zod3 {
   readonly _def: Fields;
   readonly shape?: Readonly<Record<string, Zod3>>;
-  /** Of a lazy one. */
+  /** The inner schema of a `z.lazy()`. */
   readonly schema?: Zod3;
 }
 
@@ -54,12 +54,12 @@ const PATTERNS: Fields = {
   ulid: "^0[0-9A-HJKMNP-TV-Z]{25}$",
   nanoid: "^[a-z0-9]{21}$",
 };
-/** The field that holds the schema which a wrapper passes its input to. */
+/** The fields in which Zod's wrapper types, such as optional or pipeline, hold their inner schema. */
 const INNER = ["innerType", "schema", "in", "type"];
-/** Of lazy schemas within each other. */
+/** The maximum nesting depth of `z.lazy()` schemas. */
 const RECURSIONS_MAX = 2;
 
-/** Zod 3 has no converter of its own. @param outer the lazy schemas that have led here */
+/** Converts a Zod 3 schema, since Zod 3 has no built-in converter. `outer` holds the enclosing lazy schemas. */
 function ofZod3(parser: Zod3, outer: readonly Zod3[]): Fields {
   const { _def: def } = parser;
   const of = (each: unknown): Fields => ofZod3(each as Zod3, outer);
@@ -84,7 +84,7 @@ function ofZod3(parser: Zod3, outer: readonly Zod3[]): Fields {
     case "ZodEnum":
       return { enum: [...listOf(def["values"])] };
     case "ZodNativeEnum": {
-      // An enum of numbers also maps them back to their names.
+      // Skip the reverse mappings that a numeric TypeScript enum has from numbers to names.
       const values = fieldsOf(def["values"]);
       return { enum: Object.values(values).filter((each) => typeof values[String(each)] !== "number") };
     }
@@ -120,7 +120,7 @@ function ofZod3(parser: Zod3, outer: readonly Zod3[]): Fields {
 const innerOf = ({ _def: def }: Zod3): Zod3 | undefined =>
   INNER.map((name) => def[name] as Zod3 | undefined).find((each) => each?._def !== undefined);
 
-/** Zod's own method would run the refinements of the program. */
+/** Avoids Zod's own `isOptional()`, which would run the program's refinement functions. */
 function isOptional(parser: Zod3 | undefined): boolean {
   const type = String(parser?._def["typeName"]);
   if (/^Zod(?:Optional|Default|Catch|Any|Unknown|Undefined|Void)$/.test(type)) return true;

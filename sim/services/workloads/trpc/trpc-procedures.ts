@@ -1,4 +1,4 @@
-/** Makes a procedure of each query and mutation of a tRPC router. Only systems that use `trpc()` load this module. */
+/** Converts each query and mutation of a tRPC router to a `Procedure`. Only systems that use `trpc()` load this module. */
 import { isDeepStrictEqual } from "node:util";
 import { trpcStatus } from "../../calls/procedure-calls.ts";
 import { WorkloadError } from "../generated-workload.ts";
@@ -11,7 +11,7 @@ import type { Router, RouterWatch } from "./watch-router.ts";
 
 const UNKNOWN = "noSuchProcedure";
 
-/** Whether a router is mounted at this path. Its answer names the procedure that it has looked for. */
+/** Whether a tRPC router is mounted at this path. Detects it by its "not found" error, which quotes the requested procedure. */
 export async function isMountedAt(ask: Ask, path: string): Promise<boolean> {
   const { text } = await ask(`${path.replace(/\/$/, "")}/${UNKNOWN}`);
   return text.includes("-32004") && text.includes(`"${UNKNOWN}`);
@@ -19,7 +19,7 @@ export async function isMountedAt(ask: Ask, path: string): Promise<boolean> {
 
 /**
  * @param path where the router is mounted
- * @returns also the names of the procedures whose validators cannot be read
+ * @returns the procedures, and the names of those whose validators cannot be read
  * @throws WorkloadError
  */
 export async function trpcProcedures(
@@ -28,7 +28,7 @@ export async function trpcProcedures(
   watch: RouterWatch,
 ): Promise<{ procedures: Procedure[]; unread: string[] }> {
   const prefix = path.replace(/\/$/, "");
-  // A router may be made with the first request.
+  // Send a request first, because the service may create its router lazily.
   await ask(`${prefix}/${UNKNOWN}`);
   const router = watch.root();
   if (router === undefined)
@@ -59,7 +59,7 @@ export async function trpcProcedures(
         encode(value) {
           const sent = hasSuperjson ? superjsonOf(value, input) : value;
           const target = `${prefix}/${name}`;
-          // Version 11 refuses a POST without JSON.
+          // tRPC 11 rejects a POST without a JSON body.
           if (isWrite) return { target, body: sent ?? {} };
           return {
             target:
@@ -71,7 +71,7 @@ export async function trpcProcedures(
           const plain = (value: unknown): unknown => (hasSuperjson ? fieldsOf(value)["json"] : value) ?? null;
           if (result !== undefined) return { status, body: plain(fieldsOf(result)["data"]) };
           if (error === undefined) return { status: status < 400 ? 502 : status, body };
-          // Without the stack trace.
+          // Keep only the error's code and message, and drop the stack trace.
           const { message, data } = fieldsOf(plain(error) ?? error);
           return { status: trpcStatus(status, body), body: { error: fieldsOf(data)["code"], message } };
         },
@@ -91,7 +91,7 @@ function usesSuperjson({ _def }: Router): boolean {
   );
 }
 
-/** Each call of `input()` adds fields. An optional or nullable input is always sent. */
+/** Merges the schemas of a procedure's chained `input()` calls. Optional and nullable inputs are always sent. */
 function joined(schemas: readonly Fields[]): Fields | undefined {
   const parts = schemas.map(withoutNull).filter(({ type }) => type !== "null");
   const [first] = parts;
@@ -110,7 +110,7 @@ function withoutNull(schema: Fields): Fields {
   return only === undefined || others.length > 0 ? schema : fieldsOf(only);
 }
 
-/** JSON, and a table of the values in it that stand for other types. */
+/** Encodes a value in superjson's format: plain JSON, plus a table of the values that represent other types. */
 function superjsonOf(value: unknown, schema: unknown): object {
   if (value === undefined) return { json: null, meta: { values: ["undefined"] } };
   const types = new Map<string, unknown[]>();

@@ -1,9 +1,9 @@
-/** Finds the router of a running program, in tRPC 10 and 11. It has no description, and no request lists its procedures. */
+/** Finds the tRPC 10 or 11 router inside a running program, because tRPC offers no API description or introspection. */
 import { wrapMethod } from "../../nodejs/replacement.ts";
 import { type Watch, watchPackage } from "../watch-package.ts";
 
 export interface TrpcProcedure {
-  /** Version 10 has flags, and 11 has `type`. */
+  /** tRPC 10 sets the flags `query` and `mutation`, and tRPC 11 sets `type`. */
   readonly _def: {
     readonly inputs?: readonly unknown[];
     readonly type?: string;
@@ -15,14 +15,14 @@ export interface TrpcProcedure {
 export interface Router {
   readonly _def: {
     readonly procedures: Readonly<Record<string, TrpcProcedure>>;
-    /** Routers that are loaded with their first request. */
+    /** Child routers that are loaded on their first request. */
     readonly lazy?: object;
     readonly _config: { readonly transformer: { readonly input: { serialize(value: unknown): unknown } } };
   };
 }
 
 export interface RouterWatch extends Watch {
-  /** The one that holds the others. */
+  /** Returns the top-level router, which contains all others. */
   root(): Router | undefined;
 }
 
@@ -56,7 +56,7 @@ export function watchRouter(): RouterWatch {
       routers = [];
       return watchPackage(modules, file, "@trpc/server", patch);
     },
-    // A router is made after its parts.
+    // The root is the largest router. On a tie it is the latest, because a router is created after its children.
     root: () => routers.toSorted((a, b) => sizeOf(a) - sizeOf(b)).at(-1),
   };
 }
