@@ -1,4 +1,4 @@
-/** Something that is wrong with the settings of a backend. The message says where in them. */
+/** An error in a backend's settings. The message names the setting. */
 export class BackendError extends Error {
   override readonly name = "BackendError";
 }

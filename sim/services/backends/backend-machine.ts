@@ -1,4 +1,4 @@
-/** A machine that is no program of the user's own, ready for all runs of this process. */
+/** The interface between a backend (a database or a mock service, rather than the user's own program) and one run. */
 import type { BackendContents } from "../../engine/contract/invariant.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
 import type { Hashed } from "../nodejs/work/hash-watch.ts";
@@ -9,7 +9,7 @@ import type { TroubleSource } from "./trouble.ts";
 import { simulatorFile } from "../nodejs/host/paths.ts";
 
 export interface BackendRun extends TroubleSource {
-  /** The host names of the run, once it has begun. */
+  /** Returns the run's host name registry. Available once the run has begun. */
   readonly names: () => Names;
   /** Whether the plan has the rule `idle-sleep`. */
   readonly sleepsWhenIdle: boolean;
@@ -17,18 +17,18 @@ export interface BackendRun extends TroubleSource {
   readonly hasSlowTicks?: boolean;
   /** Ends the run with an error, for a failure that is no bug of the system under test. */
   readonly abort: (error: Error) => void;
-  /** A route of `http()` is about to handle a POST or PATCH. @returns what to call when it has */
+  /** Called before an `http()` route handles a POST or PATCH. @returns a function to call after the route has finished */
   readonly watchRoute?: (machine: string, request: string, state: unknown) => (() => void) | undefined;
 }
 
 export interface BackendProgram extends Program {
-  /** Further host names of its machine. */
+  /** Additional host names for the backend's machine. */
   readonly aliases?: readonly string[];
-  /** What it holds at the end of the run, for invariants. */
+  /** Returns the backend's data at the end of the run, for invariants to check. */
   readonly contents?: () => Omit<BackendContents, "machine">;
-  /** Called before the programs are ended. Keeps a database running for invariants. */
+  /** Called before the programs are stopped. Keeps the database running so that invariants can query it. */
   readonly keep?: () => KeptDatabase;
-  /** For reading and undoing effects. */
+  /** Access to the backend's data, used to observe and undo the writes of requests. */
   readonly store?: StoreAccess;
 }
 
@@ -36,31 +36,31 @@ export interface KeptDatabase {
   readonly kind: string;
   readonly query: (request: never) => unknown;
   readonly close?: () => void;
-  /** For an installed server: shuts it down, and gives its files. @throws BackendError */
+  /** Shuts an installed server down and returns its data files. @throws BackendError */
   readonly save?: () => ServerFiles;
 }
 
-/** Prepares a run, and returns what the machine executes in each of its incarnations. */
+/** Prepares a run, and returns the program that the machine executes each time it starts. */
 export type BackendMachine = ((run: BackendRun) => BackendProgram) & {
-  /** What its user should know about how it was loaded. */
+  /** Messages for the user about how the backend was loaded. */
   readonly notes?: readonly string[];
-  /** What the programs of its setup have hashed. It is kept with what they stored, since they do not run again. */
+  /** The hashes that the setup programs computed. They are stored with the setup's data, because those programs do not run again. */
   readonly hashed?: readonly Hashed[] | undefined;
-  /** Stands for what it holds at the start of a run, if the machine file does not say all of that. */
+  /** Identifies the backend's initial data, if the machine file alone does not determine that data. */
   readonly id?: string;
-  /** Awaited before each run, for what only a thread that runs plans needs. */
+  /** Awaited before each run. Does the initialization that only threads that execute runs need. */
   readonly prepare?: () => Promise<void>;
-  /** For an installed server: the folder with the files from which each run starts. */
+  /** Returns the folder that holds an installed server's initial data files. */
   readonly snapshot?: () => string;
-  /** For an installed server: the same machine, with other files at the start of each run. */
+  /** Returns a copy of an installed server's machine that starts each run from the given files. */
   readonly startingFrom?: (files: ServerFiles) => BackendMachine;
-  /** Why it cannot run as a real process. */
+  /** The reason why the backend cannot run as a real process, if any. */
   readonly realProblem?: string | undefined;
   /** See `System.outsideDivergence`. */
   readonly divergence?: () => string | null;
 };
 
-/** A program of the package's own, for a simulated machine: the names are those of `bundle.js`. */
+/** Loads one of this package's own server programs for a simulated machine. The names match those in `bundle.js`. */
 export function loadBackendProgram(
   name: "http-server" | "s3-server" | "smtp-server" | "postgres-server",
 ): Promise<Program> {

@@ -1,7 +1,7 @@
-/** What a backend held at the end of a run, for invariants. */
+/** Lets invariants read a backend's data at the end of a run. */
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 
-/** @throws TypeError unless the machine is of that kind */
+/** @throws TypeError if the run has no machine with this name and kind */
 export function contentsOf(run: RunRecord, kind: string, machine: string): readonly unknown[] {
   const all = (run.contents ?? []).filter((each) => each.kind === kind);
   const found = all.find((each) => each.machine === machine);

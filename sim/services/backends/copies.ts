@@ -1,4 +1,4 @@
-/** The copies of databases that `cache-sim record` writes, and the option `data` loads: one line about the copy, then its statements. */
+/** Reads the database copies that `cache-sim record` writes and the `data` option loads: a header line, then statements. */
 import { readFileSync } from "node:fs";
 import { hashOf } from "../../engine/files/disk-cache.ts";
 import { tryJson } from "../../engine/text/try-json.ts";
@@ -6,40 +6,40 @@ import { dirname, resolve } from "../nodejs/host/paths.ts";
 import { BackendError } from "./backend-error.ts";
 import type { ServerProfile } from "./settings/profile.ts";
 
-/** Paths from the folder of the machine file. */
+/** Paths of database copies, relative to the machine file's folder. */
 export type Data = string | readonly string[];
 
 export interface CopyHead {
   readonly kind: "postgres" | "mysql" | "mongodb" | "redis";
   readonly database?: string | undefined;
-  /** The recorded login, for the machines that check it. */
+  /** The recorded login, for servers that check credentials. */
   readonly user?: string | undefined;
   readonly password?: string | undefined;
-  /** The settings of the server on which programs depend. Those of the machine file win. */
+  /** Server settings that programs depend on. Settings in the machine file override them. */
   readonly config?: Readonly<Record<string, string | number>>;
-  /** What the recorded server reported about itself. Older copies lack it. */
+  /** The recorded server's version and settings. Missing in older copies. */
   readonly server?: ServerProfile;
   /** PostgreSQL: the roles that log in as themselves. Any other login becomes the superuser. */
   readonly restrictedRoles?: readonly string[];
-  /** PostgreSQL: the locale by which texts sort, unless they sort by their bytes. */
+  /** PostgreSQL: the locale used to sort text. Undefined means byte order. */
   readonly locale?: string | undefined;
-  /** For the user: what the copy lacks. */
+  /** Messages that tell the user what is missing from the copy. */
   readonly notes?: readonly string[];
 }
 
 export interface Copy extends CopyHead {
-  /** As the machine file has it. */
+  /** The copy's path, as written in the machine file. */
   readonly name: string;
   readonly body: Buffer;
 }
 
-/** A comment in SQL. The number is the version of the format. */
+/** The prefix of the header line, written as an SQL comment. The number is the format version. */
 const MARK = "-- cache-sim copy 1 ";
 const RECORD_AGAIN = "run `cache-sim record` to make it";
 
 export const headLine = (head: CopyHead): string => `${MARK}${JSON.stringify(head)}\n`;
 
-/** @param file of the system @throws BackendError */
+/** @param file the machine file, which paths are relative to @throws BackendError */
 export function readCopies(file: string, kind: CopyHead["kind"], data: Data = []): Copy[] {
   return [data].flat().map((name) => {
     const bytes = readBytes(resolve(dirname(file), name), name);
@@ -51,7 +51,7 @@ export function readCopies(file: string, kind: CopyHead["kind"], data: Data = []
   });
 }
 
-/** Reads them when they are first needed: a command may only ask which server a machine has. */
+/** Reads the copies lazily, because some commands only need to know which server a machine uses. */
 export function copiesOnDemand(file: string, kind: CopyHead["kind"], data: Data = []): () => Copy[] {
   let copies: Copy[] | undefined;
   return () => (copies ??= readCopies(file, kind, data));

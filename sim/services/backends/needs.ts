@@ -1,13 +1,13 @@
-/** What each backend needs on a computer. `init`, `doctor`, `--container` and the errors of machine files all ask here. */
+/** The software that each backend needs on the host. Used by `init`, `doctor`, `--container` and machine file errors. */
 import { existsSync, readdirSync } from "node:fs";
 import { serverProblem, type Software } from "./installed/software.ts";
 
 export interface Need {
-  /** As a machine file writes it. */
+  /** The backend as written in a machine file, such as `redis()`. */
   readonly title: string;
-  /** As `npm install` takes them. */
+  /** The required npm packages, as arguments for `npm install`. */
   readonly packages?: readonly string[];
-  /** It runs only on Linux with glibc, and with a C compiler. */
+  /** The required native server. Running one needs Linux with glibc, and a C compiler. */
   readonly server?: Software;
 }
 
@@ -60,7 +60,7 @@ export const NEEDS = {
   },
   s3: { title: "s3()", packages: ["@20minutes/s3rver@4"] },
   smtp: { title: "smtp()", packages: ["smtp-server@3", "postal-mime@4"] },
-  /** It needs only a C compiler, and any platform but Windows. */
+  /** SQLite needs only a C compiler, and works on every platform except Windows. */
   sqlite: { title: "SQLite" },
 } as const satisfies Record<string, Need>;
 
@@ -68,14 +68,14 @@ export type BackendName = keyof typeof NEEDS;
 
 export const BACKEND_NAMES = Object.keys(NEEDS) as readonly BackendName[];
 
-/** The bugs that cannot show on what runs in place of an installed server. */
+/** The kinds of bugs that cannot be found when a substitute runs instead of an installed server. */
 export const HIDDEN_BY = {
   pglite: "races between transactions (PGlite runs one at a time)",
   "cache()": "bugs in job queues (`cache()` has no lists or streams, and cannot run BullMQ)",
   cacheKeys: "wrong values in `cache()` that no response shows (use `redis()` to have its keys compared)",
 } as const;
 
-/** The advice for a machine that runs in place of this server. */
+/** Tells the user how to switch from a substitute, such as PGlite, to the installed server. */
 export function howToUse(kind: "postgres" | "redis"): string {
   const problem = serverProblem(NEEDS[kind].server);
   const { title } = NEEDS[kind];

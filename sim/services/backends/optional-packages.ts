@@ -5,7 +5,7 @@ import { packageAround } from "../nodejs/program/resolve/packages.ts";
 import { BackendError } from "./backend-error.ts";
 import { dirname, hostPath, simulatedPath } from "../nodejs/host/paths.ts";
 
-/** The oldest versions that work. As ranges in `peerDependencies`, they would make npm replace a project's older copy. */
+/** The oldest supported versions. They are not ranges in `peerDependencies`, which would make npm replace a project's older copy. */
 const OLDEST: Readonly<Record<string, string>> = {
   "@20minutes/s3rver": "4.0.4",
   "@electric-sql/pglite": "0.6.3",
@@ -14,11 +14,11 @@ const OLDEST: Readonly<Record<string, string>> = {
 };
 
 /**
- * The main file of each package, looked up from the machine file and then from this package.
+ * Returns the main file of each package, resolved from the machine file and then from this package.
  *
- * @param backend its name in the error
- * @param packages as `npm install` takes them: `name` or `name@version`
- * @throws BackendError with the command that installs all missing ones
+ * @param backend the backend's name, for the error message
+ * @param packages each either `name` or `name@version`
+ * @throws BackendError with the command that installs all missing packages
  */
 export function findPackages<const Packages extends readonly string[]>(
   backend: string,
@@ -37,11 +37,11 @@ export function findPackages<const Packages extends readonly string[]>(
   );
 }
 
-/** @param wanted `name` or `name@version` @returns null if it is missing or too old */
+/** @param wanted `name` or `name@version` @returns the package's main file, or null if it is missing or too old */
 export function findPackage(wanted: string, from: string): string | null {
   const oldest = OLDEST[nameOf(wanted)] ?? "0";
   const isUsable = (file: string): boolean => {
-    // Its own files are not read through the simulator, so its version stands for them.
+    // The simulator does not track reads of the package's files, so reading its version here is what detects an update.
     const version = packageAround(projectFiles, dirname(file))?.version;
     return typeof version !== "string" || version.localeCompare(oldest, "en", { numeric: true }) >= 0;
   };

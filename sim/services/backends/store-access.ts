@@ -1,4 +1,4 @@
-/** How the simulator reaches what a backend stores while a run goes on: see `effects/`. */
+/** Interfaces through which the simulator accesses a backend's data during a run. See `effects/`. */
 import type { HttpCall } from "./http/http-settings.ts";
 import type { RecordedProvider } from "./http/recorded-provider.ts";
 import type { Connection } from "./installed/connection.ts";
@@ -12,28 +12,28 @@ export type StoreAccess =
   ServerAccess | RouteAccess | ObjectAccess | { readonly kind: "smtp"; readonly mails: Mail[] };
 
 export interface ClientHook {
-  /** Called whenever the store is about to serve a client, and may be used. */
+  /** Called just before the store serves a client. The callback may query the store. */
   beforeClient: (() => void) | null;
 }
 
-/** A connection of the simulator's own to a database. Use it within an event of the database's machine. */
+/** The simulator's own connection to a database. Use it only while handling an event of the database's machine. */
 export interface ServerAccess extends ClientHook {
   readonly kind: "postgres" | "mysql" | "mongodb" | "redis";
   /** The database that the machine file names. */
   readonly database?: string | undefined;
   readonly password?: string | undefined;
-  /** Called before an installed server receives bytes of a client, and may use the server. */
+  /** Called before an installed server receives a client's bytes. The callback may query the server. */
   beforeBytes?: (connection: object, bytes: Buffer) => void;
-  /** With a replica: the machine that is the primary now. */
+  /** Returns the machine that is currently the primary, for a server with a replica. */
   primary?(): string;
-  /** Grows whenever the server receives or sends anything. */
+  /** Returns a counter that increases whenever the server receives or sends anything. */
   trafficCount(): number;
   /**
-   * @param work `isNew` if the connection has just been opened. An error closes it
+   * @param work uses the connection; `isNew` is true if it was just opened. If `work` throws, the connection is closed.
    * @throws UnavailableError
    */
   use<T>(work: (ask: Connection["ask"], isNew: boolean) => T): T;
-  /** The next use opens another connection. */
+  /** Closes the connection. The next `use` opens a new one. */
   close?(): void;
 }
 
@@ -41,20 +41,20 @@ export interface S3Object {
   readonly bucket: string;
   readonly key: string;
   readonly body: Uint8Array;
-  /** The body, read as UTF-8. */
+  /** The body, decoded as UTF-8. */
   readonly text: string;
-  /** Such as `content-type` and `x-amz-meta-owner`. */
+  /** The object's stored headers, such as `content-type` and `x-amz-meta-owner`. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
 export interface ObjectAccess {
   readonly kind: "s3";
   read(): readonly S3Object[];
-  /** @param path the bucket and the key @param object null to delete it */
+  /** Stores or deletes an object. @param path `BUCKET/KEY` @param object the new object, or null to delete it */
   write(path: string, object: Pick<S3Object, "body" | "headers"> | null): void;
 }
 
-/** A message that the server has accepted, decoded. A part that it lacks is empty. */
+/** A decoded email that the server has accepted. Missing parts are empty. */
 export interface Mail {
   /** The sender in the envelope. */
   readonly from: string;
@@ -70,19 +70,19 @@ export interface Mail {
 
 export interface RouteAccess {
   readonly kind: "http";
-  /** What the routes get as `state`. */
+  /** The object that route handlers receive as `state`. */
   state: unknown;
-  /** It has a state of its own. */
+  /** The replayer of recorded calls, which keeps state separately from the routes. */
   readonly recorded?: Pick<RecordedProvider, "save"> | undefined;
   /** Called before a route handles a request. */
   watch: ((route: string, call: HttpCall<unknown>) => WatchedRequest | undefined) | null;
 }
 
 export interface WatchedRequest {
-  /** Its webhooks are then no longer sent. */
+  /** Whether the request's effects have been undone. If so, its pending webhooks are not sent. */
   readonly isUndone: boolean;
   answered(status: number): void;
 }
 
-/** In the answers of the route `*` of `http()`, which cannot know what was asked. */
+/** A header that marks responses from the catch-all `*` route of `http()`, which are generic rather than realistic. */
 export const OTHER_ROUTE_HEADER = "x-stand-in";

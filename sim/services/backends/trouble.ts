@@ -1,46 +1,46 @@
-/** What goes wrong at an external provider. Its machine never crashes; instead, a share of its requests fails. */
+/** Injects failures into mock third-party services. Their machines never crash; instead, a fraction of requests fails. */
 import { setTimeout as wait } from "node:timers/promises";
 
-/** The share of requests that meets each kind, from 0 to 1. They add up to at most 1. */
+/** The fraction of requests (0 to 1) that suffer each kind of failure. The sum must be at most 1. */
 export interface Trouble {
-  /** Refused for now, and nothing is done. */
+  /** The request is rejected as "try again later", and has no effect. */
   readonly busy?: number;
-  /** Answered with a server error. Over HTTP the work may be done anyway. */
+  /** The request gets a server error. Over HTTP, it may have taken effect anyway. */
   readonly broken?: number;
-  /** Done, and answered many seconds later. */
+  /** The request takes effect, but the response comes many seconds later. */
   readonly slow?: number;
-  /** Done, and the connection breaks instead of an answer. */
+  /** The request takes effect, but the connection breaks before the response. */
   readonly lost?: number;
 }
 
 export interface ProviderSettings {
-  /** How long an answer takes, 5 to 50 ms by default. */
+  /** The response time range. Default: 5 to 50 ms. */
   readonly delayMs?: readonly [min: number, max: number];
-  /** 2 % of each kind by default. If it is given, kinds that it leaves out do not occur. */
+  /** Failure rates. Default: 2% for each kind. If this is set, the kinds that it omits never happen. */
   readonly trouble?: Trouble;
 }
 
-/** What happens to one request. */
+/** The randomly chosen outcome of one request: its failure, if any, and its delay. */
 export interface Fate {
   readonly kind: keyof Trouble | "unavailable" | null;
-  /** Whether the provider does the work. */
+  /** Whether the request takes effect. */
   readonly isDone: boolean;
   readonly delayMs: number;
 }
 
-/** The status codes of a protocol. */
+/** The status code that a protocol uses for each kind of failure. */
 export type TroubleCodes = Readonly<Record<"busy" | "broken" | "unavailable", number>>;
 
 export const USUAL_SHARE = 0.02;
 const KINDS = ["busy", "broken", "slow", "lost"] as const;
-/** Longer than most clients wait. */
+/** The delay range of a slow response, chosen to exceed most clients' timeouts. */
 const SLOW_MS = [2000, 20_000] as const;
 
-/** What a run says about the requests of one provider. */
+/** Lets a run control when a mock service's requests fail. */
 export interface TroubleSource {
-  /** Whether anything may still go wrong. */
+  /** Whether random failures are still enabled at this point in the run. */
   readonly isTroubled: () => boolean;
-  /** True once for each request that a fault makes fail. */
+  /** Returns true if an injected fault requires the next request to be rejected, and consumes that rejection. */
   readonly takeRefusal?: (() => boolean) | undefined;
 }
 
@@ -56,7 +56,7 @@ export function drawFate({ delayMs = [5, 50], trouble }: ProviderSettings, sourc
   };
 }
 
-/** Waits until the answer is due, and writes any trouble to the trace. */
+/** Waits until the response is due, and logs any injected failure to the trace. */
 export async function awaitFate(request: string, fate: Fate, codes: TroubleCodes): Promise<void> {
   await wait(fate.delayMs);
   if (fate.kind === null) return;

@@ -1,4 +1,4 @@
-/** Where the programs of a run without faults store or send something. It only listens, so the run is the same with and without it. */
+/** Logs where programs store or send data during a fault-free run. It only observes, so it does not change the run. */
 import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
 import { transactionOutcome } from "../calls/actions.ts";
 import type { LiveCall } from "../calls/live-call.ts";
@@ -7,7 +7,7 @@ import { relative } from "../nodejs/host/paths.ts";
 import type { SeenChange, WatchChanges } from "./has-effect.ts";
 import { isDatabase } from "./query-log.ts";
 
-/** @param programs the user's, by their machines */
+/** @param programs the user's programs, by machine name */
 export function createChangeLog(
   programs: ReadonlyMap<string, ProgramInstance>,
   calls: () => readonly LiveCall[],
@@ -18,7 +18,7 @@ export function createChangeLog(
   function isChange(call: LiveCall, all: readonly LiveCall[]): boolean {
     const { from, to, request, answer, transaction } = call;
     if (!programs.has(from) || programs.has(to) || request.isHousekeeping === true) return false;
-    // Mail is not decoded.
+    // Count all raw TCP traffic as a change, because it may be mail, which is not decoded.
     if (request.protocol === "tcp") return true;
     const isUndone = (other: LiveCall): boolean =>
       other.transaction === transaction &&
@@ -54,7 +54,7 @@ function changesOf({ to, request: { protocol, kind, access } }: LiveCall): SeenC
   return (access?.writes ?? []).map((target) => ({ place, target, isInDatabase: true }));
 }
 
-/** Without the names that a program makes up. */
+/** Normalizes a path by replacing generated names, meaning any that contain a digit, with `*`. */
 const placeOf = (path: string): string => path.replaceAll(/[^/.]*\d[^/.]*/g, "*");
 
 function watchFiles(tree: FileTree, changed: (path: string) => void): void {
@@ -66,7 +66,7 @@ function watchFiles(tree: FileTree, changed: (path: string) => void): void {
   }
   function pathOf(entry: Entry): string {
     if (!paths.has(entry)) index(tree.root, "");
-    // A file that is open may have no name.
+    // A file that was deleted while open has no path.
     if (!paths.has(entry)) paths.set(entry, "/");
     return paths.get(entry) as string;
   }

@@ -1,46 +1,46 @@
-/** Effects are all that outlasts a request: rows, documents, keys, files, objects, mails, and calls to external services. */
+/** Effects are the lasting results of a request: rows, documents, keys, files, objects, mails, and calls to external services. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { StoredState } from "./stored-state.ts";
 
-/** A row that has appeared or disappeared. An update is one of each, with the same key. */
+/** A row that was added or removed. An update is a removal plus an addition with the same key. */
 export interface Effect {
-  /** The service that stores it, such as `db`. */
+  /** The service that stores the row, such as `db`. */
   readonly machine: string;
-  /** A table or a collection, a pattern of keys such as `product:*`, a folder, a bucket, `mails`, or a route such as `POST /charges`. */
+  /** The row's table, collection, key pattern (`product:*`), folder, bucket or route (`POST /charges`), or `mails`. */
   readonly table: string;
   readonly row: Readonly<Record<string, Data>>;
   /** The fields that identify a row in its table. Empty if none do. */
   readonly keyFields: readonly string[];
-  /** How many such rows have appeared. Negative if they have disappeared. */
+  /** How many identical rows were added. Negative if they were removed. */
   readonly count: number;
-  /** True for what expires by itself, such as a key with a TTL. */
+  /** True if the row expires by itself, like a key with a TTL. */
   readonly isTemporary?: boolean;
 }
 
-/** The effects of a whole system. Call it between the events of a run, one method at a time. */
+/** Observes and undoes changes to all of a system's stored data. Call its methods between simulation events, one at a time. */
 export interface SystemEffects {
-  /** What has been committed since the last call, without what cancels out. */
+  /** Returns the net changes committed since the last call. */
   take(): Promise<Effect[]>;
   /**
-   * Reverts these, which are the latest that `take` has returned. Programs keep running, and the next `take` does not report it.
+   * Reverts the latest effects that `take` returned. Programs keep running, and the next `take` does not report the reversal.
    *
-   * @returns false if that is impossible, as while a transaction holds a lock. Then only `reboot` helps
+   * @returns false if that is impossible, for example while a transaction holds a lock. Use `reboot` then.
    */
   undo(effects: readonly Effect[]): Promise<boolean>;
-  /** Sets the wall clocks, and makes these rows the only ones of their tables. The next `take` reports it. @throws Error */
+  /** Sets the wall clocks, and replaces the given tables' rows. The next `take` reports the changes. @throws Error */
   load(state: StoredState): Promise<void>;
   /** Names the data whose changes `take` cannot see, such as `large objects on db`. */
   uncaptured(): Promise<string[]>;
-  /** Gives each sequence a range of its own from 100,000 on, so that the value of a new id tells its table. */
+  /** Gives each sequence its own id range, starting at 100,000, so that a new id's value identifies its table. */
   separateIds(): Promise<void>;
   /**
-   * Kills the user's programs and those of the clients, puts all stored state and all sequences back to where they were when
-   * watching began, and starts the programs again. The next `take` includes what they store while they start.
+   * Kills the user's programs and the clients' programs, resets all stored data and sequences to their state when watching began,
+   * and restarts the programs. The next `take` includes what they store during startup.
    *
-   * @param atUs they stay down until then
+   * @param atUs the time at which to restart the programs
    */
   reboot(atUs?: number): Promise<void>;
-  /** Kills the user's programs, and starts them again on what is stored. Clients keep their sessions. */
+  /** Restarts the user's programs without resetting the stored data. Clients keep their sessions. */
   restartPrograms(): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** The effects on the disk of a program's machine. It shows the files of the project until they are changed. */
+/** Tracks file changes on a program's simulated disk, which initially shows the project's files. */
 import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../engine/world/disks/stored-file.ts";
 import { UnavailableError } from "../backends/store-access.ts";
@@ -11,13 +11,13 @@ import { dirname, relative } from "../nodejs/host/paths.ts";
 
 export interface ProgramDisk {
   readonly tree: FileTree;
-  /** Where the program is, and where it is started. */
+  /** The folder that contains the program, and its working directory. */
   readonly homes: readonly [string, string];
-  /** Grows with each write, start and crash. */
+  /** Returns a counter that increases with each write, start and crash. */
   readonly version: () => number;
 }
 
-/** The program of the machine whose event this is. @throws UnavailableError */
+/** Returns the program that is handling the current event on this disk's machine. @throws UnavailableError if it is down */
 export function runningOn(tree: FileTree): ProgramInstance {
   const instance = runningInstance();
   if (instance?.isOver !== false || instance.machine.disk.files !== tree)
@@ -25,13 +25,13 @@ export function runningOn(tree: FileTree): ProgramInstance {
   return instance;
 }
 
-/** Whether it would come back by itself, as a device or as a file of the project. */
+/** Whether the simulator provides the entry itself, like a device or an unchanged project file, so it need not be saved. */
 export const isGiven = (entry: Entry, path: string, { isOpen }: Folder): boolean =>
   entry instanceof Device ||
   entry instanceof IdentityFile ||
   (isOpen && entry instanceof ProjectFile && entry.copyOf === path);
 
-/** @returns puts it back as it is now. No program may have a file open then */
+/** @returns a function that restores the disk to its current state. No program may have a file open when it is called. */
 export function saveDisk(tree: FileTree): () => void {
   const saved = copyOf(tree.root, "");
   return () => {
@@ -59,7 +59,7 @@ export function openFiles({ tree, homes, version }: ProgramDisk): Store {
   const project = createProjectFiles(homes);
   const snapshot = new Snapshot();
   const listed = new Map<string, readonly string[]>();
-  /** What each path that differs from the project had at the last `take`. Null if a file of the project is gone. */
+  /** The file at each path that differed from the project at the last `take`. Null marks a deleted project file. */
   let before = new Map<string, StoredFile | null>();
   const modified = new Set<Entry>();
   tree.observe({ modified: (entry) => modified.add(entry), renaming() {} });
@@ -87,7 +87,7 @@ export function openFiles({ tree, homes, version }: ProgramDisk): Store {
     }
   }
 
-  /** @param file undefined for what the project has */
+  /** @param file the stored file, null if it was deleted, or undefined to use the project's original */
   function rowsOf(path: string, file: StoredFile | null | undefined): Rows | null {
     if (file === null || (file === undefined && project.find(path)?.kind !== "file")) return null;
     const name = path.startsWith(`${homes[1]}/`) ? relative(homes[1], path) : path;
@@ -105,7 +105,7 @@ export function openFiles({ tree, homes, version }: ProgramDisk): Store {
     version,
     take() {
       const now = new Map(filesIn(tree.root, ""));
-      // A crash changes files without a word to observers.
+      // A crash changes files without notifying observers, so all files must be compared after one.
       const mayHaveCrashed = lastSeen?.isOver !== false;
       for (const path of new Set([...before.keys(), ...now.keys()])) {
         const file = now.get(path);
@@ -120,7 +120,7 @@ export function openFiles({ tree, homes, version }: ProgramDisk): Store {
       lastSeen = runningInstance()?.machine.disk.files === tree ? runningInstance() : null;
       return snapshot.take();
     },
-    /** It leaves new folders, since a program may remember that it has made them. */
+    /** Restores the files but keeps new folders, since a program may remember that it has created them. */
     undo(changes) {
       const { mkdirSync, rmSync, writeFileSync } = fsOf(runningOn(tree));
       for (const [path, { removed }] of undoSteps(changes)) {

@@ -1,27 +1,27 @@
 /** Decides whether a request has written something, from what changed while it was served. */
 
-/** What a program was seen to store or send. Unlike an `Effect` it has no row, so it is known without reading a store. */
+/** An observed write or outgoing call of a program. Unlike an `Effect`, it has no row data, so no store has to be read. */
 export interface SeenChange {
-  /** The machine with the kind of call, such as a statement without its values. Or a file. */
+  /** Where the change happened: a file path, or a machine name plus the kind of call, such as a statement without its values. */
   readonly place: string;
-  /** In a database, the table or collection. Otherwise the place. */
+  /** The table or collection for a database write. Otherwise the same as `place`. */
   readonly target: string;
-  /** On a server for SQL or MongoDB. A key or a file may as well hold a session, or a copy for later reads. */
+  /** Whether the write went to an SQL or MongoDB server. Writes to keys or files may be only sessions or temporary copies. */
   readonly isInDatabase: boolean;
 }
 
-/** The function that it returns lists each change since. */
+/** Starts watching, and returns a function that lists the changes made since then. */
 export type WatchChanges = () => () => SeenChange[];
 
-/** A refusal changes these too, as for its flash message. */
+/** Matches bookkeeping data such as sessions and logs, which even a rejected request may change, as with a flash message. */
 const BOOKKEEPING = /sess(?=ion|id|(?![a-z]))|limit|attempt|audit|(?<![a-z])log(?=s?(?![a-z]))/i;
 
 const countOf = (changes: readonly SeenChange[], place: string): number =>
   changes.filter((each) => each.place === place).length;
 
 /**
- * @param label of the request, such as `POST /notes`
- * @param ofReads the changes of each accepted read. What most of them do too, such as noting when the user was last seen, is no effect
+ * @param label the request's label, such as `POST /notes`
+ * @param ofReads the changes of each successful read request. Changes that most reads make, like "last seen", are ignored.
  */
 export function hasEffect(
   label: string,
@@ -32,13 +32,13 @@ export function hasEffect(
     ofReads.map((each) => countOf(each, place)).toSorted((a, b) => a - b)[(ofReads.length - 1) >> 1] ?? 0;
   return changes.some(
     ({ place, target }) =>
-      // Sessions or logs may be what the service is about.
+      // Ignore bookkeeping writes unless the request's label names them, since sessions or logs may be the service's real data.
       label.toLowerCase().includes(BOOKKEEPING.exec(target)?.[0].toLowerCase() ?? "") &&
       countOf(changes, place) > usualCount(place),
   );
 }
 
-/** For a request of which nothing else says that it wrote: a form that is answered with a redirect, or what is named like a search. */
+/** Like `hasEffect`, but counts only database writes. Used for ambiguous requests, such as a search or a form that redirects. */
 export const hasEffectInDatabase: typeof hasEffect = (label, changes, ofReads) =>
   hasEffect(
     label,

@@ -1,8 +1,8 @@
-/** The remembered rows of a large table, of which a few can be replaced without going through the others. */
+/** An in-memory copy of a large table's rows, indexed by key so that a few rows can be replaced without a full scan. */
 import { memoized, pushTo } from "../../engine/kernel/collections.ts";
 import type { Rows } from "./store.ts";
 
-/** Below this, a checksum of the whole table costs less than tracking its writes. */
+/** For tables smaller than this, checksumming the whole table costs less than tracking its writes. */
 const LARGE_BYTES = 2 ** 16;
 const KEYS_PER_QUERY = 200;
 
@@ -20,7 +20,7 @@ export function batchesOf<T>(keys: Iterable<T>): T[][] {
 
 type ValueOf = (stored: string) => string;
 
-/** A key need not be unique. */
+/** A table's rows, grouped by key. Several rows may share a key. */
 export class KeyedRows implements Rows {
   readonly describe: Rows["describe"];
   readonly keyOf: ValueOf;
@@ -45,12 +45,12 @@ export class KeyedRows implements Rows {
     return this.groups.get(key) ?? [];
   }
 
-  /** The first call with a function builds an index for it. */
+  /** Returns the rows for which `valueOf` gives the value. The first call with each function builds an index. */
   where(valueOf: ValueOf, value: string): Iterable<string> {
     return memoized(this.indexes, valueOf, () => addTo(new Map(), valueOf, this.stored)).get(value) ?? [];
   }
 
-  /** @param rows all that these keys have now, and all of any further keys @returns the rows that they replace */
+  /** @param rows all current rows of these keys, and of any other key that appears in them @returns the replaced rows */
   replace(keys: readonly string[], rows: readonly string[]): string[] {
     const all = [...new Set([...keys, ...rows.map(this.keyOf)])];
     const before = all.flatMap((key) => this.withKey(key));

@@ -1,6 +1,6 @@
 /**
- * Finds the documents of large collections that may have changed. A replica set names them in its oplog. A standalone server has
- * none, but has no transactions either, so the filter of each write is evaluated just before the server receives it.
+ * Finds the documents in large collections that may have changed. On a replica set, we read the oplog. A standalone server has no
+ * oplog, but no transactions either, so we evaluate each write's filter just before the server receives the write.
  */
 import type { Document } from "bson";
 import { memoized } from "../../engine/kernel/collections.ts";
@@ -10,28 +10,28 @@ import { Input, withoutWaiting } from "../../engine/wire/input.ts";
 import { HEAD_BYTES, OP_MSG, readMongodb } from "../wire/mongodb.ts";
 
 export const ANY_MEMBER = { $readPreference: { mode: "primaryPreferred" } };
-/** Keeps the type of each value. */
+/** BSON deserialization options that preserve the exact type of each value. */
 export const EXACT = { promoteValues: false, bsonRegExp: true };
 const OP_QUERY = 2004;
 const MESSAGE_BYTES_MAX = 48_000_000;
 const CHECKSUM_BYTES = 4;
-/** With more matches than this, the whole collection is read. */
+/** If a write's filter matches more documents than this, the whole collection is reread instead. */
 const MATCHES_MAX = 50_000;
 
-/** What has happened to one collection since it was read. */
+/** The writes to one collection since it was last read. */
 export interface Writes {
   readonly ids: unknown[];
-  /** At most so many further documents have been added at its end. */
+  /** An upper bound on the number of other documents appended to the collection. */
   appendedCount: number;
   isUnknown: boolean;
 }
 
 export const noWrites = (): Writes => ({ ids: [], appendedCount: 0, isUnknown: false });
 
-/** By `database.collection`. */
+/** The tracked collections, keyed by `database.collection`. */
 type Tracked = ReadonlyMap<string, { readonly writes: Writes }>;
 
-/** Adds to `writes` from now on. @returns what to call before `writes` is read */
+/** Starts recording writes in each tracked collection's `writes`. @returns a function to call before reading `writes` */
 export function followWrites(access: ServerAccess, tracked: Tracked): () => void {
   if (ask(access, "admin", { hello: 1 })["setName"] !== undefined) return followOplog(access, tracked);
   const inputs = new WeakMap<object, Input>();
@@ -43,7 +43,7 @@ export function followWrites(access: ServerAccess, tracked: Tracked): () => void
       for (let message; (message = nextMessage(input)) !== undefined;)
         noteCommand(access, tracked, commandOf(message));
     } catch {
-      // Such as a compressed message, or the rest of one that began earlier.
+      // The bytes cannot be parsed, perhaps because the message is compressed or began earlier, so assume that anything changed.
       inputs.delete(connection);
       forget(tracked);
     }
@@ -65,7 +65,7 @@ function followOplog(access: ServerAccess, tracked: Tracked): () => void {
     ["ts", ...fields, ...fields.map((name) => `o.applyOps.${name}`)].map((name) => [name, 1]),
   );
 
-  /** Backwards, since a forward scan waits until new entries are durable. */
+  /** Reads the newest oplog entries. It scans backwards, since a forward scan waits until new entries are durable. */
   function latest(limit: number): Document[] {
     const command = {
       find: "oplog.rs",
@@ -100,7 +100,7 @@ function followOplog(access: ServerAccess, tracked: Tracked): () => void {
   };
 }
 
-/** @throws RangeError for bytes that begin no plain message */
+/** @throws RangeError if the input does not start with an uncompressed MongoDB message */
 function nextMessage(input: Input): Buffer | undefined {
   const head = withoutWaiting(input.peek(HEAD_BYTES));
   if (head === undefined) return undefined;
@@ -110,13 +110,13 @@ function nextMessage(input: Input): Buffer | undefined {
   return withoutWaiting(readMongodb(input));
 }
 
-/** With the document sequences of its other sections. */
+/** Parses the command in a message, including any document sequence sections. */
 function commandOf(message: Buffer): Document {
   const documentAt = (at: number): Document =>
     bson().deserialize(message.subarray(at, at + message.readInt32LE(at)), EXACT);
   if (message.readInt32LE(12) === OP_QUERY) {
     const nameEnd = message.indexOf(0, HEAD_BYTES - 1);
-    // Two counts follow the name of the collection.
+    // In `OP_QUERY`, two 4-byte counts lie between the collection name and the document.
     return {
       ...documentAt(nameEnd + 9),
       $db: message.toString("utf8", HEAD_BYTES - 1, nameEnd).split(".")[0],
@@ -137,7 +137,7 @@ function commandOf(message: Buffer): Document {
   return { ...body, ...Object.fromEntries(sequences) };
 }
 
-/** Commands that drop or replace a collection need no note, since they change its UUID. */
+/** Records which documents a command may write. Dropping or replacing a collection is detected by its new UUID instead. */
 function noteCommand(access: ServerAccess, tracked: Tracked, command: Document): void {
   const [[name, collection]] = Object.entries(command) as [[string, string]];
   const merges = ((command["pipeline"] ?? []) as Document[]).some((stage) => "$merge" in stage);
@@ -150,7 +150,7 @@ function noteCommand(access: ServerAccess, tracked: Tracked, command: Document):
     ? [{ ...command, q: command["query"] ?? {} }]
     : (command["updates"] ?? command["deletes"] ?? []);
   for (const { q: filter, collation, upsert } of statements) {
-    // A new connection may follow a crash, which can lose writes.
+    // If we had to reconnect, the server may have crashed and lost writes, so assume that anything changed.
     if (access.use((_, isNew) => isNew)) return forget(tracked);
     if (upsert) writes.appendedCount++;
     const { cursor } = ask(access, command["$db"], {
@@ -161,7 +161,7 @@ function noteCommand(access: ServerAccess, tracked: Tracked, command: Document):
       projection: { _id: 1 },
       batchSize: MATCHES_MAX,
     });
-    // A random filter matches other documents the next time.
+    // The written ids are unknown if there are too many matches, or if the filter matches at random.
     if (cursor?.id.isZero() !== true || /"\$(?:rand|sampleRate)"/.test(JSON.stringify(filter)))
       writes.isUnknown = true;
     else for (const { _id } of cursor.firstBatch as Document[]) writes.ids.push(_id);

@@ -1,6 +1,6 @@
 /**
- * The effects on MongoDB. `dbHash` says which small collections have changed, and those are read again. In large collections, only
- * the documents that `mongodb-writes.ts` finds are read again.
+ * Tracks data changes in MongoDB. `dbHash` shows which small collections have changed, and those are reread. In large
+ * collections, only the documents that `mongodb-writes.ts` finds are reread.
  */
 import type { Document } from "bson";
 import type { Data } from "../../engine/contract/history.ts";
@@ -16,17 +16,17 @@ const OWN_DATABASES = new Set(["admin", "config", "local"]);
 /** The collections that the server fills by itself. */
 const SYSTEM_COLLECTION =
   /^(?:[^.]+\.system\.(?!js$).+|local\.(?:startup_log|oplog\.rs|replset\..+)|config\.(?:transactions|image_collection|clusterParameters))$/;
-/** A write waits for open transactions that have touched its document. */
+/** Options for undo writes. They time out at once, because a write blocks on open transactions that touched its document. */
 const WRITE = { maxTimeMS: 1, bypassDocumentValidation: true };
 const DUPLICATE_KEY = 11_000;
-/** A time-out, and the errors of a member that is not the primary yet. */
+/** Retryable error codes: a timeout, and the errors from a replica set member that is not the primary yet. */
 const TRANSIENT = new Set([50, 10_107, 11_602, 13_435, 13_436]);
 
-/** The database and the collection. */
+/** Splits `database.collection` into its two names. */
 const partsOf = (table: string) =>
   [table.slice(0, table.indexOf(".")), table.slice(table.indexOf(".") + 1)] as const;
 
-/** How a document begins after its length, if its id is an ObjectId of 12 bytes. */
+/** The bytes that follow a BSON document's length if its first field is an ObjectId `_id`. The id takes the next 12 bytes. */
 const OBJECT_ID = "\x07_id\0";
 
 interface Tracked {
@@ -43,10 +43,10 @@ export function openMongodb(access: ServerAccess): Store {
   const timeSeries = new Set<string>();
   let collectWrites: (() => void) | undefined;
 
-  /** @returns null after the error that is allowed */
+  /** Runs a command. @returns the reply, or null if the command failed with the `allowed` error code */
   function run(database: string, command: object, allowed?: number): Document | null {
     const reply = access.use((ask, isNew) => {
-      // A crash may have lost writes.
+      // A new connection may mean that the server crashed and lost writes, so reread everything.
       if (isNew) forget(tracked);
       return askMongodb({ ask }, database, command);
     });
@@ -56,7 +56,7 @@ export function openMongodb(access: ServerAccess): Store {
     throw new (TRANSIENT.has(code) ? UnavailableError : Error)(errmsg);
   }
 
-  /** By collection. The hash is missing while an open transaction keeps `dbHash` out. */
+  /** Returns each collection's name and hash. The hash is undefined if an open transaction blocks `dbHash`. */
   function hashesIn(
     database: string,
     collections?: readonly string[],
@@ -83,7 +83,7 @@ export function openMongodb(access: ServerAccess): Store {
     return raw.map((bytes) => Buffer.from(bytes).toString("latin1"));
   }
 
-  /** The field order of a measurement changes whenever the server rewrites its bucket, so the fields are sorted. */
+  /** Reads a time-series collection with sorted fields, because their order changes whenever the server rewrites a bucket. */
   function findMeasurements(database: string, collection: string): string[] {
     return find(database, collection, {}).map((stored) => {
       const fields = Object.entries(documentOf(stored)).sort(([a], [b]) => (a < b ? -1 : 1));
@@ -91,7 +91,7 @@ export function openMongodb(access: ServerAccess): Store {
     });
   }
 
-  /** Rewrites the whole collection, since measurements cannot be replaced and need not have unique ids. */
+  /** Undoes changes to a time-series collection by rewriting it, since its documents cannot be replaced and may lack unique ids. */
   function undoMeasurements(table: string, { added, removed }: { added: string[]; removed: string[] }): void {
     const [database, collection] = partsOf(table);
     const wanted = [...surplus(findMeasurements(database, collection), added), ...removed];
@@ -116,7 +116,7 @@ export function openMongodb(access: ServerAccess): Store {
   }
 
   const documentOf = (stored: string): Document => deserialize(Buffer.from(stored, "latin1"), EXACT);
-  /** The bytes of the field `_id`, without the frame of its document. */
+  /** Returns the BSON bytes of the `_id` field, without the document's length and terminator. */
   const idOf = ({ _id }: Document): string => Buffer.from(serialize({ _id })).toString("latin1").slice(4, -1);
   const keyOf = (stored: string): string =>
     stored.startsWith(OBJECT_ID, 4) ? stored.slice(4, 4 + OBJECT_ID.length + 12) : idOf(documentOf(stored));
@@ -130,9 +130,9 @@ export function openMongodb(access: ServerAccess): Store {
     return listed["cursor"].firstBatch as Document[];
   }
 
-  /** Call it when the snapshot of the collection is up to date. */
+  /** Starts tracking a collection's writes. Its snapshot must be up to date. */
   function track(table: string, { type, info, options }: Document): void {
-    // These do not simply append new documents.
+    // Skip views and time-series, capped and clustered collections, which do not simply append new documents.
     if (type !== "collection" || options.capped || options.clusteredIndex) return;
     collectWrites ??= followWrites(access, tracked);
     const rows = new KeyedRows(snapshot.places.get(table) as Rows, keyOf);
@@ -141,7 +141,7 @@ export function openMongodb(access: ServerAccess): Store {
     tracked.set(table, { uuid: String(info.uuid), rows, writes: noWrites() });
   }
 
-  /** @returns false if the collection has changed in other ways too, as by a TTL index */
+  /** Rereads the written documents. @returns false if the collection also changed in another way, such as by a TTL index */
   function readWritten(table: string, state: Tracked): boolean {
     const [[database, collection], { rows, writes }] = [partsOf(table), state];
     const limit = writes.appendedCount;
@@ -161,12 +161,12 @@ export function openMongodb(access: ServerAccess): Store {
       snapshot.noteReplaced(table, rows.replace(keys, stored), stored);
     }
     state.writes = noWrites();
-    // The count of a replica set includes uncommitted documents, and its oplog misses nothing.
+    // Skip the count check on a replica set: its count includes uncommitted documents, and its oplog misses nothing.
     const hasOplog = access.beforeBytes === undefined;
     return hasOplog || rows.keyCount === run(database, { count: collection })?.["n"];
   }
 
-  /** @returns the other collections of the database, or undefined if it has no tracked one */
+  /** Updates a database's tracked collections. @returns the names of the untracked ones, or undefined if none is tracked */
   function updateTracked(database: string, present: Set<string>): string[] | undefined {
     if (![...tracked.keys()].some((table) => partsOf(table)[0] === database)) return undefined;
     return collectionsIn(database).flatMap((listed) => {
@@ -242,7 +242,7 @@ export function openMongodb(access: ServerAccess): Store {
         const [added, removed] = [step.added.map(documentOf), step.removed.map(documentOf)];
         const writes = tracked.get(table)?.writes ?? noWrites();
         for (const { _id } of [...added, ...removed]) writes.ids.push(_id);
-        // Restored documents may end up behind those that a client has just added.
+        // Restored documents may be stored after those that a client has just added, so read further back from the end.
         if (writes.appendedCount > 0) writes.appendedCount += removed.length;
         const remove = (documents: readonly Document[]): unknown => {
           const deletes = [{ q: { _id: { $in: documents.map(({ _id }) => _id) } }, limit: 0 }];
@@ -251,7 +251,7 @@ export function openMongodb(access: ServerAccess): Store {
         const restored = new Set(removed.map(idOf));
         remove(added.filter((document) => !restored.has(idOf(document))));
         if (removed.length === 0) continue;
-        // In place, a document keeps its position in unsorted results. That fails if two have swapped a unique value.
+        // Update in place, to keep each document's position in unsorted results. That fails if two have swapped a unique value.
         const updates = removed.map((u) => ({ q: { _id: u["_id"] }, u, upsert: true }));
         if (run(database, { update: collection, updates, ...WRITE }, DUPLICATE_KEY) !== null) continue;
         remove(removed);
@@ -261,7 +261,7 @@ export function openMongodb(access: ServerAccess): Store {
     load(tablesOf, recorded) {
       const wanted = tablesOf("mongodb");
       const present = [...snapshot.places.keys()].map(partsOf);
-      // Tests may choose another database than the program does. That has made the same collections in its own.
+      // The recorded tests may have used a different database name than the program, so also find databases by collection name.
       const own = present.flatMap(([database, name]) => (wanted.has(name) ? database : []));
       for (const database of new Set([recorded, ...own])) {
         const names = new Set([
@@ -274,10 +274,10 @@ export function openMongodb(access: ServerAccess): Store {
       }
     },
     save() {
-      // Only trials call this. Other runs read the collections twice.
+      // Track large collections only now. Runs that never call `save` read them just twice, so tracking would not pay off.
       trackLarge();
       return (undoAll) => {
-        // A transaction outlives the connection that has begun it.
+        // Kill the sessions, because a MongoDB transaction outlives the connection that began it.
         run("admin", { killAllSessions: [] });
         undoAll();
       };
@@ -285,7 +285,7 @@ export function openMongodb(access: ServerAccess): Store {
   };
 }
 
-/** Ids, dates and bytes are texts in JSON already. */
+/** A JSON replacer for regexes and large numbers. Ids, dates and binary data already serialize as strings. */
 function plain(this: Document, key: string, value: unknown): unknown {
   const original: unknown = this[key];
   if (original instanceof RegExp) return String(original);

@@ -1,23 +1,23 @@
 /**
- * Restores the history of MariaDB's system-versioned tables after an undo. Old row versions are not effects: a request that debits
- * an account and then refunds it has changed nothing. But a service can read them, so they must not pile up from trial to trial.
+ * Restores the history of MariaDB's system-versioned tables after an undo. Old row versions are not effects: a request that
+ * debits an account and then refunds it has changed nothing. But a service can read them, so they must not accumulate.
  */
 import { memoized } from "../../engine/kernel/collections.ts";
 import { isLarge } from "./keyed-rows.ts";
 import { cellsOf, type Column, encodingOf, fingerprintOf, insertion, selectionOf } from "./mysql-rows.ts";
 import type { MysqlTables } from "./mysql-writes.ts";
 
-/** MariaDB has this variable since 10.11. */
+/** Checks whether history rows can be inserted, which requires MariaDB 10.11 or later. */
 const CAN_INSERT_HISTORY = `select 1 from information_schema.session_variables
   where variable_name = 'system_versioning_insert_history' and @@secure_timestamp <> 'YES'`;
 const VERSIONS_MAX = 2000;
 
 interface TableState {
-  /** Identifies the current rows. */
+  /** A hash of the table's current rows. */
   readonly fingerprint: string;
-  /** Includes the two period columns. */
+  /** The table's columns, including the two that hold each row version's validity period. */
   readonly columns: readonly Column[];
-  /** The current rows and the old ones. */
+  /** All row versions, both current and historical. */
   readonly versions: readonly string[];
 }
 
@@ -42,7 +42,7 @@ export class MysqlHistory {
   /**
    * Remembers all row versions of a table, unless it is large.
    *
-   * @param period the names of its period columns, or none if they are implicit
+   * @param period the names of the table's row start and row end columns, or an empty list if they are implicit
    */
   remember(place: string, fingerprint: string, period: readonly string[]): void {
     const { run, columnsAt } = this.tables;
@@ -57,7 +57,7 @@ export class MysqlHistory {
       states.push({ fingerprint, columns, versions });
   }
 
-  /** Gives a table the history that it had when it first had its current rows. Call it inside the transaction of an undo. */
+  /** Resets a table's history to what it was when the table first had its current rows. Call it inside the undo transaction. */
   restore(place: string): void {
     const { run, columnsAt } = this.tables;
     const states = this.states.get(place) ?? [];

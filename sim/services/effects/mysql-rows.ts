@@ -1,4 +1,4 @@
-/** Rows of MariaDB or MySQL as text without loss, and the SQL that selects, deletes and inserts them. */
+/** Encodes MariaDB or MySQL rows losslessly as text, and builds the SQL that selects, deletes and inserts them. */
 import type { Data } from "../../engine/contract/history.ts";
 import { numberIfExact } from "../backends/final-state/numbers.ts";
 import { quoted } from "../backends/installed/servers/mysql-client.ts";
@@ -18,7 +18,7 @@ export interface Column extends Encoding {
   readonly name: string;
   readonly isKey: boolean;
   readonly isGenerated: boolean;
-  /** Its values are short, equal their own literals, and have the same text in every session. */
+  /** Whether the column can be used in lookups: its values are short, equal their own literals, and read the same in every session. */
   readonly isComparable: boolean;
 }
 
@@ -26,7 +26,7 @@ const hexOf = (text: string): string => `x'${Buffer.from(text).toString("hex")}'
 export const textLiteral = (text: string): string => `_utf8mb4 ${hexOf(text)}`;
 const TEXT = { select: (column: string) => `convert(${column} using utf8mb4)`, literal: textLiteral };
 const ENCODINGS: readonly Encoding[] = [
-  // A float is printed with six digits only.
+  // Convert a float to a double, because a float is printed with only six digits.
   { types: /^float/, select: (column) => `${column} + 0e0`, literal: String, value: Number },
   {
     types: /^(?:(?:tiny|small|medium|big)?int|bit|decimal|double|year) /,
@@ -40,7 +40,7 @@ const ENCODINGS: readonly Encoding[] = [
     literal: (cell) => `x'${cell}'`,
     value: (cell) => (cell.length <= 64 ? cell.toLowerCase() : contentOf(Buffer.from(cell, "hex"))),
   },
-  // The second is MariaDB's JSON.
+  // MariaDB stores JSON as `longtext` with the `utf8mb4_bin` collation.
   { types: /^json|^longtext utf8mb4_bin/, ...TEXT, value: jsonOrText },
   { types: /^(?:datetime|timestamp)/, ...TEXT, value: (cell) => cell.replace(" ", "T") },
   { types: /^/, ...TEXT, value: String },
@@ -56,7 +56,7 @@ export const placeOf = ([database, table]: Cells): string =>
 export const selectionOf = (place: string, columns: readonly Column[]): string =>
   `select ${columns.map((column) => column.select(quoted(column.name))).join()} from ${place}`;
 
-/** The types of tables that hold rows. */
+/** The `information_schema` table types that hold rows. */
 export const TABLE_TYPES = { plain: "BASE TABLE", versioned: "SYSTEM VERSIONED" };
 /** A condition on `information_schema.columns` for the two columns in which MariaDB stores when a row version was valid. */
 export const IS_PERIOD = "ifnull(generation_expression, '') in ('ROW START', 'ROW END')";
@@ -68,11 +68,11 @@ export const IS_PERIOD = "ifnull(generation_expression, '') in ('ROW START', 'RO
 export function fingerprintOf(place: string, columns: readonly Pick<Column, "name" | "select">[]): string {
   const cells = columns.map((column) => `quote(cast(${column.select(quoted(column.name))} as binary))`);
   const hash = `cast(conv(left(sha2(concat(${cells.join()}), 256), 15), 16, 10) as unsigned)`;
-  // A row beyond `max_allowed_packet` has no hash, so it always counts as changed.
+  // A row larger than `max_allowed_packet` hashes to NULL. It gets a unique value instead, so it always counts as changed.
   return `(select ifnull(sum(ifnull(${hash}, uuid_short())), 0) from ${place})`;
 }
 
-/** A condition that can use an index. It also matches values that the collation takes as equal. */
+/** Builds a WHERE condition that can use an index. It also matches values that the collation treats as equal. */
 export function lookupOf(columns: readonly Column[], cells: Cells): string {
   const conditions = columns.map((column, index) => {
     const cell = cells[index] ?? null;
@@ -90,7 +90,7 @@ export function cellsOf(columns: readonly Column[], stored: string): Row {
 
 export function deletion(place: string, row: Row): string {
   const key = row.filter(([{ isKey }]) => isKey);
-  // Without a key, rows may differ only in what a collation ignores.
+  // Without a primary key, compare the bytes, since two rows may differ only in ways that the collation ignores.
   const conditions =
     key.length > 0
       ? key.map(([column, cell]) => `${quoted(column.name)} = ${column.literal(cell ?? "")}`)

@@ -1,7 +1,7 @@
 /**
- * Finds the rows of large InnoDB tables that may have changed. Triggers log their keys, in the transaction that writes them. Two
- * things fire no trigger: cascades, which are followed in the remembered rows, and `TRUNCATE` or other DDL, which give a table
- * another id or definition.
+ * Finds the rows of large InnoDB tables that may have changed. Triggers log each written row's key in the same transaction.
+ * Foreign key cascades fire no trigger, so we follow them in our copy of the rows. Neither do `TRUNCATE` and other DDL, which we
+ * detect by a change in the table's id or definition.
  */
 import { groupBy, memoized } from "../../engine/kernel/collections.ts";
 import { quoted } from "../backends/installed/servers/mysql-client.ts";
@@ -12,17 +12,17 @@ import type { Rows, Snapshot } from "./store.ts";
 
 export const OWN_TRIGGER = "cache_sim_";
 const LOG = "mysql.cache_sim_log";
-/** With AUTO_INCREMENT, a statement would lock the whole log. */
+/** The log table has no AUTO_INCREMENT column, which would make a statement lock the whole log. */
 const CREATE_LOG = `create table if not exists ${LOG}
   (id bigint unsigned primary key, table_number int, kind int, row_key mediumblob) engine = InnoDB`;
-/** What a write has done to a row: changed plain values, changed its place among foreign keys, or changed a referenced value. */
+/** The kinds of logged write: to plain values only, to the row's keys (or a delete), or to a value that foreign keys reference. */
 const KIND = { values: 0, links: 1, referenced: 2 };
-/** These two are joined here, since the server joins such views slowly. */
+/** This query and `CASCADING` are joined in JavaScript, since the server joins `information_schema` views slowly. */
 const FOREIGN_KEYS = `select table_schema, table_name, constraint_name, referenced_table_schema, referenced_table_name, column_name,
   referenced_column_name from information_schema.key_column_usage where referenced_table_name is not null order by ordinal_position`;
 const CASCADING = `select constraint_schema, table_name, constraint_name, delete_rule from information_schema.referential_constraints
   where delete_rule in ('CASCADE', 'SET NULL') or update_rule in ('CASCADE', 'SET NULL')`;
-/** Stands for a value that only the server's collation can compare. */
+/** A placeholder for a non-ASCII value, which only the server's collation can compare. */
 const UNKNOWN = "?";
 
 interface Cascade {
@@ -46,20 +46,19 @@ export interface MysqlTables {
   readonly run: (...scripts: readonly string[]) => Cells[];
   readonly snapshot: Snapshot;
   readonly columnsAt: ReadonlyMap<string, readonly Column[]>;
-  /** Reads a whole table into the snapshot. */
   readonly read: (names: Cells) => void;
 }
 
 export class MysqlWrites {
-  /** Whether a lock has kept the last `begin` from tracking anything. */
+  /** Whether the last `begin` failed to track any table because a client held a lock. */
   wasLocked = false;
   private readonly tables: MysqlTables;
-  /** The log refers to a table by its index. */
+  /** The tracked tables. The log table refers to them by their index in this list. */
   private tracked: Tracked[] = [];
   private cascades: Cascade[] = [];
   private hasTriggers = false;
   private idView = "";
-  /** By place: InnoDB's id, as of the last read. */
+  /** InnoDB's id for each table as of the last read, keyed by qualified table name. */
   private ids = new Map<string, string>();
 
   constructor(tables: MysqlTables) {
@@ -70,7 +69,7 @@ export class MysqlWrites {
     return this.tracked.some((table) => table.place === place);
   }
 
-  /** Call it when the snapshot is up to date. Nothing is tracked if a client holds a lock. */
+  /** Starts tracking the large tables, unless a client holds a lock. The snapshot must be up to date. */
   begin(all: readonly Cells[]): void {
     const { run, snapshot } = this.tables;
     const large = [...snapshot.places].flatMap(([place, rows]) =>
@@ -115,7 +114,7 @@ export class MysqlWrites {
     }
   }
 
-  /** Updates the snapshot of the tracked tables. @returns false if a definition has changed, which ends the tracking */
+  /** Updates the snapshot of the tracked tables. @returns false if a table definition has changed, which ends the tracking */
   update(): boolean {
     if (this.tracked.length === 0) return true;
     const { run, snapshot, columnsAt, read } = this.tables;
@@ -128,7 +127,7 @@ export class MysqlWrites {
     }
     const logged = run(`select id, table_number, kind, row_key from ${LOG} order by id`);
     const { keys, whole } = this.suspectsOf(logged);
-    // A lock must show before the snapshot changes, since the next attempt needs the old parents to find their children.
+    // Hit any lock error before changing the snapshot, since a retry needs the old parent rows to find their children.
     const found = this.tracked.flatMap((table) => {
       if (whole.has(table) || ids.get(table.place) !== this.ids.get(table.place)) {
         whole.add(table);
@@ -147,13 +146,13 @@ export class MysqlWrites {
     for (const { table, batch, stored } of found)
       snapshot.noteReplaced(table.place, this.rowsOf(table).replace(batch, stored), stored);
     this.ids = ids;
-    // A scan would wait for the entries of open transactions.
+    // Delete log entries by id, because a table scan would block on the entries of open transactions.
     if (logged.length > 0)
       run(`begin; ${logged.map(([id]) => `delete from ${LOG} where id = ${id};`).join("")} commit`);
     return true;
   }
 
-  /** The keys that are logged or that a cascade may have reached, and the tables in which a cascade may have changed keys. */
+  /** Returns the keys of rows that were logged or that a cascade may have reached, and the tables that must be reread entirely. */
   private suspectsOf(logged: readonly Cells[]): { keys: Map<Tracked, Set<string>>; whole: Set<Tracked> } {
     const [keys, whole, followed] = [new Map<Tracked, Set<string>>(), new Set<Tracked>(), new Set<string>()];
     const queue = logged.map(([, number, kind, key]) => ({
@@ -211,7 +210,7 @@ export class MysqlWrites {
     };
   }
 
-  /** Without a primary key, all comparable columns serve as one, and the server can use any index. */
+  /** Returns a table's primary key columns. Without a primary key, returns all comparable columns, so that any index can be used. */
   private keyAt(place: string): Column[] {
     const columns = (this.tables.columnsAt.get(place) ?? []).filter(({ isComparable }) => isComparable);
     return columns.some(({ isKey }) => isKey) ? columns.filter(({ isKey }) => isKey) : columns;
@@ -228,7 +227,7 @@ export class MysqlWrites {
     return this.tables.run(`show create table ${place}`)[0]?.[1]?.replace(/ AUTO_INCREMENT=\d+/, "");
   }
 
-  /** InnoDB calls a table `database/table`, with escapes such as `@002d`, and has an id for each partition. */
+  /** Reads InnoDB's table ids, one per partition. InnoDB names a table `database/table`, with escapes such as `@002d`. */
   private readIds(): Map<string, string> {
     const decode = (name: string): string =>
       name.replaceAll(/@([\da-f]{4})/g, (_, hex: string) => String.fromCodePoint(Number.parseInt(hex, 16)));
@@ -281,7 +280,7 @@ export class MysqlWrites {
       update: `${log("old", kind)} if ${changes(own)} then ${log("new", KIND.values)} end if;`,
       delete: log("old", KIND.links),
     };
-    // After a program has dropped or renamed a column, its writes must not fail with error 1054.
+    // The triggers ignore error 1054 (unknown column), so that writes still work after a program drops or renames a column.
     return Object.entries(bodies).map(
       ([
         event,
@@ -292,7 +291,7 @@ export class MysqlWrites {
   }
 }
 
-/** A foreign key may ignore case and trailing spaces. */
+/** Normalizes foreign key values, since the server may compare them ignoring case and trailing spaces. */
 function foldCase(cells: Cells): string {
   if (cells.some((cell) => /[^ -~]/.test(cell ?? ""))) return UNKNOWN;
   return JSON.stringify(cells.map((cell) => cell?.trimEnd().toLowerCase()));

@@ -1,6 +1,6 @@
 /**
- * The effects on MariaDB or MySQL. Hashes show which small tables have changed, and those are read again. In large
- * tables, only the rows that `mysql-writes.ts` finds are read again.
+ * Tracks data changes in MariaDB or MySQL. Hashes show which small tables have changed, and those are reread. In large tables,
+ * only the rows that `mysql-writes.ts` finds are reread.
  */
 import { logIn, quoted, resultOf, runScript } from "../backends/installed/servers/mysql-client.ts";
 import { type ServerAccess, UnavailableError } from "../backends/store-access.ts";
@@ -51,7 +51,7 @@ export function openMysql(access: ServerAccess): Store {
   const tableName = ([database, name]: Cells): string =>
     database === access.database ? `${name}` : `${database}.${name}`;
 
-  /** Runs scripts. An error closes the connection, which rolls back. @returns the rows of the last one's first statement */
+  /** Runs scripts. An error closes the connection, causing a rollback. @returns the rows of the last script's first statement */
   function run(...scripts: readonly string[]): Cells[] {
     return access.use((ask, isNew) => {
       const refusal = isNew ? logIn({ ask }, true) : null;
@@ -85,7 +85,7 @@ export function openMysql(access: ServerAccess): Store {
     const rows = run(selectionOf(place, columns));
     const fingerprint = run(`select ${fingerprintOf(place, columns)}`)[0]?.[0] ?? "";
     columnsAt.set(place, columns);
-    // The server accepts no inserted history if the period consists of transaction ids.
+    // History can be restored only if it is versioned by timestamps. The server rejects inserted history with transaction ids.
     if (names[2] === TABLE_TYPES.versioned && period.every(([, type]) => type?.startsWith("timestamp")))
       history.remember(
         place,
@@ -113,7 +113,7 @@ export function openMysql(access: ServerAccess): Store {
   const setCounter = (names: Cells, next: unknown): string =>
     `alter table ${placeOf(names)} auto_increment = ${String(next)};`;
 
-  /** Returns the tables whose rows still have the hash that they had when they were read. */
+  /** Returns the tables whose row hash has not changed since they were last read. */
   function unchangedAmong(places: readonly string[]): Set<string> {
     if (places.length === 0) return new Set();
     // Many tables are empty, and their fingerprint of 0 is quicker to check with a count.
@@ -171,7 +171,7 @@ export function openMysql(access: ServerAccess): Store {
           ...removed.map((stored) => insertion(place, cellsOf(columns, stored))),
         ];
       });
-      // No setting turns triggers off.
+      // Drop the user's triggers during the undo and recreate them afterwards, since no setting disables them.
       const dropped: string[] = [];
       try {
         for (const trigger of run(TRIGGERS).filter((names) => steps.has(placeOf(names)))) {
@@ -198,7 +198,7 @@ export function openMysql(access: ServerAccess): Store {
     save() {
       const tables = listTables();
       const known = new Set(tables.map(placeOf));
-      // Only trials call this. Other runs read the tables twice, and need no triggers.
+      // Install the triggers only now. Runs that never call `save` read the tables just twice, and need no triggers.
       writes.begin(tables);
       const counters = new Map(run(COUNTERS).map((names) => [placeOf(names), names[2]]));
       return (undoAll) => {

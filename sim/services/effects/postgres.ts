@@ -1,7 +1,7 @@
 /**
- * The effects on PostgreSQL, installed or PGlite. Triggers write each change to a log, in the transaction that makes it. The log
- * has no sequence, which would change `lastval()`. Tools that read a schema skip `information_schema` and internal triggers, so
- * they see none of this.
+ * Tracks data changes in PostgreSQL or PGlite. Triggers write each change to a log table, in the same transaction. The log has no
+ * sequence, because that would change `lastval()`. Schema tools do not see any of this, since they skip `information_schema` and
+ * internal triggers.
  */
 import { type ServerAccess, UnavailableError } from "../backends/store-access.ts";
 import { errorFieldsOf, message, messagesOf, quoted, rowsOf, STARTUP } from "../wire/postgres.ts";
@@ -9,7 +9,7 @@ import { type Change, type Description, parseExactly, type Store, undoSteps } fr
 import { POSTGRES_FORMATS, surplus } from "./stored-state.ts";
 
 const OWN = "information_schema.cache_sim";
-/** The text of a row must not depend on the session that has written it. */
+/** Fixed output formats, so that a row's text does not depend on the settings of the session that wrote it. */
 const FORMATS = `set timezone = 'UTC' set datestyle = 'ISO, MDY' set intervalstyle = 'postgres'
   set extra_float_digits = 3 set bytea_output = 'hex'`;
 const RELATIONS = `select c.oid, relkind, format('%I.%I', nspname, relname) as name
@@ -74,7 +74,7 @@ const INSTALL = `
   create event trigger cache_sim on ddl_command_end
     when tag in ('CREATE TABLE', 'CREATE TABLE AS', 'SELECT INTO', 'CREATE SCHEMA') execute function ${OWN}_created()`;
 
-/** A partition is reported as its root. */
+/** Selects the name and primary key of each table. A partition is reported under its root table's name. */
 const describeTables = (oids: readonly string[]): string => `
   select t.oid, t.name, concat_ws('.', nullif(nspname, 'public'), root.relname), to_json(array(
       select attname from pg_constraint join pg_attribute on attrelid = conrelid and attnum = any(conkey)
@@ -84,7 +84,7 @@ const describeTables = (oids: readonly string[]): string => `
 
 const SEQUENCES = `select name, seqmax, seqincrement from (${RELATIONS}) r join pg_sequence on seqrelid = r.oid order by name`;
 const TABLES = `select name from (${RELATIONS}) r where relkind in ('r', 'p')`;
-/** All data that no trigger watches. Another database counts only if it has been used. */
+/** Lists the data that our triggers do not cover. Other databases are listed only if they have been used. */
 const UNCAPTURED = `
   select case relkind when 'm' then 'materialized view ' when 'f' then 'foreign table ' else 'table ' end || name
     from (${RELATIONS}) r where relkind in ('r', 'm', 'f')
@@ -93,13 +93,13 @@ const UNCAPTURED = `
   union all select 'database ' || d.datname from pg_database d join pg_stat_database s on datid = d.oid
     where not datistemplate and d.datname not in (current_database(), 'postgres') and (numbackends > 0 or tup_inserted > 0)`;
 const WITHOUT_TRIGGERS = "set local session_replication_role = replica; set local cache_sim.is_undo = 'on';";
-/** A session that sleeps or waits for a lock does not notice that its client is gone. */
+/** Terminates all client sessions, because one that sleeps or waits for a lock does not notice that its client is gone. */
 const END_SESSIONS = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and pid <> pg_backend_pid()`;
-/** For one transaction only, since PGlite's session is also that of its clients. */
+/** These settings last for one transaction only, since on PGlite we share the session with the clients. */
 const SETTINGS = "set transaction isolation level read committed, read write; set local lock_timeout = 1;";
 const LOCKED = new Set(["55P03", "40P01", "57014"]);
-/** Nothing else cleans up the log. */
+/** The change log is vacuumed after this many deleted rows, since autovacuum does not run. */
 const ROWS_PER_VACUUM = 1000;
 const CONTENT_ROWS_MAX = 5000;
 
@@ -108,12 +108,11 @@ const arrayOf = (texts: readonly string[]): string => `array[${texts.map(quoted)
 
 export function openPostgres(access: ServerAccess): Store {
   const tables = new Map<string, Omit<Description, "row"> & { readonly place: string }>();
-  /** An undo fires no triggers. */
+  /** The changes made by `undo`, kept here because an undo bypasses the logging triggers. */
   let undone: Change[] = [];
   let isInstalled = false;
   let deadRowCount = 0;
 
-  /** Runs statements as one transaction. */
   function run(sql: string, settings = SETTINGS): string[][] {
     const answer = access.use((ask, isNew) => {
       if (isNew) ask(STARTUP, isAnswered);
@@ -172,7 +171,7 @@ export function openPostgres(access: ServerAccess): Store {
         tables.set(oid, { place, table, keyFields: JSON.parse(keys) as string[] });
       const changes = logged.flatMap(([oid = "", sign, stored = "", fields = ""]): Change[] => {
         const table = tables.get(oid);
-        // It may have been dropped already.
+        // The table may have been dropped since the change was logged.
         if (table === undefined) return [];
         return [{ ...table, row: parseExactly(fields) as Change["row"], count: Number(sign), stored }];
       });

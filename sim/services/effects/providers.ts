@@ -1,11 +1,11 @@
-/** The effects at external providers: mails, objects in S3, and requests to `http()` machines. */
+/** Tracks effects on mock third-party services: mails, S3 objects, and requests to `http()` machines. */
 import { inspect, types } from "node:util";
 import type { Data } from "../../engine/contract/history.ts";
 import { KEY_HEADER } from "../backends/http/recorded-provider.ts";
 import type { Mail, ObjectAccess, RouteAccess, WatchedRequest } from "../backends/store-access.ts";
 import { contentOf, type Rows, Snapshot, type Store, undoSteps } from "./store.ts";
 
-/** Rows without a key, which are stored as their JSON. */
+/** Wraps JSON strings as the rows of a table that has no key. */
 const plainRows = (table: string, stored: readonly string[]): Rows => ({
   stored,
   describe: (json) => ({ table, row: JSON.parse(json) as Record<string, Data>, keyFields: [] }),
@@ -13,7 +13,7 @@ const plainRows = (table: string, stored: readonly string[]): Rows => ({
 
 export function openMails(mails: Mail[]): Store {
   const snapshot = new Snapshot();
-  // Headers have ids and times that differ each time.
+  // Omit the mail's headers, whose ids and timestamps differ every time.
   const storedOf = ({ from, to, subject, text, html, attachments }: Mail): string => {
     const files = attachments.map(({ filename, body }) => ({
       filename,
@@ -36,7 +36,7 @@ export function openMails(mails: Mail[]): Store {
   };
 }
 
-/** @param version of its machine's disk */
+/** @param version returns a counter that changes whenever the S3 machine's disk does */
 export function openObjects(access: ObjectAccess, version: () => number): Store {
   const snapshot = new Snapshot();
   const partsOf = (stored: string) => JSON.parse(stored) as [base64: string, headers: Record<string, string>];
@@ -71,12 +71,12 @@ export function openObjects(access: ObjectAccess, version: () => number): Store 
 
 interface Request extends WatchedRequest {
   readonly route: string;
-  /** With the query and the body as it came. */
+  /** The path, query and raw body, used to recognize a repeated request. */
   readonly identity: string;
   readonly idempotencyKey: string | undefined;
   readonly restoreState: () => void;
   isAccepted: boolean;
-  /** Null unless it is an effect. */
+  /** The request as a JSON row, or null if it has had no effect. */
   stored: string | null;
   isUndone: boolean;
 }
@@ -100,13 +100,13 @@ export function openRoutes(access: RouteAccess): Store {
     const url = searchParams.size === 0 ? path : `${path}?${searchParams.toString()}`;
     const identity = `${url} ${text}`;
     const idempotencyKey = Object.entries(headers).find(([name]) => KEY_HEADER.test(name))?.[1];
-    // A stand-in without state cannot show that it has recognized a repeat. The request must allow for that.
+    // A stateless mock cannot show that it ignored a duplicate, so assume that it did only if the request looks idempotent.
     const isRecognizable =
       state !== undefined ||
       method === "PUT" ||
       method === "DELETE" ||
       Object.keys(Object(body) as object).some((name) => KEY_FIELD.test(name));
-    // The route may change the body.
+    // Serialize the body now, because the route may modify it.
     const stored = JSON.stringify({ path: url, body: body as unknown });
     const before = state === undefined ? null : inspect(state, WHOLE);
     const request: Request = {
@@ -148,7 +148,7 @@ export function openRoutes(access: RouteAccess): Store {
       }
       return snapshot.take();
     },
-    /** Goes back to before the first of them. */
+    /** Restores the mock's state to just before the earliest of the given requests. */
     undo(changes) {
       const firsts = changes.flatMap(({ place, stored, count }) => {
         const same = requests.filter((request) => request.route === place && request.stored === stored);
@@ -168,13 +168,13 @@ export function openRoutes(access: RouteAccess): Store {
   };
 }
 
-/** @returns puts it back in place, so that classes and references to its parts survive */
+/** @returns a function that restores the state in place, so that class instances and references into the state stay valid */
 function saveState(state: unknown): () => void {
   const steps: (() => void)[] = [];
   const parts = new Set([state]);
   for (const part of parts) {
     if (typeof part !== "object" || part === null || ArrayBuffer.isView(part)) continue;
-    // Timers and sockets lead into the simulator.
+    // Skip timers and sockets, which reference the simulator's own objects.
     if ("unref" in part || "addListener" in part) continue;
     const properties = Object.getOwnPropertyDescriptors(part);
     const entries = types.isMap(part) || types.isSet(part) ? [...part.entries()] : [];

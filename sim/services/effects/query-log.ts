@@ -1,17 +1,17 @@
-/** The queries that programs send to servers for SQL or MongoDB in a run without faults. */
+/** Logs the queries that programs send to SQL or MongoDB servers during a fault-free run. */
 import { onlyAdds } from "../calls/actions.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 
 export interface SeenQuery {
-  /** With its values. */
+  /** The query text, including its parameter values. */
   readonly text: string;
   readonly tables: readonly string[];
   readonly isInsert: boolean;
-  /** The table in which a foreign key has found no row. */
+  /** The referenced table, if the query failed because a foreign key found no row there. */
   readonly missingIn?: string | undefined;
 }
 
-/** The function that it returns lists each query since. */
+/** Starts watching, and returns a function that lists the queries sent since then. */
 export type WatchQueries = () => () => SeenQuery[];
 
 export const isDatabase = (protocol: string): boolean => /^(?:postgres|mysql|mongo)/.test(protocol);
@@ -23,7 +23,7 @@ export const createQueryLog =
     return () => calls().slice(count).flatMap(queryOf);
   };
 
-/** The errors 23503 of PostgreSQL, and 1452 of MySQL. */
+/** Matches a foreign key violation: PostgreSQL's error 23503 or MySQL's error 1452. */
 const NO_PARENT = /is not present in table "(.*)"|add or update a child row.* REFERENCES `(.*?)`/;
 
 function queryOf({ request, answer }: LiveCall): SeenQuery[] {

@@ -1,4 +1,4 @@
-/** The effects on Redis. With `CLIENT TRACKING`, the server names the keys that have changed, though not their databases. */
+/** Tracks data changes in Redis. With `CLIENT TRACKING`, the server reports which keys have changed, but not in which database. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { Connection } from "../backends/installed/connection.ts";
 import { type ServerAccess, UnavailableError } from "../backends/store-access.ts";
@@ -6,11 +6,11 @@ import { readAll } from "../../engine/wire/input.ts";
 import { latin1Command, readResp, type RespValue } from "../../engine/wire/resp.ts";
 import { contentOf, patternOf, type Rows, Snapshot, type Store, undoSteps } from "./store.ts";
 
-/** All texts are bytes, as Latin-1. */
+/** A Redis command and its arguments. Each string holds raw bytes, encoded as Latin-1. */
 type Command = readonly string[];
 
 const END = "cache-sim: end of replies";
-/** By type: the command that reads a key, and its arguments after the key. */
+/** For each Redis data type, the command that reads a key, and the arguments that follow the key. */
 const READS: Readonly<Record<string, Command>> = {
   string: ["GET"],
   list: ["LRANGE", "0", "-1"],
@@ -27,10 +27,10 @@ const partsOf = (place: string) =>
 
 export function openRedis(access: ServerAccess): Store {
   const snapshot = new Snapshot();
-  /** Those that have ever had keys. */
+  /** The numbers of the Redis databases that have ever held keys. */
   const databases = new Set<string>();
   const changedKeys = new Set<string>();
-  /** After a flush, and for a new connection. */
+  /** Whether all keys must be reread, as after a flush or on a new connection. */
   let mustReadAll = true;
 
   function exchange(ask: Connection["ask"], commands: readonly Command[]): RespValue[] {
@@ -61,7 +61,7 @@ export function openRedis(access: ServerAccess): Store {
     });
   }
 
-  /** Sends as many commands for each place, in its database. @returns the replies for each */
+  /** Runs commands for each key in its database. Every key must get the same number of commands. @returns the replies by key */
   function runAt(
     places: readonly string[],
     commandsOf: (key: string, index: number) => Command[],
@@ -114,7 +114,7 @@ export function openRedis(access: ServerAccess): Store {
       });
       run(commands);
     },
-    /** A table is a database, and a row the commands that make one key. */
+    /** In the recorded state, each table is a Redis database, and each row is the list of commands that create one key. */
     load(tablesOf) {
       const commands = [...tablesOf("redis")].flatMap(([database, keys]) => [
         ["SELECT", database],
@@ -125,12 +125,12 @@ export function openRedis(access: ServerAccess): Store {
   };
 }
 
-/** What is stored is the remaining TTL, or 0, and the dump. */
+/** Converts a Redis key to a row. The stored form is the remaining TTL (0 if none) followed by the key's `DUMP`. */
 function rowsOf(place: string, [type, ttlMs, dump]: RespValue[] = [], value: RespValue = null): Rows | null {
   if (dump === null) return null;
   const [database, key] = partsOf(place);
   const name = bytesOf(key).toString();
-  // The last part of a key without digits, as in `user:alice`, is an id more often than not.
+  // If no part of the key looks like an id, as in `user:alice`, assume that the last part is one.
   const pattern = patternOf(name).replace(/^([^*]*:)[^:*]+$/, "$1*");
   const isTemporary = ttlMs !== -1;
   return {

@@ -1,4 +1,4 @@
-/** The effects on the SQLite databases of a machine. One that has changed is read again, through the binding of its program. */
+/** Tracks data changes in a machine's SQLite databases. A changed database is reread through the program's own SQLite binding. */
 import type { Data } from "../../engine/contract/history.ts";
 import { numberIfExact } from "../backends/final-state/numbers.ts";
 import { type ClientHook, UnavailableError } from "../backends/store-access.ts";
@@ -24,7 +24,7 @@ interface Table {
 
 const VERSION =
   "select data_version, schema_version, total_changes() from pragma_data_version, pragma_schema_version";
-/** Those that maintain a virtual table, such as a full-text index, must also fire in an undo. */
+/** Selects the triggers to drop during an undo. Triggers that maintain a virtual table, such as a full-text index, must still fire. */
 const TRIGGERS = `select name, sql from sqlite_master where type = 'trigger'
   and not exists (select 1 from pragma_table_list v where v.type = 'virtual' and instr(sql, v.name))`;
 const LOCKED = /\b(?:locked|busy|within a transaction)\b/;
@@ -37,12 +37,12 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
   const opened = sqliteOn(tree);
   const snapshot = new Snapshot();
   const tables = new Map<string, Table>();
-  /** By path, for all databases that have been read. */
+  /** For each database path, the connection and data version of its last read. */
   const versions = new Map<string, readonly [Connection | null, string]>();
   const connections = new Map<string, readonly [ProgramInstance, Connection]>();
   const paths = (): string[] => [...opened.files.keys(), ...(opened.inMemory === null ? [] : [IN_MEMORY])];
 
-  /** Null if the database does not exist now. One in memory has only the connection of its program. */
+  /** Returns a connection, or null if the database does not exist now. An in-memory database uses the program's own connection. */
   function connectionTo(path: string): Connection | null {
     if (path === IN_MEMORY) return opened.inMemory?.() ?? null;
     const instance = runningOn(tree);
@@ -50,13 +50,13 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
     const [owner, known] = connections.get(path) ?? [];
     if (owner === instance) return known as Connection;
     const connection = (opened.files.get(path) as (instance: ProgramInstance) => Connection)(instance);
-    // A sync would take virtual time.
+    // Disable syncing, which would advance virtual time.
     connection.exec("pragma synchronous = off");
     connections.set(path, [instance, connection]);
     return connection;
   }
 
-  /** Without foreign keys, so that nothing cascades. */
+  /** Runs work in a transaction with foreign keys off, so that nothing cascades. Returns false if the database does not exist. */
   function inTransaction(path: string, work: (query: Query, connection: Connection) => void): boolean {
     try {
       const connection = connectionTo(path);
@@ -115,7 +115,7 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
     for (const place of gone) into(place, null);
   }
 
-  /** What a database has when it is first opened is no effect. */
+  /** Takes a database's initial snapshot. The rows that it has when first opened do not count as changes. */
   function readFirst(path: string): void {
     if (!versions.has(path)) read(path, (place, rows) => rows && snapshot.places.set(place, rows));
   }
@@ -175,9 +175,9 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
         ),
       );
     },
-    // Its files come back with the disk.
+    // There is nothing to save, because restoring the disk also restores the database files.
     save: () => () => {},
-    /** Only `AUTOINCREMENT` has a counter. */
+    /** Only tables with `AUTOINCREMENT` have a counter that can be moved to its own id range. */
     separateIds(claim) {
       for (const path of paths()) {
         inTransaction(path, (query, connection) => {
@@ -195,7 +195,7 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
   };
 }
 
-/** A commit that meets a reader leaves the transaction open. */
+/** Commits or rolls back. A failed commit is rolled back, because one that is blocked by a reader leaves the transaction open. */
 function endTransaction(connection: Connection, end: string): void {
   try {
     connection.exec(end);

@@ -1,4 +1,4 @@
-/** What `watch-effects.ts` needs of each kind of store, and what the stores share. */
+/** The interface that `watch-effects.ts` uses for each kind of data store, and helpers that the implementations share. */
 import { createHash } from "node:crypto";
 import { isUtf8 } from "node:buffer";
 import type { Data } from "../../engine/contract/history.ts";
@@ -8,16 +8,16 @@ import { type StateKind, surplus, type Tables } from "./stored-state.ts";
 
 export type Description = Omit<Effect, "machine" | "count">;
 
-/** An effect, with what an exact undo needs. */
+/** A row change, with the extra data needed to undo it exactly. */
 export interface Change extends Description {
   readonly count: number;
   /** Where the store keeps the row, such as a qualified table or a key. */
   readonly place: string;
-  /** The row without any loss, in the store's own encoding. */
+  /** The row in the store's own lossless encoding. */
   readonly stored: string;
 }
 
-/** Gives the first id of a range that is free and above `last`, or null if ids up to `max` have none. */
+/** Claims an unused id range above `last`, and returns its first id. Returns null if no range fits below `max`. */
 export type ClaimRange = (last: number, max: number) => number | null;
 
 const IDS_PER_RANGE = 100_000;
@@ -34,57 +34,57 @@ export function createRanges(): ClaimRange {
   };
 }
 
-/** Its methods run within an event of its machine. They throw `UnavailableError` if it is worth trying again. */
+/** A watched data store. Its methods run in an event of its machine, and throw `UnavailableError` if a retry may succeed. */
 export interface Store {
-  /** The same value as after the last `take` means that nothing has changed. It can be called at any time. */
+  /** Returns a value that stays the same as long as the store has not changed. Safe to call at any time. */
   version(): number;
-  /** Work that needs no client to hold a lock. The first `take` does it at the latest. */
+  /** Does the setup that client locks would block. If this is not called, the first `take` does it. */
   prepare?(): void;
-  /** All that has been committed since the last call, also by `undo`. The result of the first call is dropped. */
+  /** Returns the changes committed since the last call, including those made by `undo`. The first call's result is discarded. */
   take(): Change[];
-  /** What it holds, unless a first `take` returns that. Large tables may be cut. */
+  /** Returns the store's rows, possibly truncating large tables. Not needed if the first `take` returns all rows. */
   contents?(): Description[];
   /** Names the data whose changes `take` cannot see, such as `materialized view totals`. */
   uncaptured?(): string[];
-  /** @param changes no two of them have equal rows */
+  /** Reverts changes. @param changes net changes, so that no two have the same row */
   undo(changes: readonly Change[]): void;
   /**
-   * Notes the present state, if undoing all changes would not bring it back.
+   * Saves any state that undoing all row changes would not restore.
    *
-   * @returns brings it back, once the programs are gone
+   * @returns a function that restores the state, to be called after the programs have stopped
    */
   save?(): (undoAll: () => void) => void;
   separateIds?(claim: ClaimRange): void;
-  /** Writes the difference to its part of a state. Call `take` just before. */
+  /** Updates the store to match its part of a recorded state. Call `take` just before. */
   load?(tablesOf: (kind: StateKind) => Tables, database: string): void;
 }
 
-/** The rows of one place. */
+/** The rows of one table, key or file. */
 export interface Rows {
   readonly stored: readonly string[];
   readonly describe: (stored: string) => Description;
 }
 
-/** For stores without a log: compares what each place has now with what it had. */
+/** Detects changes in stores without a change log, by comparing the rows of each "place" (table, key or file) with an earlier copy. */
 export class Snapshot {
   readonly places = new Map<string, Rows>();
   private readonly changes: Change[] = [];
   private isSilent = false;
 
-  /** @param rows null if the place is gone */
+  /** Records the current rows of a table, key or file. @param rows null if it no longer exists */
   update(place: string, rows: Rows | null): void {
     if (!this.isSilent) this.compare(place, this.places.get(place), rows);
     if (rows === null) this.places.delete(place);
     else this.places.set(place, rows);
   }
 
-  /** For a caller that has replaced some rows of a place by itself. */
+  /** Records the changes after the caller has replaced some of a table's rows directly. */
   noteReplaced(place: string, before: readonly string[], after: readonly string[]): void {
     const { describe } = this.places.get(place) as Rows;
     this.compare(place, { stored: before, describe }, { stored: after, describe });
   }
 
-  /** For a store that may be large: its first `take` describes no rows. @param update brings this snapshot up to date */
+  /** Creates `take` and `contents` for a large store, whose first `take` returns no rows. @param update refreshes this snapshot */
   readers(update: () => void): Required<Pick<Store, "take" | "contents">> {
     this.isSilent = true;
     return {
@@ -110,7 +110,7 @@ export class Snapshot {
     }
   }
 
-  /** The changes whose undoing leaves these rows. */
+  /** Returns the changes that, when undone, leave exactly the given rows. */
   changesSince(place: string, rows: readonly string[]): Change[] {
     const now = this.places.get(place)?.stored ?? [];
     const changeOf = (count: number) => (stored: string) => ({
@@ -124,7 +124,7 @@ export class Snapshot {
     return [...surplus(now, rows).map(changeOf(1)), ...surplus(rows, now).map(changeOf(-1))];
   }
 
-  /** Notes that all other places are gone. */
+  /** Records every table, key or file that is not listed as deleted. */
   keepOnly(places: Iterable<string>): void {
     const kept = new Set(places);
     for (const place of this.places.keys()) if (!kept.has(place)) this.update(place, null);
@@ -135,7 +135,7 @@ export class Snapshot {
   }
 }
 
-/** By place: the stored rows that an undo has to delete, and those that it has to insert. */
+/** Groups changes by table, key or file: the added rows that an undo must delete, and the removed rows that it must insert. */
 export function undoSteps(changes: readonly Change[]): Map<string, { added: string[]; removed: string[] }> {
   const steps = new Map<string, { added: string[]; removed: string[] }>();
   for (const { place, stored, count } of changes) {
@@ -148,7 +148,7 @@ export function undoSteps(changes: readonly Change[]): Map<string, { added: stri
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/gi;
 
-/** As `JSON.parse`, but a number that would lose digits becomes a text. */
+/** Like `JSON.parse`, but a number that would lose digits becomes a string. */
 export function parseExactly(json: string): Data {
   const value = JSON.parse(json) as Data;
   if (!/[\d.]{16}/.test(json)) return value;
@@ -157,7 +157,7 @@ export function parseExactly(json: string): Data {
 }
 
 export function jsonOrText(text: string): Data {
-  // An id such as `12e45` is valid JSON too.
+  // Parse only text that clearly is JSON, because an id such as `12e45` is also a valid JSON number.
   if (!/^\s*[[{"]|^(?:true|false|null|-?\d+(?:\.\d+)?)\s*$/.test(text)) return text;
   try {
     return parseExactly(text);
@@ -166,13 +166,13 @@ export function jsonOrText(text: string): Data {
   }
 }
 
-/** JSON parsed, other text as it is, and all else as a hash. */
+/** Converts bytes for display: JSON is parsed, other text is kept, and binary data becomes a hash. */
 export function contentOf(bytes: Buffer): Data {
   if (isUtf8(bytes) && !bytes.includes(0)) return jsonOrText(bytes.toString());
   return `sha256:${createHash("sha256").update(bytes).digest("hex").slice(0, 32)}`;
 }
 
-/** A key or a path with `*` for the parts that look like ids: `product:*:reviews` for `product:17:reviews`. */
+/** Replaces the parts of a key or path that look like ids with `*`: `product:17:reviews` becomes `product:*:reviews`. */
 export function patternOf(name: string): string {
   return name.replaceAll(/[^:/|]+/g, (part) => {
     if (!/[\d@]|.{20}/.test(part) || /^v\d$/.test(part)) return part;

@@ -1,4 +1,4 @@
-/** Watches all stores of one run. Each does its work in an event of its own machine, and only if it may have changed. */
+/** Watches all data stores of one run. Each store is read in an event of its own machine, and only if it may have changed. */
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { backgroundCause } from "../../engine/kernel/cause.ts";
 import { type Kernel, WORLD_LANE } from "../../engine/kernel/kernel.ts";
@@ -15,34 +15,34 @@ export interface WatchedSystem {
   readonly kernel: Kernel;
   readonly world: BuiltWorld;
   readonly machines: readonly WatchedMachine[];
-  /** By service. */
+  /** The backends, keyed by service name. */
   readonly backends: ReadonlyMap<string, BackendProgram>;
-  /** By machine, for those that are up. */
+  /** The running programs, keyed by machine name. */
   readonly instances: ReadonlyMap<string, ProgramInstance>;
-  /** What listening clients have received since the last `take`. No store has it, so there is nothing to undo. */
+  /** Messages pushed to listening clients since the last `take`. They are not stored anywhere, so they need no undo. */
   readonly pushes?: Effect[];
 }
 
 interface StoreEffect extends Effect, Change {
-  /** Its index among the stores. */
+  /** The index of the effect's store in `EffectWatcher.stores`. */
   readonly store: number;
 }
 
 interface Watched extends NamedStore {
-  /** As of the last time that it was read. NaN makes it be read again. */
+  /** The store's version when it was last read. NaN forces another read. */
   version: number;
-  /** All since watching began, with the work of `undo`. Null before. */
+  /** All changes since watching began, including those made by `undo`. Null until watching begins. */
   history: StoreEffect[] | null;
-  /** What the next `take` adds up. */
+  /** The changes that the next `take` will report. */
   unreported: StoreEffect[];
   restore?: ((undoAll: () => void) => void) | undefined;
-  /** Why its last work has failed. */
+  /** The error from the last operation on this store, or null if it succeeded. */
   error: Error | null;
 }
 
-/** How much virtual time a store gets that is locked or down. A transaction of a background job is over within the first. */
+/** How much virtual time to wait for a store that is locked or down. `brief` is enough for a background job's transaction to end. */
 const PATIENCE_MS = { brief: 100, long: 100_000 };
-/** For the connections of killed programs to close, and for providers to finish their requests. */
+/** How long to wait after killing programs, so that their connections close and mock services finish their requests. */
 const CLOSING_MS = 1000;
 
 export class EffectWatcher {
@@ -62,7 +62,7 @@ export class EffectWatcher {
     }));
   }
 
-  /** Begins now, also if it has begun before. Call it between the events of a run. @throws Error if a store cannot be read */
+  /** Starts or restarts watching from the current state. Call it between simulation events. @throws Error if a store cannot be read */
   async watch(): Promise<SystemEffects> {
     const { stores, system } = this;
     this.hasBegun = true;
@@ -71,7 +71,7 @@ export class EffectWatcher {
       this.begin(each);
       each.restore = each.store.save?.();
     });
-    // A job that has done its work is not run again.
+    // Do not restart one-off jobs that have already finished.
     const programs = system.machines
       .filter(
         ({ name, file, settings: { restart = "always" } }) =>
@@ -98,7 +98,7 @@ export class EffectWatcher {
     };
   }
 
-  /** In place of watching, and within an event. The list is filled before time moves on, from the stores that can be read. */
+  /** Lists the readable stores' rows without watching them. Call it inside an event; the list is filled before time advances. */
   readContents(): readonly Description[] {
     const rows: Description[] = [];
     for (const each of this.stores)
@@ -109,7 +109,7 @@ export class EffectWatcher {
     return rows;
   }
 
-  /** In place of watching, and within an event. @returns tells whether it has worked, once time has moved on */
+  /** Separates id ranges without watching. Call it inside an event. @returns a function that reports success once time has advanced */
   scheduleSeparateIds(): () => boolean {
     const claim = createRanges();
     const stores = this.stores.filter(
@@ -123,7 +123,7 @@ export class EffectWatcher {
     return () => stores.every(({ error }) => error === null);
   }
 
-  /** For invariants. Call it before the machines start: a server is prepared before its first client can take a lock. */
+  /** Records effects for invariants. Call it before the machines start, so that setup precedes any client's locks. */
   record(): void {
     for (const each of this.stores) {
       if (each.hook === undefined) continue;
@@ -132,20 +132,20 @@ export class EffectWatcher {
     }
   }
 
-  /** Called for each operation of a client. A server that is unavailable at the first begins before it serves anybody. */
+  /** Starts recording at the first client operation, or, for a server that is down then, before it next serves a client. */
   operationBegins(): void {
     if (this.hasBegun) return;
     this.hasBegun = true;
     for (const each of this.stores) this.schedule(each, () => this.beginRecording(each));
   }
 
-  /** For `effectsOf`. Call it when the run is over: after the backends are kept, and before the programs are released. */
+  /** Keeps the effects for `effectsOf`. Call it after the backends' `keep`, and before the programs are released. */
   keep(): KeptDatabase {
     const begun = this.stores.filter(({ history }) => history !== null);
     this.system.kernel.inspect(() => {
       for (const each of begun) this.enter(each, () => this.read(each));
     });
-    // A server that could never begin has served nobody since.
+    // A server that was never available for recording has served no client either, so it is not an error.
     const isUnused = ({ server, history, error }: Watched): boolean =>
       server !== undefined && history === null && isTransient(error);
     const failed = this.stores.find((each) => each.error !== null && !isUnused(each));
@@ -169,7 +169,7 @@ export class EffectWatcher {
   private beginRecording(each: Watched): void {
     if (each.history !== null) return;
     this.begin(each);
-    // It would count against the server's limit.
+    // Close our connection, which would count against the server's connection limit.
     each.server?.close?.();
   }
 
@@ -209,7 +209,7 @@ export class EffectWatcher {
   }
 
   private async undo(effects: readonly StoreEffect[]): Promise<boolean> {
-    // What could not be read is missing from the effects.
+    // If a store could not be read, the effects are incomplete and cannot be undone.
     if (this.stores.some(({ error }) => error !== null)) return false;
     const net = netOf(effects);
     const touched = this.stores.filter((_, index) => net.some(({ store }) => store === index));
@@ -217,7 +217,7 @@ export class EffectWatcher {
       const own = net.filter(({ store }) => this.stores[store] === each);
       each.version = NaN;
       each.store.undo(own);
-      // They cancel what the store reports of the undo.
+      // Add the original effects back, so that they cancel the reverse changes that the store will report.
       each.unreported = each.unreported.concat(own);
     });
     return touched.every(({ error }) => error === null);
@@ -227,7 +227,7 @@ export class EffectWatcher {
     const { kernel, world, machines, backends } = this.system;
     kernel.schedule(kernel.nowUs, 0, WORLD_LANE, this.nextCause(), () => {
       for (const { name, service, file } of machines) {
-        // Once its clock has gone back, it never sleeps, and idle time costs many times the CPU time.
+        // Leave MongoDB's clock alone. Once its clock has gone backwards, it never sleeps, and idle time costs far more CPU.
         if (backends.get(service)?.store?.kind === "mongodb") continue;
         const { hardware } = world.machine(name);
         hardware.lift(this);
@@ -248,7 +248,7 @@ export class EffectWatcher {
     const machines = all.filter((machine) => world.isInUse(machine));
     const atOnce = (work: (machine: string) => void): void =>
       void kernel.schedule(kernel.nowUs, 0, WORLD_LANE, this.nextCause(), () => machines.forEach(work));
-    // Out of use, so that no supervisor starts them early.
+    // Take the machines out of service, so that they are not restarted automatically too early.
     atOnce((machine) => world.dismiss(machine, false));
     await kernel.run(kernel.nowUs + CLOSING_MS * 1000);
     await meanwhile?.();
@@ -277,7 +277,7 @@ export class EffectWatcher {
     if (failed !== undefined) throw failure(action, failed);
   }
 
-  /** Lets time pass only for stores that are unavailable. */
+  /** Runs work on each store. Virtual time advances only to retry the stores that are unavailable. */
   private async onEach(
     stores: readonly Watched[],
     patienceMs: number,
@@ -292,7 +292,7 @@ export class EffectWatcher {
     }
   }
 
-  /** It does not wait for a machine that is paused or busy. */
+  /** Runs work in an event of the store's machine, even if that machine is paused or busy. */
   private schedule(each: Watched, work: () => void): void {
     const { kernel, world } = this.system;
     kernel.schedule(kernel.nowUs, 0, WORLD_LANE, this.nextCause(), () => {
@@ -307,7 +307,7 @@ export class EffectWatcher {
     else this.attempt(each, work);
   }
 
-  /** An error must not reach the program in whose event this is. */
+  /** Runs work and records any error, which must not propagate into the program whose event is running. */
   private attempt(each: Watched, work: () => void): void {
     try {
       work();

@@ -15,20 +15,20 @@ import { dirname } from "../nodejs/host/paths.ts";
 export interface WatchedMachine {
   readonly name: string;
   readonly service: string;
-  /** Of its program; null for a backend. */
+  /** The program's main file, or null for a backend. */
   readonly file: string | null;
   readonly folder: string | null;
-  /** Only a server that the simulator ships as a program has one. Its files are no effects. */
+  /** Set only for server programs that ship with the simulator. Their file changes do not count as effects. */
   readonly port: number | null;
   readonly settings: { readonly restart?: string };
 }
 
 export interface NamedStore {
-  /** The `machine` of its effects. */
+  /** The name reported in the `machine` field of the store's effects. */
   readonly name: string;
   readonly store: Store;
   readonly server?: ServerAccess;
-  /** Only for a store that can be unavailable. */
+  /** Lets us access the store just before it serves a client. Set only for stores that can be unavailable. */
   readonly hook?: ClientHook;
 }
 

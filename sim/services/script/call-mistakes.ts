@@ -1,4 +1,4 @@
-/** Remembers calls that could never have worked. A fault test expects errors, so it may catch theirs and take it for an outage. */
+/** Records calls that could never have worked. A fault test expects errors, so it might catch such an error and blame an outage. */
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
 import { describeError } from "../../engine/text/describe-error.ts";
 import type { DeadEnds } from "../../engine/world/sockets/dead-ends.ts";

@@ -1,4 +1,4 @@
-/** Turns the calls of `sim.program` into operations of the history, and reports what those calls have left untested. */
+/** Turns `sim.program` calls into operations in the run's history, and reports what those calls left untested. */
 import { inspect, isDeepStrictEqual } from "node:util";
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
 import type { Settled } from "../../campaign/script/timeline.ts";
@@ -14,23 +14,23 @@ export interface ExportOperation {
   readonly f: string;
   readonly key: string;
   readonly input: Data;
-  /** Whether the model has this operation. */
+  /** Whether the consistency model knows this operation, and so checks it. */
   readonly isJudged: boolean;
   readonly isRead: boolean;
   answerOf(value: unknown): OperationAnswer;
 }
 
-/** The models expect these operations to fail where a function returns `false`. */
+/** Operations for which a return value of `false` counts as a failure in the consistency models. */
 const CONDITIONAL = new Set(["cas", "acquire", "release"]);
 
-/** Shared by all runs of a script. */
+/** Collects the results of `sim.program` calls across all runs of a script. */
 export class ExportOperations {
   private readonly model: Model | null;
   private readonly isKeyed: boolean;
   private readonly succeeded = new Map<string, ExportOperation>();
   /** The last error of each export that was called, or null if it has had none. */
   private readonly errors = new Map<string, string | null>();
-  /** For an export on a machine, a description of its programming error, or null once it has returned. */
+  /** For each export and machine, a description of the programming error that it threw, or null once a call has returned. */
   private readonly bugs = new Map<string, string | null>();
   /** The current run's operations by key. For a lock, these are only the acquisitions that have not failed or been released. */
   private readonly earlier = new Map<string, Set<ExportOperation>>();
@@ -101,7 +101,7 @@ export class ExportOperations {
     return this.succeeded.size > 0;
   }
 
-  /** @param hasOtherSuccess whether a request or an operation of the machine file has succeeded, or its audit must */
+  /** @param hasOtherSuccess whether an HTTP request or a machine file operation has succeeded, or the final audit is required to */
   gaps(hasOtherSuccess: boolean): Gap[] {
     const { model, succeeded, errors } = this;
     const gaps: Gap[] = [...errors]
@@ -138,11 +138,11 @@ export class ExportOperations {
   }
 }
 
-/** `fetch` reports a network failure as a TypeError too, but gives it a cause. */
+/** Detects errors that indicate a bug. `fetch` also throws a TypeError on network failure, but that one has a `cause`. */
 const isProgrammingError = (error: unknown): boolean =>
   (error instanceof TypeError || error instanceof ReferenceError) && error.cause === undefined;
 
-/** JSON would make all maps equal, so other values become their text. */
+/** Converts a value to JSON data. Values such as maps, which JSON would make indistinguishable, become their `inspect` text. */
 function dataOf(value: unknown): Data {
   if (isData(value)) return value;
   if (value === undefined) return null;

@@ -1,17 +1,17 @@
-/** A system that is given in the options of `simulate()`. The test file takes the place of the machine file. */
+/** Supports systems that are defined inline in the options of `simulate()`. The test file then acts as the machine file. */
 import { userLines } from "../../campaign/script/timeline.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import type { Definition } from "../machine-file/service-definition.ts";
 import type { ServiceSystem } from "../machine-file/service-system.ts";
 import { resolve } from "../nodejs/host/paths.ts";
 
-/** Code without a file, as in `node --eval`, counts as being in the working directory. */
+/** Returns the calling test file's path. Code without a file, as in `node --eval`, is treated as being in the working directory. */
 export function testFileOf(caller: object): string {
   const path = userLines(caller)[0]?.replace(/:\d+$/, "").replaceAll("\\", "/") ?? "script";
   return /^(?:\.\.|[a-z]:)\//i.test(path) ? path : `./${path}`;
 }
 
-/** @throws SystemFileError for a function that a simulated machine would have to run */
+/** @throws SystemFileError if the system contains a function that a simulated machine would have to run */
 export function inlineDefinition(file: string, given: Partial<ServiceSystem>): Definition {
   const { machines, operations = {}, variants = {} } = given;
   const hasRoutes = (machine: unknown): boolean => Object(Object(machine).http).routes !== undefined;

@@ -1,4 +1,4 @@
-/** Implements `MessageSim`. Each command is a fault of the script, so `heal`, `calm` and the timeline treat it like the others. */
+/** Implements `MessageSim`. Each command is registered as a fault, so `heal`, `calm` and the timeline treat it like any other. */
 import { duration, knownNode, linksBetween } from "../../campaign/script/create-sim.ts";
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
 import type { BaseSim } from "../../campaign/script/sim.ts";
@@ -29,7 +29,7 @@ export function createMessageCommands(context: Context): MessageSim {
 
 function matcherOf(method: string, matching: RegExp | string): (text: string) => boolean {
   if (typeof matching === "string") return (text) => text.includes(matching);
-  // A test runner may create the pattern in another realm. Unlike `test`, `search` keeps no state for the flag `g`.
+  // Avoid `instanceof`, since a test runner may create the RegExp in another realm. Unlike `test`, `search` ignores `lastIndex`.
   if (Object.prototype.toString.call(matching) === "[object RegExp]")
     return (text) => text.search(matching) >= 0;
   throw new RangeError(
@@ -44,7 +44,7 @@ function selectingCommands(context: Context): Omit<MessageSim, ProcessCommand | 
   const { base, simulation, loop, faults, traffic } = context;
   const { kernel, plan } = simulation;
 
-  /** Starts a fault for each direction. Returns undefined if the options select no messages by content. */
+  /** Starts a fault for each direction of the link. Returns undefined if the options have no `matching` pattern. */
   function select(
     verb: "hold" | "delay" | "drop",
     [a, b, options]: [string, string, MessageOptions | undefined],
@@ -119,7 +119,7 @@ function selectingCommands(context: Context): Omit<MessageSim, ProcessCommand | 
 function waitCommands({ simulation, loop, calls, traffic }: Context): Pick<MessageSim, WaitCommand> {
   const { machines } = simulation.plan.cluster;
 
-  /** @param listen starts to pass each candidate's text to `offer`, and returns a function that stops it */
+  /** @param listen subscribes `offer` to the text of each message or log line, and returns a function that unsubscribes */
   function wait(
     name: WaitCommand,
     subject: string,
@@ -179,7 +179,7 @@ function waitCommands({ simulation, loop, calls, traffic }: Context): Pick<Messa
 function processCommands({ base, simulation, faults, host }: Context): Pick<MessageSim, ProcessCommand> {
   const { world, plan } = simulation;
 
-  /** @param act returns whether it had any effect */
+  /** Injects an instantaneous fault. @param act applies the fault, and returns whether it had any effect */
   function actOnce(effect: "cut" | "terminate", what: string, problem: string, act: () => boolean): void {
     let hasHit = false;
     const start = (): void => void (hasHit = act());

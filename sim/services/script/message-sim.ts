@@ -11,9 +11,9 @@ export interface MessageOptions extends LinkOptions {
 }
 
 export interface WaitOptions {
-  /** A pattern, or a text to be contained. Default: anything matches. */
+  /** A pattern to match, or a substring to look for. Default: anything matches. */
   readonly matching?: RegExp | string | undefined;
-  /** Default: 60,000. */
+  /** How long to wait before rejecting. Default: 60,000 ms. */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -24,7 +24,7 @@ export interface MessageSim {
   release(from: string, to: string, options?: LinkOptions): void;
   /** Adds latency to messages. On a connection, later messages wait behind a delayed one. */
   delay(from: string, to: string, ms: number, options?: MessageOptions): ActiveFault;
-  /** Loses messages with a probability from 0 to 1 (default: 1). TCP cannot skip bytes, so a `matching` message breaks its connection. */
+  /** Drops messages with a probability from 0 to 1 (default: 1). TCP cannot skip bytes, so a `matching` drop breaks the connection. */
   drop(from: string, to: string, share?: number | MessageOptions, options?: MessageOptions): ActiveFault;
   /** Resolves with the text of the next matching message from one machine to another, as soon as it is sent. */
   waitForMessage(from: string, to: string, options?: WaitOptions): Promise<string>;

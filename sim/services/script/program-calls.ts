@@ -1,4 +1,4 @@
-/** Tracks the calls that travel over connections while a script runs, so that a fault can hit each of them. */
+/** Tracks the network calls that programs make while a script runs, so that a fault can be injected into each one. */
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
 import type { CallDescription, CallEnd, TrackedCall } from "../../campaign/script/tracked-call.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";
@@ -13,12 +13,12 @@ export class ProgramCalls {
   private readonly run: ScriptRun;
   private readonly definition: Definition;
   private readonly site: Pick<Site, "roleOf" | "services">;
-  /** The script's own calls, by the ids of their operations. */
+  /** The script's own calls, keyed by operation id. */
   private readonly scriptCalls: ReadonlyMap<string, TrackedCall>;
   private readonly tracked = new Map<LiveCall, TrackedCall>();
-  /** A commit is named after the last write of its transaction. */
+  /** The calls made inside transactions, kept so that a commit can be named after its transaction's last write. */
   private readonly inTransactions: LiveCall[] = [];
-  /** The calls that a fault has made their receiver reject. */
+  /** The calls that were rejected because of an injected fault. */
   private readonly rejected = new Set<LiveCall>();
 
   constructor(
@@ -36,7 +36,7 @@ export class ProgramCalls {
     this.scriptCalls = scriptCalls;
   }
 
-  /** Called before a request or a response leaves. */
+  /** Called just before a request or a response is sent. */
   readonly listener = (call: LiveCall, isResponse: boolean, message: Outgoing | undefined): void => {
     const { scenarioFaults, loop } = this.run;
     if (isResponse) {
@@ -55,7 +55,7 @@ export class ProgramCalls {
     scenarioFaults.at(tracked, "before", message?.fail === undefined ? message : { ...message, fail });
   };
 
-  /** Records how each call has ended. A call's source line is final only then, because its response may correct it. */
+  /** Records each call's outcome and source line. This waits until the end, because a response may correct the source line. */
   finish(): void {
     for (const [call, tracked] of this.tracked) {
       tracked.end = this.endOf(call);
@@ -65,7 +65,7 @@ export class ProgramCalls {
     }
   }
 
-  /** Uses the names of `partial-failures`, and leaves out the same calls: logins, the start of a transaction, and blocking reads. */
+  /** Names a call as the `partial-failures` check does. Returns null for logins, transaction starts and blocking reads. */
   private describe(call: LiveCall, message: Outgoing | undefined): CallDescription | null {
     const { from, to, request, activity } = call;
     const name = nameOf(this.site, call, this.inTransactions);

@@ -1,8 +1,8 @@
-/** Finds and calls the exports of a program. Values pass between a script and a program as bytes, so they share no object. */
+/** Finds and calls a program's exports. Values are serialized between the script and the program, so they share no objects. */
 import { deserialize, serialize } from "node:v8";
 import { didYouMean } from "../../engine/text/suggest.ts";
 
-/** A `mistake` could not have worked in any run. */
+/** The outcome of using an export. A `mistake` is an error in the script itself, which would fail in every run. */
 export type ExportResult =
   | { readonly value: Buffer }
   | { readonly thrown: Buffer }
@@ -17,7 +17,7 @@ function holdersOf(exports: object): Members[] {
   return holders.filter((each) => Object(each) === each) as Members[];
 }
 
-/** Includes the methods of classes. */
+/** Lists an object's public member names, including inherited ones such as class methods. */
 function memberNames(holder: object | null): string[] {
   if (holder === null || holder === Object.prototype || holder === Function.prototype) return [];
   const names = Object.getOwnPropertyNames(holder).filter((name) => !/^(?:constructor$|_)/.test(name));
@@ -38,8 +38,8 @@ export function whyNotExported(exports: object, name: string): string | undefine
 }
 
 /**
- * Runs in the program's turn.
- * @param path an export, followed by the names of properties within it
+ * Calls or reads an export. Must run in the program's context.
+ * @param path an export's name, followed by the names of nested properties
  * @param args the serialized arguments. Without them, the value at `path` is read instead of called.
  */
 export async function useExport(
@@ -79,7 +79,7 @@ function canBeCloned(value: unknown): boolean {
   }
 }
 
-/** Cloning an error keeps its message, stack and cause, but loses a name of its own and properties such as `code`. */
+/** Serializes an error's name and properties, such as `code`, separately, since cloning keeps only its message, stack and cause. */
 function serializeThrown(thrown: unknown): Buffer {
   if (!(thrown instanceof Error)) return serialize([canBeCloned(thrown) ? thrown : String(thrown)]);
   const { name, message, stack } = thrown;

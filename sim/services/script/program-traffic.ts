@@ -1,4 +1,4 @@
-/** Follows what programs send and print, so that a script can react to it and a failure can show the last of it. */
+/** Observes programs' messages and output, so that a script can react to them and a failure report can show the latest ones. */
 import { isUtf8 } from "node:buffer";
 import { resolve } from "node:path/posix";
 import { stripVTControlCharacters } from "node:util";
@@ -35,7 +35,7 @@ export class ProgramTraffic {
   private readonly host: ServiceHost;
   private readonly messages: Entry[] = [];
   private readonly stderr: Entry[] = [];
-  /** The first uncaught error. It is kept apart, because a restarted program may print much more. */
+  /** The first uncaught error. It is stored separately, because a restarted program's output could push it out of `stderr`. */
   private uncaught: Entry | undefined;
 
   constructor(run: ScriptRun, host: ServiceHost) {
@@ -54,7 +54,7 @@ export class ProgramTraffic {
       const text = bytesText(bytes);
       this.noteMessage(from, to, text);
       this.offer(from, to, bytes, message);
-      // Datagrams are steps only for a script's own `aimed` faults. Saved faults of scenarios choose among the other steps.
+      // Only a script's own `aimed` faults may target datagrams. Faults saved from scenarios choose among the other steps.
       if (run.faults.hasAimed) moments.note(from, "sends", gistOf(text) || "bytes", message);
     };
   }
@@ -84,7 +84,7 @@ export class ProgramTraffic {
     return rows.length === 0 ? [] : ["Last output on stderr:", ...rows, ""];
   }
 
-  /** Omits repetitions, such as heartbeats. Hides secrets before anything is truncated, since a part of one is not recognized. */
+  /** Returns the last distinct entries. Secrets are masked here, because they would not be recognized after truncation. */
   private lastDistinct(entries: readonly Entry[], count: number): Entry[] {
     const secrets = this.host.secrets?.();
     secrets?.note([...this.messages, ...this.stderr].map(({ text }) => text));
@@ -120,7 +120,7 @@ export class ProgramTraffic {
     if (text.startsWith("Uncaught ") && !this.hasDied) this.uncaught = this.stderr.at(-1);
   }
 
-  /** Whether a program has died of `uncaught`. A program may print the same word and go on. */
+  /** Whether the `uncaught` error really ended a program. A program may also print "Uncaught" and keep running. */
   private get hasDied(): boolean {
     const { uncaught, host } = this;
     return uncaught !== undefined && host.endings?.().some(({ atUs }) => atUs === uncaught.atUs) === true;

@@ -1,4 +1,4 @@
-/** Learns when the machines of a file are ready. A worker may never listen, and a server may open its ports one after the other. */
+/** Learns how to tell that each machine is ready. A worker may never open a port, and a server may open several one by one. */
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 import type { BuiltWorld } from "../../engine/world/world.ts";
@@ -10,7 +10,7 @@ import { STARTUP_MS } from "../workloads/listening.ts";
 /** How many ports each machine has open once it has started. */
 export type PortCounts = ReadonlyMap<string, number>;
 
-/** The start is over when no port has opened or closed for this long. */
+/** Startup counts as finished when no port has opened or closed for this long. */
 const QUIET_MS = { allListen: 10_000, otherwise: 30_000 };
 const POLL_MS = 500;
 const ADDON_ADVICE =
@@ -21,7 +21,7 @@ const known = new WeakMap<Definition, Map<string, Promise<PortCounts>>>();
 export const portCountOf = (world: BuiltWorld, name: string): number =>
   world.sockets.portCount(world.machine(name));
 
-/** Takes one run without faults for each variant. @throws Error if a program cannot start */
+/** Counts each machine's ports in one fault-free run, memoized per variant. @throws Error if a program cannot start */
 export function learnPortCounts(
   definition: Definition,
   variant: string,

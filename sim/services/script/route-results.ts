@@ -12,7 +12,7 @@ export class RouteResults {
     this.working.add(route);
   }
 
-  /** A status such as 401 or 409 is a decision of the application, so it shows that the route works. */
+  /** Records a response. A status such as 401 or 409 is the application's own decision, so it shows that the route works. */
   addResponse(route: string, status: number, isAfterFault: boolean): void {
     if (status === 404 || status === 405 || (status >= 500 && !isAfterFault)) this.failed.set(route, status);
     else if (status < 500) this.addSuccess(route);
@@ -25,7 +25,7 @@ export class RouteResults {
   /** @param hasOtherSuccess whether a call of `sim.program` has succeeded */
   gaps(hasOtherSuccess: boolean): Gap[] {
     const hasSuccess = this.hasSuccess || hasOtherSuccess;
-    // Tests often read an item to assert that it does not exist.
+    // A 404 on a GET may be intended, since tests often read an item to assert that it does not exist.
     const isMissingItem = (route: string, status: number): boolean =>
       hasSuccess && status === 404 && /^(?:GET|HEAD) /.test(route);
     return [...this.failed]

@@ -1,4 +1,4 @@
-/** Runs a script's work inside the programs of one run, and keeps those programs alive in between. */
+/** Runs a script's calls inside the simulated programs, and keeps those programs alive between calls. */
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { Simulation } from "../../engine/run/simulation.ts";
 import type { Deployment } from "../machine-file/deployment.ts";
@@ -6,20 +6,20 @@ import type { StartedInstance } from "../nodejs/start-instance.ts";
 import { exportNames } from "./program-exports.ts";
 
 interface ProgramTask {
-  /** Runs in the program's turn, once its modules are evaluated and its machine is not paused. */
+  /** Runs in the program's context, once its modules are evaluated and its machine is not paused. */
   run(exports: object): void;
-  /** @param exports what the program exported when it last ran */
+  /** Called if the program is down, or stops before the task ends. @param exports the program's exports when it last ran */
   stopped(exports: object | undefined): void;
 }
 
 interface ProgramState {
-  /** The tasks that have not ended, in the order of their calls. */
+  /** The unfinished tasks, in call order. */
   readonly tasks: Set<ProgramTask>;
-  /** Undefined while the program is down or starting. */
+  /** The running program, or undefined while it is down or starting. */
   instance?: StartedInstance | undefined;
   exports?: object;
   isKeptAlive: boolean;
-  /** Whether the program ran out of work before the script's first call, and is about to be started again. */
+  /** Whether the program exited normally before the script's first call, and is about to be restarted. */
   isRestarting?: boolean;
 }
 
@@ -45,7 +45,7 @@ export class RunningPrograms {
       if (state.isKeptAlive) keepAlive(instance);
       for (const task of state.tasks) this.enter(name, instance, () => task.run(exports));
     };
-    // The instance reports a failed start itself.
+    // Ignore a rejection here, because the instance reports a failed start itself.
     instance.exports.then(evaluated, () => {});
   }
 
@@ -62,16 +62,16 @@ export class RunningPrograms {
     state.tasks.clear();
   }
 
-  /** A program without TCP ports has only its top-level `await` to show that it is not ready. That may also last for ever. */
+  /** Whether an inline system's program is still in its top-level `await`. That may never end, so there is a time limit. */
   isStarting(name: string): boolean {
-    // A supplied server is ready when its port is open. Its top-level `await` lasts until it shuts down.
+    // A server shipped with the simulator is ready when its port is open. Its top-level `await` lasts until it shuts down.
     if (this.deployment.machines.some((each) => each.name === name && each.port !== null)) return false;
     const { kernel, world } = this.simulation();
     const isRecent = kernel.nowUs - world.machine(name).bootedAtUs < STARTING_US_MAX;
     return this.deployment.isInline === true && isRecent && this.stateOf(name).instance === undefined;
   }
 
-  /** @returns a function that ends the task. It returns false if the program has stopped meanwhile. */
+  /** Queues a task. @returns a function that ends the task, and returns false if the program has stopped meanwhile */
   add(name: string, task: ProgramTask): () => boolean {
     const state = this.stateOf(name);
     const { instance, exports, isKeptAlive, isRestarting } = state;
@@ -83,7 +83,7 @@ export class RunningPrograms {
     return () => state.tasks.delete(task);
   }
 
-  /** Uses an event of its own, because only one program may run between two events. */
+  /** Runs work inside a program. It schedules a new event, because only one program may run per event. */
   private enter(name: string, instance: StartedInstance, work: () => void): void {
     const { kernel, world } = this.simulation();
     const machine = world.machine(name);
@@ -97,7 +97,7 @@ export class RunningPrograms {
   }
 }
 
-/** Acts like the channel to a parent process, which that parent closes when it tells the program to shut down. */
+/** Keeps a program from exiting until SIGTERM or SIGINT, as an open IPC channel to a parent process would. */
 function keepAlive(instance: StartedInstance): void {
   const { end } = instance;
   const deliver = end.signal.bind(end);

@@ -1,4 +1,4 @@
-/** `sim.call`: runs an operation of the machine file. */
+/** Implements `sim.call`, which runs one of the operations defined in the machine file. */
 import type { ScriptCall } from "../../campaign/script/script-calls.ts";
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
 import type { Data } from "../../engine/contract/history.ts";
@@ -85,7 +85,7 @@ export function createCall(
   };
 }
 
-/** A generated operation can also be named by its label, such as `POST /notes`. */
+/** Finds an operation by name. A generated operation can also be found by its label, such as `POST /notes`. */
 function operationNamed({ services: { operations }, deployment }: Definition, name: string): string {
   const { file, labels, tests, generated } = deployment;
   const isCallable = (f: string): boolean =>
@@ -103,7 +103,7 @@ function operationNamed({ services: { operations }, deployment }: Definition, na
   );
 }
 
-/** A generated operation sends no request if it lacks a value that it needs. That must not look like a success. */
+/** Returns why a generated operation sent no request (it lacked a required value), so that this is not taken for a success. */
 function whySkipped({ services }: Definition, f: string, output: Data): string | null {
   const { skipped } = Object(output) as { readonly skipped?: unknown };
   const isGenerated = services.operations[f]?.run === undefined;

@@ -1,4 +1,4 @@
-/** Sends the calls of a script from the machine `clients`, so that they enter the history like the operations of a plan. */
+/** Sends a script's calls from the `clients` machine, so that they are recorded in the history like planned operations. */
 import type { TrackedCall } from "../../campaign/script/tracked-call.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
@@ -11,27 +11,27 @@ import type { StartedInstance } from "../nodejs/start-instance.ts";
 export interface ClientCall extends Pick<PlanOperation, "f" | "key" | "deadlineMs"> {
   readonly machine: string;
   readonly tracked: TrackedCall;
-  /** @param id the operation's id, such as `c1#7` */
+  /** Returns the call's input. @param id the operation's id, such as `c1#7` */
   readonly input: (id: string) => Data;
-  /** Performs a call that is no operation of the file. */
+  /** Performs the call, if it is not one of the machine file's operations. */
   readonly perform?: (client: StartedInstance) => Promise<OperationAnswer>;
-  /** Whether the model and the built-in checks see the call. */
+  /** Whether the consistency model and the built-in checks include this call. */
   readonly isJudged: boolean;
 }
 
-/** The checkers treat calls that touch in time as concurrent, so a script continues a microsecond after a response. */
+/** The delay before a script continues after a response. Without it, checkers would treat consecutive calls as concurrent. */
 export const RESPONSE_MS = 0.001;
 
 export class ScriptClients {
-  /** The ids of the calls that the model and the built-in checks do not see. */
+  /** The ids of the calls that the consistency model and the built-in checks ignore. */
   readonly unjudgedIds = new Set<string>();
-  /** The keys of the other calls. */
+  /** The keys used by the calls that are checked. */
   readonly keys = new Set<string>();
-  /** All calls, by the ids of their operations. */
+  /** All of the script's calls, keyed by operation id. */
   readonly trackedCalls = new Map<string, TrackedCall>();
   /** A client has one open call at a time, so concurrent calls get different clients. */
   private readonly sessions: { readonly id: string; callCount: number; isBusy: boolean }[] = [];
-  /** The `perform` of each call that has one, by the id of its operation. */
+  /** The `perform` function of each call that has one, keyed by operation id. */
   readonly performers = new Map<string, ClientCall["perform"]>();
 
   send(
@@ -55,7 +55,7 @@ export class ScriptClients {
     });
   }
 
-  /** Replaces `host.through`, which reaches only the running machines of the first service. @param id of the operation to send */
+  /** Replaces `host.through`, which reaches only the first service's running machines. @param id the id of the operation to send */
   through(host: ServiceHost, machine: string, id: string): SystemNode | null {
     const client = host.clientInstance();
     if (client === undefined) return null;

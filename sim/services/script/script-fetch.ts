@@ -1,6 +1,6 @@
 /**
- * `sim.fetch`. The machine `clients` sends the request with its own `fetch`. The script gets a `Response` of its own, and only bytes
- * pass between the two, because neither may run code during the other's turn.
+ * Implements `sim.fetch`. The `clients` machine sends the request with its own `fetch`, and the script gets a separate
+ * `Response`. Only bytes pass between them, because neither may run code while the other is running.
  */
 import type { ScriptCall, Settled } from "../../campaign/script/script-calls.ts";
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
@@ -17,7 +17,7 @@ import type { CallMistakes } from "./call-mistakes.ts";
 import type { RouteResults } from "./route-results.ts";
 import { type ClientCall, RESPONSE_MS, type ScriptClients } from "./script-clients.ts";
 
-/** During a run, the global classes are guarded, or belong to a program. */
+/** Capture the real classes now, because during a run the globals are replaced by the simulator's or a program's versions. */
 const { Request: ScriptRequest, Response: ScriptResponse } = globalThis;
 
 interface Head extends Pick<Response, "status" | "statusText" | "url" | "redirected" | "type"> {
@@ -62,7 +62,7 @@ export function createFetch(
   };
 }
 
-/** A misspelled host must not pass for a machine that is down. */
+/** Resolves a host name to a machine. Throws for an unknown name, so that a typo does not look like a machine that is down. */
 function machineAt({ world }: Simulation, host: string): string {
   const { names } = world.sockets;
   const machines = world.machines.filter((name) => name !== CLIENTS);
@@ -71,12 +71,11 @@ function machineAt({ world }: Simulation, host: string): string {
   throw new RangeError(`sim.fetch: the host of the URL: ${unknownName("machines", host, machines)}`);
 }
 
-/** One request and its response. */
 class Exchange {
   private readonly run: ScriptRun;
   private readonly request: Request;
   private readonly done: (settled: Settled) => void;
-  /** Callbacks that wait until the script next runs. */
+  /** Callbacks queued until the script next runs. */
   private readonly inbox: (() => void)[] = [];
   private readonly aborter = new AbortController();
   private client: StartedInstance | undefined;
@@ -123,7 +122,7 @@ class Exchange {
     }
   }
 
-  /** Runs on the machine `clients`. */
+  /** Sends the request and forwards the response to the script. Runs on the `clients` machine. */
   private async relay(client: StartedInstance, target: string, init: RequestInit): Promise<OperationAnswer> {
     try {
       const own = globalObjectOf(client) as typeof globalThis;
@@ -180,7 +179,7 @@ class Exchange {
         })
       : null;
     this.state = "reading";
-    // The constructor rejects the statuses above 599, which servers can send.
+    // The `Response` constructor rejects statuses above 599, which servers can send.
     const status = Math.min(599, fields.status);
     this.done({ value: withFields(new ScriptResponse(body, { status, headers }), fields) });
   }
@@ -211,7 +210,7 @@ class Exchange {
   }
 }
 
-/** Sets the fields that the constructor of `Response` cannot, also on clones. */
+/** Sets the fields that the `Response` constructor does not accept, on the response and on its clones. */
 function withFields(response: Response, fields: object): Response {
   const clone = response.clone.bind(response);
   for (const [name, value] of Object.entries({ ...fields, clone: () => withFields(clone(), fields) }))

@@ -1,7 +1,7 @@
 /**
- * Lets a script and simulated programs take turns in one thread. Programs need the shared runtime, which patches Node's own modules.
- * A script is ordinary code that needs the guards for its virtual time, and must not see those patches. So for each event of the
- * script, the runtime is released and the guards are engaged.
+ * Lets a test script and simulated programs take turns in one thread. Programs need the shared runtime, which patches Node's
+ * built-in modules. The script must not see those patches, but needs the guards that redirect its globals to virtual time. So
+ * each script event removes the patches and installs the guards.
  */
 import type { Host } from "../../engine/contract/host.ts";
 import { keepImportsGuarded, resumeGuards } from "../../engine/kernel/guards.ts";
@@ -11,15 +11,15 @@ import { createTripwire } from "../../engine/kernel/tripwire.ts";
 type Runtime = Pick<Host, "tripwire" | "quiescence">;
 
 export interface ScriptTurns extends Runtime {
-  /** Gives the current event to the script, until its promise jobs have run. */
+  /** Switches to the script's environment for the current event, until its promise jobs have run. */
   readonly beginTurn: () => void;
 }
 
 export function createScriptTurns(programs: Runtime): ScriptTurns {
   const script = { tripwire: createTripwire(() => null), quiescence: createQuiescence() };
-  /** Null outside of the script's turns. */
+  /** Removes the script's virtual-time guards. Null while the script is not running. */
   let removeGuards: (() => void) | null = null;
-  /** Set from the script's first turn until the kernel pauses. */
+  /** Restores normal imports. Set from when the script first runs until the simulation pauses. */
   let restoreImports: (() => void) | null = null;
 
   function endTurn(): void {
@@ -51,7 +51,7 @@ export function createScriptTurns(programs: Runtime): ScriptTurns {
         if (removeGuards === null) return programs.quiescence.whenSettled(next);
         script.quiescence.whenSettled(() => {
           endTurn();
-          // Node.js must report the script's unhandled rejections before the runtime would blame a program for them.
+          // Yield first, so that Node.js reports the script's unhandled rejections before they could be blamed on a program.
           script.quiescence.yieldToEventLoop(() => {
             programs.tripwire.engage();
             next();

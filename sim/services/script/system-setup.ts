@@ -1,4 +1,4 @@
-/** Reads the options of `simulate({ system })`, loads the machine file, and makes the plan that gives a script its machines. */
+/** Reads the options of `simulate({ system })`, loads the machine file, and builds the run plan for the script. */
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { checkedOptions, scriptSeeds } from "../../campaign/script/script-options.ts";
@@ -49,7 +49,7 @@ export async function setUpSystemScript(
   const job = { scenario: scriptScenario(options, base, added.registry), policy: subject };
   const names = [...(base?.isShipped === true ? [] : (base?.invariants ?? [])), ...added.names];
   const registry = await withInvariantFiles(added.registry, names);
-  // A fixed seed, so that a run does not depend on which other seeds are run.
+  // Prepare with a fixed seed, so that a run does not depend on which other seeds are run.
   const prepared = await prepare(system, planOf(registry, job, 1), base !== undefined);
   return {
     options,
@@ -120,12 +120,12 @@ function scriptScenario(
   const own = scenarioOf({ name: "script", story: "A script.", network }, registry);
   if (base === undefined) return own;
   const { cluster, faults, budget, phases, disk, isShipped } = base;
-  // A guided search needs a campaign.
+  // The guided strategy needs feedback from many runs, so scripts use the default strategy instead.
   const strategy = base.strategy === "guided" ? own.strategy : base.strategy;
   return {
     ...own,
     cluster,
-    // No program claims to survive a flipped bit. The budget would remove such a fault, or else the sweep would flip the bit.
+    // Turn bit rot into a plain crash, since no program claims to survive a flipped bit.
     faults: faults.map((spec) => (spec.kind === "bit-rot" ? { ...spec, kind: "crash", disk: "kept" } : spec)),
     budget,
     phases,
@@ -162,7 +162,7 @@ function scriptPlan(drawn: Plan): Plan {
     clients: [],
     operations: [],
     phases: { healMs: DURATION_MS_MAX, settleMs: DURATION_MS_MAX, endMs: DURATION_MS_MAX },
-    // The driver waits for the start itself.
+    // Drop this rule, because the script driver waits for startup itself.
     rules: drawn.rules?.filter((rule) => rule !== "await-startup"),
   };
 }

@@ -1,11 +1,11 @@
-/** The options and the `sim` object of a script for a machine file. */
+/** The types of the options and the `sim` object for scripts that call `simulate({ system })`. */
 import type { ScriptOptions } from "../../campaign/script/script-options.ts";
 import type { BaseSim } from "../../campaign/script/sim.ts";
 import type { ScenarioInput } from "../../engine/plan/scenario/scenario.ts";
 import type { ServiceSystem } from "../machine-file/service-system.ts";
 import type { MessageSim } from "./message-sim.ts";
 
-/** What a machine file exports as `system`, without the parts that need such a file. */
+/** A system defined inline: the same as a machine file's `system` export, without the parts that require a file. */
 export type InlineSystem = Omit<ServiceSystem, "operations" | "variants">;
 
 /** The exports of a program as a script sees them: each function returns a promise, and each value can be awaited. */
@@ -18,8 +18,8 @@ export type ProgramExports<Module> = {
 
 export interface SimulateSystemOptions extends ScriptOptions {
   /**
-   * The machine file, as a path from the working directory or as a file URL. Append `#NAME` to choose a variant. Or the system
-   * itself, whose paths then start at the file that calls `simulate()`.
+   * The machine file, as a file URL or a path relative to the working directory. Append `#NAME` to choose a variant. You can also
+   * pass the system inline; its paths are then relative to the file that calls `simulate()`.
    */
   readonly system: string | URL | InlineSystem;
   /** The latency and loss of the network, written as in a scenario. */
@@ -27,19 +27,19 @@ export interface SimulateSystemOptions extends ScriptOptions {
 }
 
 export interface CallOptions {
-  /** A machine of the first service. Default: the first one that is up. */
+  /** The machine to call, which must belong to the system's first service. Default: the first one that is up. */
   readonly machine?: string | undefined;
   /** The operation's `key`. Default: `k1`. */
   readonly key?: string | undefined;
-  /** Default: 60,000. */
+  /** The operation's timeout. Default: 60,000 ms. */
   readonly timeoutMs?: number | undefined;
 }
 
 export interface SystemSim extends Omit<BaseSim, keyof MessageSim>, MessageSim {
   /**
-   * The standard `fetch`, sent from the machine `clients`.
+   * The standard `fetch`, sent from the simulated `clients` machine.
    *
-   * @throws RangeError at once if the URL's host is no machine or service of the file
+   * @throws RangeError synchronously if the URL's host is not a machine or service of the system
    */
   readonly fetch: typeof fetch;
   /**

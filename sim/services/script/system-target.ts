@@ -1,4 +1,4 @@
-/** A machine file under a script: waits for its programs, connects the script to them, and runs the file's final operations. */
+/** Runs a system under a test script: waits for its programs to start, connects the script, and runs the final checks. */
 import { RECOVERY_US } from "../../campaign/script/script-driver.ts";
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
 import { PROVIDER_TROUBLE } from "../../campaign/script/placed-fault.ts";
@@ -38,26 +38,26 @@ import type { SystemApi } from "./system-sim.ts";
 export interface PreparedSystem {
   readonly system: AssembledSystem;
   readonly portCounts: PortCounts;
-  /** When the file's operations begin to work, in the first start and in a run that skips it. */
+  /** How long until the system's operations work: on its first start, and in a run that begins after that first start. */
   readonly startupMs: { readonly first: number; readonly later: number };
   /** How long the system gets for its background work before the final operations. */
   readonly settleMs: number;
-  /** The final check of a generated workload. */
+  /** The operation that checks the final state, if the workload is generated. */
   readonly finalCheck: PlanOperation | undefined;
-  /** Whether providers fail at random in the runs with random faults. */
+  /** Whether mock third-party services fail at random in runs with random faults. */
   readonly hasTrouble: boolean;
-  /** Shared by all seeds. */
+  /** The HTTP results by route, collected across all seeds. */
   readonly routes: RouteResults;
   readonly operations: ExportOperations;
 }
 
-/** Stands for a time that has not come yet. It is short enough for a timer of Node.js. */
+/** A placeholder for a phase end that is not known yet. It is small enough for a Node.js timer. */
 const LATER_MS = 2_000_000_000;
-/** A database server opens its port before it has replayed its log, and rejects clients until then. */
+/** Extra time for a database server, which opens its port before it has replayed its log, and rejects clients until then. */
 const WARM_UP_MS = 1000;
-/** About the time that Node.js needs to start. The faults of a scenario draw their own downtime, but `sim.restart` has none. */
+/** The downtime of `sim.restart`: about the time that Node.js needs to start. Scenario faults choose their own downtime. */
 const RESTART_US = 40_000;
-/** Some seeds keep running after the audit, so that delayed jobs and timeouts can fail. Idle time is too costly for every seed. */
+/** Every tenth seed keeps running after the final checks, so that delayed jobs can fail. Doing so in all seeds is too slow. */
 const LINGER = { ms: 60_000, seedPeriod: 10 };
 
 export class SystemUnderScript implements ScriptSystem<SystemApi> {
@@ -66,7 +66,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
   private readonly prepared: PreparedSystem;
   private readonly request: RunRequest;
   private readonly clients = new ScriptClients();
-  /** The host reads these while it runs. They are filled in as the phases end. */
+  /** The end time of each phase, filled in as the phases end. The service host reads these during the run. */
   private readonly phases = { healMs: LATER_MS, settleMs: LATER_MS, endMs: LATER_MS };
   private readonly mistakes = new CallMistakes();
   private readonly programs: RunningPrograms;
@@ -131,7 +131,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
       world.machine(name).bootDueUs <= kernel.nowUs &&
       portCountOf(world, name) >= (portCounts.get(name) ?? 0) &&
       !programs.isStarting(name);
-    /** On a slow network, a program can be up again before the script's pooled connections to the old one are reset. */
+    /** Whether a restarted program is usable at once. On a slow network, the script may still hold connections to the old process. */
     const isWarm = (name: string): boolean =>
       !backends.includes(name) && !world.sockets.hasDeadConnection(world.machine(CLIENTS), name);
     async function waitForMachines(limitUs: number): Promise<string[]> {
@@ -185,19 +185,19 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     };
   }
 
-  /** Random faults are placed only at the script's own calls, so a run with those need not decode the others. */
+  /** Tracks calls between programs. This is skipped in runs with random faults, which target only the script's own calls. */
   private trackProgramCalls(run: ScriptRun): ProgramCalls | undefined {
     const { host, request } = this;
     const tap = host?.callTap();
     if (host === undefined || tap === undefined || request.faults === undefined) return undefined;
     const calls = new ProgramCalls(run, this.prepared.system.definition, host, this.clients.trackedCalls);
     tap.listen(calls.listener);
-    // Finding source lines is slow, so only the sweep's run without faults does it.
+    // Finding source lines is slow, so only the fault sweep's initial fault-free run does it.
     if (request.isSweep === true && request.faults.length === 0) tap.traceSources(true);
     return calls;
   }
 
-  /** A model knows only the file's operations. And the file's own invariants may rely on the audit, which a failed script does not reach. */
+  /** Hides unchecked calls from built-in invariants. The user's invariants may need the final audit, so they run only after it. */
   adaptInvariant(invariant: Invariant): Invariant {
     const { invariants = [], definition } = this.prepared.system;
     const isOwn =
@@ -239,7 +239,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     ];
   }
 
-  /** A program that logs its fatal errors and exits has no uncaught error. After a fault, such an exit may be by design. */
+  /** Reports programs that exited with an error, even without an uncaught exception. After a fault, such an exit may be by design. */
   private exitGaps({ endings = [], plan }: RunRecord): Gap[] {
     const exits = endings.filter(({ how }) => how !== "with code 0");
     const exit = exits.find(({ atUs }) => atUs >= this.scriptStartUs);
@@ -261,7 +261,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
       : `: it ended ${ending.how}${ending.lastWords ? `: ${ending.lastWords}` : ""}`;
   }
 
-  /** As in a scenario, each machine of the first service is audited until it succeeds. */
+  /** Runs the final audit operation on each machine of the first service, retrying until it succeeds, as a scenario does. */
   private async audit({ kernel, clients }: Simulation): Promise<void> {
     const { system, finalCheck } = this.prepared;
     const { audit: f, isKeyed } = system.workload;
@@ -295,7 +295,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     this.isAudited = true;
   }
 
-  /** Adds what invariants find in the record of a scenario's run. */
+  /** Adds the operations and progress data that invariants expect, since a scenario's run record has them. */
   private completed(record: RunRecord): RunRecord {
     const { clients } = this.simulation as Simulation;
     const plan: Plan = { ...record.plan, operations: clients.added().map(({ operation }) => operation) };

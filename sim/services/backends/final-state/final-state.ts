@@ -17,15 +17,15 @@ function query(run: RunRecord, kinds: readonly string[], machine: string, reques
   );
 }
 
-/** For invariants: the rows that a query gives on a `postgres()` or `mysql()` machine at the end of the run. */
+/** Runs a query on a `postgres()` or `mysql()` machine at the end of the run, and returns the rows. Use it in invariants. */
 export function rowsOf(run: RunRecord, machine: string, sql: string): Record<string, Value>[] {
   return query(run, ["postgres", "mysql"], machine, sql);
 }
 
 /**
- * For invariants: the documents of a `mongodb()` machine at the end of the run, as relaxed Extended JSON.
+ * Returns a `mongodb()` machine's documents at the end of the run, as relaxed Extended JSON. Use it in invariants.
  *
- * @param collection with its database, as `shop.orders`
+ * @param collection the database and collection name, such as `shop.orders`
  */
 export function documentsOf(
   run: RunRecord,
@@ -36,7 +36,7 @@ export function documentsOf(
   return query(run, ["mongodb"], machine, { collection, filter });
 }
 
-/** For invariants: the reply of a `redis()` machine to a command at the end of the run, as `replyOf(run, "redis", "GET", "k")`. */
+/** Lets an invariant send a command to a `redis()` machine at the end of the run: `replyOf(run, "redis", "GET", "k")`. */
 export function replyOf(
   run: RunRecord,
   machine: string,

@@ -1,4 +1,4 @@
-/** A numeric column as a number, or as its text if a number would lose digits. */
+/** Converts a numeric column value to a number, or keeps the text if the conversion would lose digits. */
 export function numberIfExact(text: string): number | string {
   const digits = text
     .replace(/e.*/i, "")

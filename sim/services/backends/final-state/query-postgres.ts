@@ -1,4 +1,4 @@
-/** One query of an invariant, for PGlite and for the installed PostgreSQL. */
+/** Runs an invariant's SQL query on PGlite or on an installed PostgreSQL server. */
 import { columnsOf, errorFieldsOf, message, type Message, messagesOf, rowsOf } from "../../wire/postgres.ts";
 import { numberIfExact } from "./numbers.ts";
 

@@ -1,4 +1,4 @@
-/** A service of somebody else, such as payments or mail, as it is known to those who use it: by its routes, and by what goes wrong. */
+/** A mock of a third-party HTTP service, such as a payment provider, defined by its routes and its failure rates. */
 import type { Program } from "../../nodejs/program/program.ts";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
@@ -8,17 +8,20 @@ import type { serve } from "./http-server.ts";
 import type { HttpSettings } from "./http-settings.ts";
 
 export interface HttpMachine {
-  // Its state is nobody else's business.
+  // The state's type is private to the user's routes.
   // oxlint-disable-next-line typescript/no-explicit-any
   readonly http: HttpSettings<any>;
 }
 
-/** A service of somebody else. Faults cut it off, but don't crash it: what goes wrong there is its `trouble`. */
+/** Defines a mock third-party service. Faults can disconnect it but never crash it. The `trouble` setting controls its failures. */
 export function http<State = undefined>(settings: HttpSettings<State>): HttpMachine {
   return { http: settings };
 }
 
-/** @param definition the system's own file: the routes are functions in it, so it runs on this machine too @param names further ones for its certificate */
+/**
+ * @param definition the machine file, which must also run on this machine because it contains the route handlers
+ * @param names additional host names for the TLS certificate
+ */
 export async function loadHttp(
   definition: Program,
   service: string,

@@ -1,4 +1,4 @@
-/** The program of an `http` machine. It runs on a simulated machine, so its clock, its randomness and its network are those of the run. */
+/** The server program of an `http()` machine. It runs inside the simulation, with simulated time, randomness and network. */
 import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
 import { setTimeout as wait } from "node:timers/promises";
@@ -8,7 +8,7 @@ import { awaitFate, drawFate, type TroubleSource, USUAL_SHARE } from "../trouble
 import type { HttpCall, HttpSettings, HttpTls, WebhookOptions } from "./http-settings.ts";
 import type { RecordedProvider, RecordedRoute } from "./recorded-provider.ts";
 
-/** The delay doubles a few times, and then stays, so that who is back hears of it soon. */
+/** The retry delay stops doubling after a few attempts, so that a service that has recovered soon gets its webhook. */
 const WEBHOOK = { delayMs: 100, timeoutMs: 5000, doublings: 5 };
 
 const CODES = { busy: 429, broken: 500, unavailable: 503 };
@@ -20,12 +20,12 @@ const FAILURES = {
 };
 
 export interface HttpServing extends TroubleSource {
-  /** What it shows clients that speak TLS, unless its settings have something else. */
+  /** The TLS certificate and key to use, unless the settings provide their own. */
   readonly identity: HttpTls;
-  /** Missing in a run on real processes. */
+  /** Exposes the routes' state to the simulator. Undefined in a run on real processes. */
   readonly store?: RouteAccess;
   readonly recorded?: RecordedProvider | undefined;
-  /** See `BackendRun`. */
+  /** See `BackendRun.watchRoute`. */
   readonly watchRoute?: ((request: string, state: unknown) => (() => void) | undefined) | undefined;
 }
 
@@ -67,10 +67,10 @@ export function serve(settings: HttpSettings, serving: HttpServing): void {
 
   async function answer(request: IncomingMessage): Promise<Response> {
     const { method = "GET", url = "/" } = request;
-    // In a relative URL, a host follows two slashes.
+    // Prefix the origin, or a path that starts with `//` would be parsed as a host name.
     const { pathname, searchParams } = new URL(url.replace(/^\//, "http://localhost/"), "http://localhost");
     const own = known.some((route) => route.method === method && route.pattern.test(pathname));
-    // Node.js leaves the body out of the answer.
+    // A HEAD request can use the GET route, because Node.js omits the response body.
     const answering = method === "HEAD" && !own ? "GET" : method;
     const route = `${answering} ${pathname.replaceAll(/[^/]+/g, (part) => (/^v\d+$|^[a-z_.-]+$/i.test(part) ? part : ":id"))}`;
     const rest = other === undefined ? [] : [{ method: answering, pattern: /^/, name: route, answer: other }];
@@ -112,7 +112,7 @@ export function serve(settings: HttpSettings, serving: HttpServing): void {
         state: played === undefined ? kept : undefined,
         webhook(to, data, options) {
           requireWebhookUrl(to);
-          // The route may change the data afterwards.
+          // Serialize now, because the route may modify the data afterwards.
           void webhook(to, JSON.stringify(data), () => watched?.isUndone === true, options);
         },
       };
@@ -169,7 +169,7 @@ function replay(route: RecordedRoute): Response {
   return new Response(body === "" || [204, 205, 304].includes(status) ? null : body, { status, headers });
 }
 
-/** @throws TypeError if no attempt could ever succeed. In the loop of attempts, that would look like a service that is down. */
+/** @throws TypeError if the URL can never work. The retry loop would otherwise treat it like a service that is down. */
 function requireWebhookUrl(url: string): void {
   const parsed = URL.canParse(url) ? new URL(url) : null;
   const got = `got ${JSON.stringify(url)}`;
@@ -197,12 +197,12 @@ function endpointsOf({ port, tls }: HttpSettings): readonly Endpoint[] {
   return usual.filter(({ isSecure }) => tls === undefined || isSecure === (tls !== false));
 }
 
-/** Parameters stand at the beginning of a part, or behind a sign in it: `/:id.json`, `/:from-:to`. */
+/** Matches a route parameter, which follows `/`, `.` or `-` (`/:id.json`, `/:from-:to`), or a character to escape. */
 const PARAMETER_OR_SIGN = /(?<=[/.-]):([\p{ID_Start}_]\p{ID_Continue}*)|[^\w/-]/gu;
-/** A URL has these in percent-encoding; `^` only in some versions of Node.js. */
+/** Characters that are percent-encoded in a URL. Only some Node.js versions encode `^`. */
 const ENCODED = /[^!-~]|["<>^`{}]/;
 
-/** A pattern for a sign of a route, as the path of a request has it. Clients write hex digits in either case. */
+/** Returns a regex that matches a route's special character, either literal or percent-encoded in upper or lower case. */
 function patternOf(sign: string): string {
   if (!ENCODED.test(sign)) return `\\${sign}`;
   const encoded = encodeURIComponent(sign).replaceAll(
@@ -212,7 +212,7 @@ function patternOf(sign: string): string {
   return `(?:\\${sign}|${encoded})`;
 }
 
-/** `POST /charges/:id` */
+/** Parses a route name such as `POST /charges/:id`. */
 function readRoute(name: string): { readonly method: string; readonly pattern: RegExp } {
   const [method = "", path = ""] = name.split(" ");
   const pattern = path.replaceAll(PARAMETER_OR_SIGN, (sign, parameter?: string) =>
@@ -223,7 +223,7 @@ function readRoute(name: string): { readonly method: string; readonly pattern: R
 
 async function send(result: Response, response: ServerResponse): Promise<void> {
   const body = Buffer.from(await result.arrayBuffer());
-  // As a list, since there may be several cookies.
+  // Pass the headers as a list, since there may be several `set-cookie` headers.
   response.writeHead(result.status, [...result.headers].flat());
   response.end(body);
 }
@@ -234,14 +234,14 @@ async function textOf(request: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString();
 }
 
-/** @throws SyntaxError if it is not the JSON that its type says */
+/** @throws SyntaxError if the content type is JSON but the text is not */
 function bodyOf(text: string, type = ""): unknown {
   if (text !== "" && /\bjson\b/.test(type)) return JSON.parse(text) as unknown;
   return /\bx-www-form-urlencoded\b/.test(type) ? Object.fromEntries(new URLSearchParams(text)) : text;
 }
 
 function responseOf(returned: unknown): Response {
-  // A route may return the same one each time.
+  // Clone the response, because a route may return the same object each time and a body can be read only once.
   if (returned instanceof Response) return returned.clone();
   return returned === undefined || returned === null
     ? new Response(null, { status: 204 })

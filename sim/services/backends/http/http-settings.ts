@@ -1,31 +1,31 @@
-/** What a machine file gives to `http()`, and what its routes get. */
+/** The types of the `http()` settings, and of the argument that route handlers receive. */
 import type { Trouble } from "../trouble.ts";
 
-/** Which share of requests meets with what, from 0 to 1. All but `repeated` may add up to 1 at most. */
+/** The fraction of requests (0 to 1) that suffer each kind of failure. Without `repeated`, the sum must be at most 1. */
 export interface HttpTrouble extends Trouble {
-  /** Webhooks that come once more, though they were confirmed. */
+  /** The fraction of webhooks that are delivered again after they were acknowledged. */
   readonly repeated?: number;
 }
 
 export interface HttpCall<State> {
   readonly method: string;
   readonly path: string;
-  /** What stands in the path for `:name`. */
+  /** The values of the route's `:name` path parameters. */
   readonly params: Readonly<Record<string, string>>;
-  /** The last value of each name. */
+  /** The query parameters. A repeated parameter has its last value. */
   readonly query: Readonly<Record<string, string>>;
   /** The whole query: `searchParams.getAll("id")` has both values of `?id=1&id=2`. */
   readonly searchParams: URLSearchParams;
-  /** By their names in small letters. */
+  /** The request headers, with lowercase names. */
   readonly headers: Readonly<Record<string, string | undefined>>;
-  /** JSON and forms as data, and all else as text. A form has the last value of each name. */
+  /** The parsed body for JSON and forms, and otherwise the text. A repeated form field has its last value. */
   // oxlint-disable-next-line typescript/no-explicit-any
   readonly body: any;
-  /** The body as it came: `new URLSearchParams(text)` has all values of a form. */
+  /** The raw body. Use `new URLSearchParams(text)` to get all values of a form. */
   readonly text: string;
   readonly state: State;
   /**
-   * Calls a service back: sends it JSON, and tries again, later and later, until that is confirmed.
+   * Sends a JSON webhook to a service, and retries with backoff until the service acknowledges it.
    *
    * @throws TypeError unless the URL has `http:` or `https:`, and no user or password
    */
@@ -33,43 +33,41 @@ export interface HttpCall<State> {
 }
 
 export interface WebhookOptions {
-  /** 100 ms by default. */
+  /** The delay before the first delivery attempt. Default: 100 ms. */
   readonly delayMs?: number;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
 export interface HttpSettings<State = unknown> {
-  /** What it remembers, made once for each run. */
+  /** Creates the state that the routes share. Called once per run. */
   readonly state?: () => State;
   /**
-   * By method and path, as `POST /charges/:id/refunds`. What a route returns is sent: a `Response` as it is, all else as JSON, and 204 for
-   * nothing. The route `*` answers all other requests.
+   * Handlers by method and path, such as `POST /charges/:id/refunds`. A returned `Response` is sent unchanged, any other value as
+   * JSON, and no value as status 204. The route `*` handles all other requests.
    */
   readonly routes?: Readonly<Record<string, (call: HttpCall<State>) => unknown>>;
   /**
-   * A file of providers that `cache-sim record` has written, from the machine file. Its calls answer what no route does, before the
-   * route `*`.
+   * A file of third-party calls written by `cache-sim record`, relative to the machine file. A request that matches no named
+   * route gets a recorded response, or else goes to the route `*`.
    */
   readonly recorded?: string;
-  /** Whose calls in that file, such as `"https://api.stripe.com"`. By default the only one, or the one with this machine's name. */
+  /** The recorded origin to replay, such as `"https://api.stripe.com"`. Default: the only one, or the one with this machine's name. */
   readonly origin?: string;
-  /** How long an answer takes, 5 to 50 ms by default. */
+  /** The response time range. Default: 5 to 50 ms. */
   readonly delayMs?: readonly [min: number, max: number];
-  /** 2 % of each kind by default. With it, there is no other than what is named. */
+  /** Failure rates. Default: 2% for each kind. If this is set, the kinds that it omits never happen. */
   readonly trouble?: HttpTrouble;
-  /** By default it listens on 80 and, with TLS, on 443. */
+  /** The port to listen on. Default: 80 for HTTP and 443 for HTTPS. */
   readonly port?: number;
-  /**
-   * Whether it speaks TLS; without this, it does on port 443. Programs trust its certificate, as they trust that of a real provider.
-   */
+  /** Whether the server uses TLS. By default it does on port 443. Programs trust its certificate, as they would a real provider's. */
   readonly tls?: boolean | HttpTls;
 }
 
-/** All in PEM. */
+/** TLS settings. All values are in PEM format. */
 export interface HttpTls {
-  /** A certificate of its own, with the key. Programs judge it like any other. */
+  /** A custom certificate, used with `key`. Programs verify it like any other certificate. */
   readonly cert?: string | Uint8Array;
   readonly key?: string | Uint8Array;
-  /** Clients need a certificate too, which this authority has signed. */
+  /** If set, clients must present a certificate signed by this authority. */
   readonly ca?: string | Uint8Array;
 }

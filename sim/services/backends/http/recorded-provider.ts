@@ -1,4 +1,4 @@
-/** What an `http()` machine needs of recorded calls. `workloads/recorded/providers/` implements it. */
+/** The interface through which an `http()` machine replays recorded calls. `workloads/recorded/providers/` implements it. */
 import type { HttpCall } from "./http-settings.ts";
 
 /** The headers by which a provider recognizes a repeated request. */
@@ -11,21 +11,21 @@ export interface RecordedAnswer {
 }
 
 export interface RecordedRoute {
-  /** Such as `POST /v1/orders/:id/capture`. */
+  /** The method and path pattern, such as `POST /v1/orders/:id/capture`. */
   readonly route: string;
   readonly isRead: boolean;
-  /** Answers, and remembers the call. @param random from the machine, for new ids */
+  /** Returns the response and remembers the call. @param random a random number from the simulated machine, used for new ids */
   answer(nowMs: number, random: number): RecordedAnswer;
 }
 
-/** For one run. */
+/** Replays a third-party service's recorded responses during one run. */
 export interface RecordedProvider {
-  /** The routes that it knows. */
+  /** The names of the recorded routes. */
   readonly requests: readonly string[];
-  /** Undefined if no recorded call fits. */
+  /** Returns the recorded route that matches the call, or undefined. */
   find(
     call: Pick<HttpCall<unknown>, "method" | "path" | "searchParams" | "headers" | "text">,
   ): RecordedRoute | undefined;
-  /** @returns makes it forget all calls from now on */
+  /** @returns a function that makes the provider forget all calls made after this point */
   save(): () => void;
 }

@@ -1,11 +1,11 @@
-/** A connection of the simulator's own. */
+/** A connection from the simulator itself to an installed server. */
 export interface Connection {
   /**
-   * @param isComplete lets time pass for the server until its answer is complete; not for use during a run
-   * @returns what the server has sent once it is idle
+   * @param isComplete advances the server's clock until this accepts the response. Do not use during a run.
+   * @returns the bytes that the server sent before it became idle
    */
   ask(bytes: Uint8Array | string, isComplete?: (answer: Buffer) => boolean): Buffer;
-  /** Whether the server has closed it, as after an idle timeout. */
+  /** Whether the server has closed the connection, for example after an idle timeout. */
   isClosed?(): boolean;
   close(): void;
 }

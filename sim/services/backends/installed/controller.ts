@@ -21,25 +21,25 @@ import { inTemporaryFolder } from "../../../engine/files/full-disk.ts";
 import { BackendError } from "../backend-error.ts";
 import { CONTROLLER, installNative, LIBRARY } from "./native-build.ts";
 
-/** In the order of `native/shared.h`. */
+/** The message types of the controller protocol. The order must match `native/shared.h`. */
 const TYPES = [
   "start", // id: the seed; body: paths, arguments and environment
-  "open", // id: of a new connection
-  "data", // in both directions
+  "open", // id: the new connection
+  "data", // connection data, in either direction
   "end", // the peer sends nothing more
-  "close", // in both directions
-  "signal", // id: its number
+  "close", // closes a connection; sent by either side
+  "signal", // id: the signal number
   "kill",
-  "freeze", // makes the idle server a template; it has exited if that fails
+  "freeze", // turns the idle server into a template to fork; on failure the server has exited
   "fork", // starts a copy of the template; id: the seed
-  "run", // body: the monotonic and the wall clock; all that follows is an answer to this
-  "dialed", // id: of a connection that the server has opened; body: host and port
-  "synced", // id: the length of a file; body: its path
-  "read", // body: a path outside of its folder; none if it has run a command
-  "failed", // this computer has failed the server; id: the error number, or 0 for a process that was killed
+  "run", // body: the monotonic and wall clocks; all types below are responses to this
+  "dialed", // the server has opened a connection; id: the connection; body: host and port
+  "synced", // the server has synced a file; id: its length; body: its path
+  "read", // body: a path that the server read outside its folder; empty if it ran a command
+  "failed", // the host OS failed the server; id: the errno, or 0 if a process was killed
   "exited", // id: the exit code
-  "busy", // twice a second; id: the thread that has the turn
-  "idle", // the last answer; body: the next deadline of all threads, and of those that serve clients
+  "busy", // sent twice a second during a long step; id: the running thread
+  "idle", // the last response; body: the next deadline of any thread, then of client-serving threads
 ] as const;
 
 export interface Message {
@@ -54,18 +54,18 @@ const NOTHING = Buffer.alloc(0);
 const USABLE_FOLDER = /^[\w./-]{1,60}$/;
 const NOBODY = 65_534;
 
-/** Servers refuse to run as root. */
+/** The user that servers run as if we are root, because they refuse to run as root. */
 export const OWNER = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : null;
 
 export function giveToServer(path: string): void {
   if (OWNER !== null) chownSync(path, OWNER.uid, OWNER.gid);
 }
 
-/** The folders of all servers lie in it. */
+/** The parent folder of all servers' temporary folders. */
 export const serversFolder = (): string =>
   USABLE_FOLDER.test(tmpdir()) && isReachable(resolve(tmpdir())) ? resolve(tmpdir()) : "/tmp";
 
-/** For work that writes files of a server. @throws FullDiskError */
+/** Runs work that writes a server's files, and detects a full disk. @throws FullDiskError */
 export const inServersFolder = <T>(work: () => T): T => inTemporaryFolder(serversFolder(), work);
 
 export class Controller {
@@ -101,7 +101,7 @@ export class Controller {
     }
   }
 
-  /** It is sent with the next `flush`. */
+  /** Queues a message until the next `flush`. */
   send(type: Message["type"], id = 0, body: Uint8Array = NOTHING): void {
     this.unsent.push(new Uint8Array(Uint32Array.of(TYPES.indexOf(type), id, body.length).buffer), body);
   }
@@ -129,16 +129,16 @@ export class Controller {
   }
 }
 
-/** For the server's user. */
+/** Whether the user that servers run as can enter the folder. */
 function isReachable(folder: string): boolean {
   if (OWNER === null || folder === "/") return true;
   return (statSync(folder).mode & constants.S_IXOTH) !== 0 && isReachable(dirname(folder));
 }
 
-/** The pipes of `spawn` cannot be read synchronously. */
+/** Creates a named pipe, because the pipes that `spawn` creates cannot be read synchronously. */
 function openPipe(path: string): { readonly reader: number; readonly writer: number } {
   inServersFolder(() => execFileSync("mkfifo", [path], { stdio: "pipe" }));
-  // Opening one end blocks while nobody has the other.
+  // Opening one end of a FIFO blocks until the other end is open, so first open it for both reading and writing.
   const both = openSync(path, "r+");
   const ends = { reader: openSync(path, "r"), writer: openSync(path, "w") };
   closeSync(both);

@@ -1,4 +1,4 @@
-/** The files of a server: how they return to a snapshot between runs, and what a power loss does to them. */
+/** Manages a server's data files: restores them from a snapshot between runs, and simulates power loss. */
 import { randomUUID } from "node:crypto";
 import {
   constants,
@@ -15,7 +15,7 @@ import {
 } from "node:fs";
 import { giveToServer } from "./controller.ts";
 
-/** Copies get this modification time, so a file with any other has been written to. */
+/** Restored files get this modification time, so a file with any other time has been written to. */
 const UNCHANGED_S = 1_000_000_000;
 
 /** The entries of a folder; null stands for a file. */
@@ -26,7 +26,7 @@ export interface Snapshot {
   readonly listing: Listing;
 }
 
-/** The folder must not change afterwards. */
+/** Lists a folder recursively, without copying it. The folder must not change afterwards. */
 export function snapshotOf(path: string): Snapshot {
   const entries = readdirSync(path, { withFileTypes: true }).filter(
     (entry) => entry.isFile() || entry.isDirectory(),
@@ -44,9 +44,9 @@ export function snapshotOf(path: string): Snapshot {
 
 type Contents = ReadonlyMap<string, Contents | Uint8Array>;
 
-/** Those of a server that has shut down, as plain data. */
+/** The data files of a server that has shut down, held in memory. */
 export interface ServerFiles {
-  /** Tells them from all others. A server never writes quite the same twice. */
+  /** A unique id. It is not a content hash, since a server never writes exactly the same files twice. */
   readonly id: string;
   readonly contents: Contents;
 }
@@ -62,7 +62,7 @@ export function readServerFiles(folder: string): ServerFiles {
   return { id: randomUUID(), contents: read(snapshotOf(folder)) };
 }
 
-/** @param folder empty, or not there yet */
+/** @param folder must be empty or not exist yet */
 export function writeServerFiles({ contents }: Pick<ServerFiles, "contents">, folder: string): void {
   createFolder(folder);
   for (const [name, inner] of contents) {
@@ -80,7 +80,7 @@ function createFolder(path: string): void {
 
 export class DataFolder {
   readonly path: string;
-  /** Of the copies, since a rename keeps the modification time. */
+  /** The inode of each restored file. The modification time alone would not reveal a rename. */
   private readonly inodes = new Map<string, number>();
   private readonly copiedLengths = new Map<string, number>();
   private readonly syncedLengths = new Map<string, number>();
@@ -90,7 +90,7 @@ export class DataFolder {
     this.path = realpathSync(path);
   }
 
-  /** Copies only what has changed. */
+  /** Resets the folder to the snapshot, copying only the files that have changed. */
   restore({ path: from, listing }: Snapshot, to = this.path): void {
     this.syncedLengths.clear();
     createFolder(to);
@@ -105,7 +105,7 @@ export class DataFolder {
     this.syncedLengths.set(path, length);
   }
 
-  /** Cuts off a random part of what has not been synced. */
+  /** Simulates a power loss: truncates a random part of the unsynced tail of each append-only file. */
   losePower(isAppendOnly: (path: string) => boolean, random: () => number): void {
     const names = readdirSync(this.path, { recursive: true, encoding: "utf8" });
     for (const path of names
@@ -123,7 +123,7 @@ export class DataFolder {
   private restoreFile(from: string, to: string): void {
     const found = statSync(to, { throwIfNoEntry: false });
     if (found?.mtimeMs === UNCHANGED_S * 1000 && found.ino === this.inodes.get(to)) return;
-    // ext4 would flush a file that is truncated and written again.
+    // Delete the file first, because ext4 flushes a file to disk when it is truncated and rewritten.
     rmSync(to, { force: true });
     copyFileSync(from, to, constants.COPYFILE_FICLONE);
     giveToServer(to);

@@ -1,7 +1,7 @@
 /**
- * Failover between a primary and its replica, as a managed service does it. The primary sends heartbeats. A replica that hears none
- * for a while is promoted, and the service's name then leads to it. The old primary accepts writes until it hears from the new one,
- * and loses them.
+ * Simulates a managed service's failover from a primary to its replica. The primary sends heartbeats. A replica that receives
+ * none for a while is promoted, and the service's host name then resolves to it. The old primary accepts writes until it gets a
+ * heartbeat from the new one, and those writes are lost.
  */
 import type * as dgram from "node:dgram";
 import type { ProgramInstance } from "../../nodejs/program-instance.ts";
@@ -12,10 +12,10 @@ import type { ServerProcess } from "./server-process.ts";
 import type { Connection } from "./connection.ts";
 
 const PORT = 694;
-/** So many have to be missed. */
+/** The replica is promoted after missing this many heartbeats. */
 const HEARTBEATS = 4;
 
-/** What the provider knows, for one run. */
+/** A service's primary and replica machines, and which of them is currently the primary. */
 export interface Pair {
   readonly service: string;
   readonly machines: readonly string[];
@@ -29,7 +29,7 @@ export interface Member {
   readonly gateway: Gateway;
 }
 
-/** For one incarnation of one of the two machines. */
+/** Runs the heartbeat and failover logic on one of the two machines, until that machine stops. */
 export function watchPrimary(run: BackendRun, pair: Pair, replication: Replication, member: Member): void {
   const { instance, surroundings, process, gateway } = member;
   const self = instance.machine.id;

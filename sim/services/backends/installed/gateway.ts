@@ -1,39 +1,39 @@
-/** Joins a server to the network and the clock of a machine: each event of either is followed by one step of the server. */
+/** Connects an installed server to a machine's network and clock. After each network or timer event, the server runs until idle. */
 import type * as net from "node:net";
 import type { SleepSchedule } from "./idle-sleep.ts";
 import type { Peer, ServerProcess } from "./server-process.ts";
 import type { Transcript } from "./transcript.ts";
 
-/** A simulated machine, or this computer. */
+/** The network and clock of either a simulated machine or the real host. */
 export interface Surroundings {
   readonly net: Pick<typeof net, "createServer" | "connect">;
   now(): { readonly monoMs: number; readonly wallMs: number };
-  /** @returns a function that cancels it */
+  /** Schedules work at a monotonic time. @returns a function that cancels the timer */
   at(monoMs: number, work: () => void): () => void;
 }
 
 export interface GatewayOptions {
   readonly isRestart: boolean;
-  /** Default: the server's usual port. */
+  /** The address to listen on. Default: the server's usual port. */
   readonly address?: net.ListenOptions;
   readonly transcript?: Transcript;
-  /** Without it, the server wakes at each of its deadlines. */
+  /** Lets an idle server skip wake-ups. If undefined, the server wakes at each of its deadlines. */
   readonly sleep?: SleepSchedule | undefined;
-  /** Called before the server gets bytes. */
+  /** Called before incoming bytes are delivered to the server. */
   readonly beforeData?: (connection: object, bytes: Buffer) => void;
   readonly exited: (code: number) => void;
-  /** The simulator cannot go on with this server. */
+  /** Called when an error prevents the simulator from running this server any further. */
   readonly failed: (error: unknown) => void;
 }
 
 export class Gateway {
-  /** It listens once the server is ready. */
+  /** Accepts client connections. Starts listening once the server is ready. */
   readonly listener: net.Server;
   private readonly process: ServerProcess;
   private readonly surroundings: Surroundings;
   private readonly options: GatewayOptions;
   private readonly startedMs: number;
-  /** The server's monotonic clock less that of the machine. */
+  /** The server's monotonic clock minus the machine's. */
   private readonly offsetUs: number;
   private readonly connections = new Set<number>();
   private timer = { deadlineUs: Infinity, cancel() {} };
@@ -78,18 +78,18 @@ export class Gateway {
     this.wakeAt(this.wakeUs);
   }
 
-  /** Lets the server do the background work that it has slept through. */
+  /** Runs the background work that became overdue while the server was asleep. */
   catchUp(): void {
     if (this.options.sleep !== undefined && this.process.deadlineUs <= this.nowUs) this.step();
   }
 
-  /** As `step`, after the simulator has used a connection of its own. */
+  /** Like `step`, but also keeps the server awake. Call it after the simulator has queried the server directly. */
   stepAfterUse(): void {
     this.options.sleep?.stayAwake();
     this.step();
   }
 
-  /** Lets go of the server, which keeps running. */
+  /** Detaches the gateway from the server, which keeps running. */
   close(): void {
     if (this.state === "closed") return;
     this.state = "closed";
@@ -98,7 +98,7 @@ export class Gateway {
     for (const id of this.connections) this.process.send("close", id);
   }
 
-  /** On the server's monotonic clock. */
+  /** The current time on the server's monotonic clock. */
   private get nowUs(): number {
     return Math.round(this.surroundings.now().monoMs * 1000) + this.offsetUs;
   }
@@ -108,7 +108,7 @@ export class Gateway {
     return sleep === undefined || this.state === "starting" ? this.process.deadlineUs : sleep.wakeUs;
   }
 
-  /** A timer that is too early stays, since most steps put the deadline off a little. */
+  /** Schedules a wake-up. An earlier timer is kept rather than replaced, since most steps only postpone the deadline a little. */
   private wakeAt(deadlineUs: number): void {
     if (deadlineUs >= this.timer.deadlineUs) return;
     this.timer.cancel();

@@ -1,15 +1,15 @@
 /**
- * Decides when a server is woken next. Its background threads poll many times a second, which nobody can see while no client waits
- * for an answer. So an idle server wakes only for the deadlines of threads that serve clients, such as that of an awaited heartbeat.
- * Background work that is overdue runs then, and before the next request is delivered.
+ * Decides when to wake a server next. Its background threads poll many times a second, which is unobservable while no client
+ * waits for a response. So an idle server wakes only for the deadlines of threads that serve clients, such as a pending
+ * heartbeat. Overdue background work runs then, and before the next request is delivered.
  */
 import type { ServerProcess } from "./server-process.ts";
 
-/** After a request, for what a server puts off briefly: a crash must not find the journal unwritten. */
+/** How long a server stays awake after a request, so that briefly deferred work, such as writing its log, precedes a crash. */
 const AFTER_REQUEST_US = 1_000_000;
 /**
- * Waits up to this long are part of work in progress, and end together. MongoDB's coarse clock also ticks in such waits until it
- * pauses. Asleep in between, it would show the next reader an old time.
+ * The server still wakes for waits up to this long, which are part of ongoing work; they end together. MongoDB's coarse clock
+ * ticks with such waits until it pauses, and would show a stale time if the server slept through them.
  */
 const BRIEF_US = 20_000;
 
@@ -20,7 +20,7 @@ export type SleepSchedule = Pick<IdleSleep, keyof IdleSleep>;
 export class IdleSleep {
   private readonly process: Deadlines;
   private readonly isHeartbeat: (request: Buffer) => boolean;
-  /** The connections whose request has no answer yet. */
+  /** The connections that are waiting for a response. */
   private readonly waiting = new Set<number>();
   private awakeUntilUs = 0;
 
@@ -29,7 +29,7 @@ export class IdleSleep {
     this.isHeartbeat = isHeartbeat;
   }
 
-  /** On the server's monotonic clock. */
+  /** When to wake the server next, on its monotonic clock. */
   get wakeUs(): number {
     const { monoUs, deadlineUs, servingDeadlineUs } = this.process;
     if (this.waiting.size > 0 || deadlineUs <= this.awakeUntilUs) return deadlineUs;
@@ -41,12 +41,12 @@ export class IdleSleep {
     if (!this.isHeartbeat(bytes)) this.waiting.add(connection);
   }
 
-  /** The server has answered on this connection, or it is closed. */
+  /** Called when the server has responded on this connection, or the connection has closed. */
   settled(connection: number): void {
     if (this.waiting.delete(connection)) this.stayAwake();
   }
 
-  /** @param durationUs from the server's last step */
+  /** @param durationUs how long to stay awake, counted from the server's last step */
   stayAwake(durationUs = AFTER_REQUEST_US): void {
     this.awakeUntilUs = Math.max(this.awakeUntilUs, this.process.monoUs + durationUs);
   }

@@ -28,27 +28,26 @@ import { findProgram, versionOf } from "./software.ts";
 import { serverProgram } from "./surroundings.ts";
 import { Transcript } from "./transcript.ts";
 
-/** Not the seed with which the files were prepared, or the server would draw the same ids again. */
+/** Must differ from the seed used to prepare the data files, or the server would generate the same ids again. */
 const TEMPLATE_SEED = 1;
 
-/** Lets what a server has sent last leave its machine. */
+/** The delay before the machine exits, so that the server's last output can still be sent. */
 const EXIT_MS = 1;
 
-/** A server that has just started may still recover, or elect itself, while clients send only heartbeats. */
+/** How long a newly started server stays awake. It may still be recovering or electing itself while clients send only heartbeats. */
 const AWAKE_AFTER_START_US = 15_000_000;
 
 export interface InstalledService {
-  /** What the machine file says of it. */
+  /** The service's settings in the machine file. */
   readonly settings: object;
   readonly service: string;
-  /** With a replica there are two, and the first begins as the primary. */
+  /** The machine names. With a replica there are two, and the first starts as the primary. */
   readonly machines: readonly string[];
   readonly setup: readonly SetupStep[];
   /** The wall time at the start of a run. */
   readonly startMs: number;
 }
 
-/** @throws BackendError */
 export async function loadInstalled(
   server: InstalledServer,
   installed: InstalledService,
@@ -79,20 +78,20 @@ export async function loadInstalled(
 
 interface Start {
   readonly files: ServerFiles;
-  /** How many templates have worked on them before. */
+  /** How many template servers (started once, then forked for each run) have already modified these files. */
   readonly templateCount: number;
-  /** One that is there already. */
+  /** An existing, unused server process to reuse. */
   readonly idle?: ServerProcess | undefined;
 }
 
 interface Processes {
-  /** One for each machine. */
+  /** One server process per machine. */
   readonly processes: readonly ServerProcess[];
   readonly snapshot: Snapshot;
   readonly template: Snapshot | null;
 }
 
-/** They are made when they are first needed, since the thread that prints a campaign runs nothing. */
+/** Creates the server processes lazily, since the thread that only prints results never needs them. */
 function createProcesses(
   server: InstalledServer,
   { machines, startMs }: InstalledService,
@@ -147,7 +146,7 @@ function createMachine(
       const gateway = gateways.get(process);
       if (gateway === undefined || !running.has(process)) return undefined;
       if (isKept) {
-        // Its clients' locks and connections are in the way.
+        // Disconnect the clients, whose locks and connections could block the simulator's queries.
         gateway.close();
         process.runUntil("start", () => process.isReady);
       }
@@ -256,7 +255,7 @@ function sleepScheduleOf(process: ServerProcess, run: BackendRun): SleepSchedule
   return run.hasSlowTicks === true && allowsSlowTicks === true ? createSlowTicks(process) : undefined;
 }
 
-/** Does to the real files what has happened to the machine's disk since its last incarnation. */
+/** Applies the simulated disk's events since the machine last ran (a new disk or a power loss) to the real files. */
 function updateFiles(
   { data, server }: ServerProcess,
   snapshot: Snapshot,

@@ -1,4 +1,4 @@
-/** What the simulator has to know of a server that is installed on this computer. `servers/` has a file for each. */
+/** Describes how to run a database server that is installed on the host. `servers/` has one implementation per product. */
 import type { ServerAccess } from "../store-access.ts";
 import type { Connection } from "./connection.ts";
 import type { Software } from "./software.ts";
@@ -6,43 +6,43 @@ import type { SettingsTarget } from "../settings/match-settings.ts";
 
 export interface InstalledServer {
   readonly software: Software;
-  /** The function of `cache-sim/node` that makes its machine. */
+  /** The name of the `cache-sim/node` function that defines this kind of machine. */
   readonly kind: ServerAccess["kind"];
-  /** For the simulator's own connection. */
+  /** The login that the simulator uses when it queries the server itself. */
   readonly login?: Pick<ServerAccess, "database" | "password">;
-  /** Where clients reach its machine. */
+  /** The port that clients connect to on the simulated machine. */
   readonly port: number;
-  /** The name of its Unix socket, if it cannot choose any. */
+  /** The file name of the Unix socket, if the server requires a specific one. */
   readonly socketName?: string;
-  /** What it prints to stdout or stderr once it accepts clients. */
+  /** Matches the line that the server prints to stdout or stderr once it accepts clients. */
   readonly readyLine: RegExp;
-  /** Makes it shut down cleanly, without waiting for its clients. */
+  /** The signal that shuts the server down cleanly, without waiting for its clients. */
   readonly stopSignal: NodeJS.Signals;
-  /** How long it may sleep while it starts. It starts that much before each run. Default: 0. */
+  /** How much virtual time the server may need to start. It is started this long before each run. Default: 0. */
   readonly bootMs?: number;
-  /** Whether it starts only once, and each run gets a fork. For a server that is one process, and slow to start. */
+  /** Whether the server starts once and is forked for each run. Suits single-process servers that start slowly. */
   readonly isForked?: boolean;
   readonly env?: Readonly<Record<string, string>>;
   readonly replication?: Replication | undefined;
-  /** A command, with its arguments, that fills the empty data folder. It runs once, in real time. */
+  /** Returns the command and arguments that initialize the empty data folder. The command runs once, in real time. */
   initialize?(paths: ServerPaths): readonly string[];
-  /** The room that this command needs, if it does not say when it has none. */
+  /** The free disk space that `initialize` needs. Set this if the command does not report a full disk itself. */
   readonly initialBytes?: number;
-  /** It has to stay in the foreground, and listen only on `paths.socket`. */
+  /** Returns the server's arguments. They must keep it in the foreground, listening only on `paths.socket`. */
   args(paths: ServerPaths, role: Role): readonly string[];
-  /** What `prepare` reads from files, as JSON data. @throws BackendError */
+  /** Returns the input that `prepare` reads from files, as JSON data. @throws BackendError */
   readonly readSchema?: () => unknown;
-  /** Runs once, before `setup`. @returns notes for the user */
+  /** Loads the initial data. Runs once, before `setup`. @returns notes for the user */
   prepare?(connect: () => Connection): Promise<readonly string[]>;
-  /** Reads and changes its settings after `setup`, for the copies that have a profile: see `recorded-settings.ts`. */
+  /** Returns accessors that apply each copy's recorded server settings after `setup`. See `recorded-settings.ts`. */
   settingsTargets?(connect: () => Connection): readonly SettingsTarget[];
-  /** Answers an invariant, on a new connection: see `final-state/`. */
+  /** Runs an invariant's query on a new connection. See `final-state/`. */
   query(connection: Connection, request: never): unknown;
-  /** Changes what passes through one client's connection. Without it, bytes pass as they are. */
+  /** Rewrites the traffic of one client connection. If undefined, bytes pass through unchanged. */
   translate?(ends: ConnectionEnds): Translator;
   /**
-   * Whether these bytes are a request by which a client only watches the server. A server that has this sleeps while it is idle: see
-   * `idle-sleep.ts`. It must time a request out on the thread that has read it.
+   * Whether the bytes are a client's monitoring request. Defining this lets the server sleep while idle (see `idle-sleep.ts`).
+   * The server must then handle a request's timeout on the thread that read the request.
    */
   readonly isHeartbeat?: (request: Buffer) => boolean;
   /** Whether the server's periodic work may be delayed while it is idle: see `slow-ticks.ts`. */
@@ -53,15 +53,15 @@ export interface InstalledServer {
 
 export interface ServerPaths {
   readonly program: string;
-  /** Also its working directory. */
+  /** The data folder, which is also the server's working directory. */
   readonly data: string;
   readonly socket: string;
 }
 
 export interface Role {
-  /** It is writing the files from which all runs start. */
+  /** Whether the server is being started to write the initial data files for all runs. */
   readonly isPreparing?: boolean;
-  /** The host to replicate. */
+  /** The host name of the primary, if this server is a replica. */
   readonly primary?: string | undefined;
 }
 
@@ -69,9 +69,9 @@ export interface ConnectionEnds {
   readonly toServer: (bytes: Uint8Array) => void;
   readonly toClient: (bytes: Uint8Array) => void;
   readonly close: () => void;
-  /** Another connection to the server. Only `fromClient` may use it. */
+  /** Opens another connection to the server. Only `Translator.fromClient` may call this. */
   readonly connect: () => Connection;
-  /** Null in the machine's first incarnation. */
+  /** The time since the machine restarted, or null if it has never restarted. */
   readonly sinceRestartMs: number | null;
 }
 
@@ -80,10 +80,10 @@ export interface Translator {
   readonly fromServer: (bytes: Buffer) => void;
 }
 
-/** A primary and a replica: see `failover.ts`. */
+/** The operations needed to fail over from a primary to its replica. See `failover.ts`. */
 export interface Replication {
   readonly failoverMs: number;
-  /** False if the replica has no copy of the data yet. */
+  /** Makes the replica the primary. Returns false if it has no copy of the data yet. */
   promote(connection: Connection): boolean;
   demote(connection: Connection, primary: string): void;
 }

@@ -4,7 +4,7 @@ import type { Gateway } from "./gateway.ts";
 import type { ServerProcess } from "./server-process.ts";
 import type { Connection } from "./connection.ts";
 
-/** How far one answer may put the server's clock ahead of its machine's, as for a lock's time-out. */
+/** How far one query may advance the server's clock beyond its machine's, for example to reach a lock timeout. */
 const AHEAD_US_MAX = 200_000;
 
 export interface RunningServer {
@@ -12,14 +12,14 @@ export interface RunningServer {
   readonly gateway: Gateway;
 }
 
-/** @param running the present incarnation of the server, if there is one */
+/** @param running returns the currently running server, if there is one */
 export function createOwnConnection(
   running: () => RunningServer | undefined,
 ): Required<Pick<ServerAccess, "use" | "close">> {
   let open: (RunningServer & { readonly connection: Connection }) | null = null;
 
   function close(): void {
-    // Another incarnation may have given its id to another connection.
+    // After a restart, the server may have reused this connection's id, so close it only if the server is the same.
     if (open !== null && open.gateway === running()?.gateway) open.connection.close();
     open = null;
   }

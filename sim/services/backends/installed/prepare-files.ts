@@ -18,9 +18,9 @@ import { lastLines, type ServerProcess } from "./server-process.ts";
 import { serverProgram, THIS_COMPUTER } from "./surroundings.ts";
 import { applyRecordedSettings, withVersions } from "./recorded-settings.ts";
 
-/** A program of `setup`, with its paths resolved. */
+/** One program from the `setup` option, with its paths resolved. */
 export interface SetupStep {
-  /** As the user wrote it. */
+  /** The program's name as the user wrote it. */
   readonly name: string;
   readonly file: string;
   readonly args: readonly string[];
@@ -32,14 +32,14 @@ export interface SetupStep {
   readonly isReal: boolean;
 }
 
-/** Virtual or real, as the program is. */
+/** The time limit of a setup program: virtual seconds if it is simulated, and real seconds otherwise. */
 const SETUP_S_MAX = 600;
-/** No service can have this name. */
+/** The name of the machine that runs setup programs. No service can have this name. */
 const SETUP_MACHINE = "clients";
 const LOOPBACK = "127.0.0.1";
 const NO_END = `has not ended after ${SETUP_S_MAX} s: does it close its connections?`;
 
-/** @param startMs the wall time at the start of a run @returns notes for the user, and what the setup has hashed */
+/** @param startMs the wall time at the start of a run @returns notes for the user, and the hashes that the setup computed */
 export async function prepareFiles(
   process: ServerProcess,
   host: string,
@@ -76,14 +76,14 @@ export async function prepareFiles(
   }
 }
 
-/** @param run returns what went wrong @returns what the programs have hashed @throws BackendError */
+/** @param run runs one step and returns its error message, or null @returns the hashes that the steps computed @throws BackendError */
 export function runSteps(
   setup: readonly SetupStep[],
   run: (step: SetupStep, seed: number) => Promise<string | null>,
 ): Promise<readonly Hashed[]> {
   return withHashes(async (hashed) => {
     for (const [index, step] of setup.entries()) {
-      // Its seed is that of no run, or a service could draw the same ids again.
+      // Use a seed that no run uses, or a service could generate the same ids as the setup did.
       const problem = await run(step, 2 ** 32 - 1 - index);
       if (problem !== null)
         throw new BackendError(`setup: ${step.name} ${stripVTControlCharacters(problem)}`);
@@ -92,7 +92,7 @@ export function runSteps(
   });
 }
 
-/** The program of the server's machine. */
+/** Creates the program that runs on the database server's machine. */
 type ServerOf = (report: (problem: string) => void) => Program;
 
 interface SimulatedStep {
@@ -100,11 +100,11 @@ interface SimulatedStep {
   readonly step: SetupStep;
   readonly seed: number;
   readonly startMs: number;
-  /** What to do with a program that cannot run in the simulator. */
+  /** Advice for the user, shown if the program fails in the simulator. */
   readonly advice: string;
 }
 
-/** @returns what went wrong */
+/** Runs a setup program in the simulator. @returns an error message, or null on success */
 export async function runSimulated(
   serverOf: ServerOf,
   { host, step, seed, startMs, advice }: SimulatedStep,
@@ -124,7 +124,7 @@ export async function runSimulated(
       wallStartMs: startMs,
       env,
       start: { args, folder },
-      // What it writes should not be younger than the start of a run.
+      // Use minimal latency, so that the setup's timestamps are not later than the start of a run.
       network: { latency: { kind: "constant", ms: 0.001 } },
     });
     const { kernel, endings, written } = machines;
@@ -144,7 +144,7 @@ export async function runSimulated(
   });
 }
 
-/** The server listens on a loopback port meanwhile. Its wall clock stays in virtual time. */
+/** Runs a setup program as a real process. The server listens on a loopback port, but its wall clock stays virtual. */
 async function runReal(
   server: ServerProcess,
   host: string,
@@ -155,7 +155,7 @@ async function runReal(
     `(?<=://(?:[^/\\s]*@)?)${host.replaceAll(".", "\\.")}(?::\\d+)?(?=[/?;]|$)`,
     "g",
   );
-  // Otherwise it would use the database of its own configuration, which may be a real one.
+  // Without a URL to replace, the program would use the database in its own configuration, which may be a real one.
   if (![...args, ...Object.values(env)].some((text) => text.search(address) >= 0))
     return `runs as a real process, so its env or args need a URL with the host ${host}, which is replaced by the server's address`;
   noteUnknownInput();
@@ -188,7 +188,7 @@ async function runReal(
       timeout: SETUP_S_MAX * 1000,
       killSignal: "SIGKILL",
     });
-    // It need not read its input.
+    // Ignore write errors, since the program may exit without reading its input.
     child.stdin.on("error", () => {}).end(inputText(stdin));
     let output = "";
     for (const stream of [child.stdout, child.stderr])

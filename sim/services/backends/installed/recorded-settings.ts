@@ -12,7 +12,6 @@ import { versionDifference } from "../settings/versions.ts";
 
 const FILE = "cache-sim-settings.json";
 
-/** @param data the server's data folder @returns notes for the user */
 export async function applyRecordedSettings(
   targets: readonly SettingsTarget[],
   data: string,

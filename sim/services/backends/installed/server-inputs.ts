@@ -1,11 +1,11 @@
-/** What a server reads besides its own files, as for `COPY … FROM`. Results on disk depend on it, as on what programs read. */
+/** Tracks outside files that a server reads, as in `COPY … FROM`, so that stored results are invalidated when those files change. */
 import { statSync } from "node:fs";
 import { listInput, noteInput, noteUnknownInput } from "../../nodejs/files/inputs.ts";
 
-/** Each command would have to read a larger file, only to see that it is the same. */
+/** Larger files are not tracked, because every command would have to reread them to check for changes. */
 const BYTES_MAX = 2 ** 30;
 
-/** @param path absolute: a file or folder that it has opened, or looked for in vain */
+/** @param path the absolute path of a file or folder that the server opened or tried to open */
 export function noteServerInput(path: string): void {
   try {
     const found = statSync(path, { throwIfNoEntry: false });
@@ -13,7 +13,7 @@ export function noteServerInput(path: string): void {
     else if (found.isDirectory()) listInput(path);
     else noteUnknownInput();
   } catch {
-    // Such as a folder that we may not enter. The error is what counts then.
+    // The path is inaccessible, for example for lack of permission. The error itself is then recorded as the input.
     noteInput(path);
   }
 }

@@ -1,4 +1,4 @@
-/** An installed server under its controller. It runs only within `step`, and its clock moves only as far as `step` says. */
+/** Controls an installed server's process. The server runs only during `step`, and only `step` advances its clock. */
 import { spawnSync } from "node:child_process";
 import { readFileSync, realpathSync } from "node:fs";
 import { constants } from "node:os";
@@ -23,13 +23,13 @@ export interface Peer {
   closed(): void;
 }
 
-/** What its monotonic clock shows when it starts. */
+/** The value of the server's monotonic clock at startup. */
 const UPTIME_US = 1_000_000_000;
-/** Virtual time, for starting, stopping, or one answer. */
+/** The longest virtual time to wait for the server to start, stop or respond. */
 const WAIT_US_MAX = 600_000_000;
-/** CPU time, for one step. Restoring a dump may take long. */
+/** The CPU time limit for one step. It is higher during preparation, since restoring a dump can be slow. */
 const STEP_S_MAX = { running: 60, preparing: 1800 };
-/** Real time. It takes seconds, unless the disk has filled up meanwhile. */
+/** The real-time limit for initializing the data folder. That takes seconds, unless the disk fills up. */
 const INITIALIZE_MS_MAX = 600_000;
 const LOG_LINES = 4;
 const NO_ROOM: ReadonlySet<number> = new Set([constants.errno.ENOSPC, constants.errno.EDQUOT]);
@@ -38,14 +38,14 @@ export class ServerProcess {
   readonly server: InstalledServer;
   readonly data: DataFolder;
   monoUs = UPTIME_US;
-  /** When it wakes by itself, on its monotonic clock. */
+  /** When the server's next timer expires, on its monotonic clock. */
   deadlineUs = Infinity;
-  /** The same, of only those threads that read from clients. */
+  /** Like `deadlineUs`, but only for the threads that read from clients. */
   servingDeadlineUs = Infinity;
   exitCode: number | null = null;
-  /** Grows with all that passes through its connections, and when it ends. */
+  /** Incremented on any traffic over the server's connections, and when the server exits. */
   trafficCount = 0;
-  /** Called when the server opens a connection. Null refuses it. */
+  /** Called when the server opens an outgoing connection. If null, the connection is rejected. */
   onDial: ((id: number, host: string, port: number) => Peer) | null = null;
   private wallUs = 0;
   private frozenAtUs = 0;
@@ -57,7 +57,7 @@ export class ServerProcess {
   private readonly peers = new Map<number, Peer>();
   private readonly readPaths = new Set<string>();
 
-  /** @param data by default a temporary folder */
+  /** @param data the data folder, by default a temporary one */
   constructor(server: InstalledServer, data?: string) {
     const program = findProgram(server.software);
     this.server = server;
@@ -67,7 +67,6 @@ export class ServerProcess {
     this.paths = { program, data: this.data.path, socket: join(folder, server.socketName ?? "socket") };
   }
 
-  /** Fills the empty data folder. */
   initialize(): void {
     const [command, ...args] = this.server.initialize?.(this.paths) ?? [];
     if (command === undefined) return;
@@ -89,13 +88,13 @@ export class ServerProcess {
     if (!isFilled) inServersFolder(() => writeServerFiles(files, data));
   }
 
-  /** Lets time pass for the server alone, until it has ended cleanly. */
+  /** Stops the server cleanly, advancing only its own clock until it has exited. */
   shutDown(): void {
     this.requestStop();
     this.runUntil("shut down", () => this.exitCode === 0);
   }
 
-  /** It begins to run with the next step. */
+  /** Queues the server's start. The process begins to run at the next `step`. */
   start(role: Role, { seed, wallMs }: { readonly seed: number; readonly wallMs: number }): void {
     const { paths, controller } = this;
     const env = { ...this.environment(), LD_PRELOAD: join(controller.folder, LIBRARY) };
@@ -113,7 +112,7 @@ export class ServerProcess {
     this.connectionCount = 0;
   }
 
-  /** Turns the idle server into a template. False if that is impossible; it is gone either way. */
+  /** Turns the idle server into a template that `fork` copies. Returns false on failure. The server stops running either way. */
   freeze(): boolean {
     this.frozenAtUs = this.monoUs;
     this.controller.send("freeze");
@@ -121,7 +120,7 @@ export class ServerProcess {
     return this.exitCode === null;
   }
 
-  /** In place of `start`: a copy of the template, which is ready at once. */
+  /** An alternative to `start`: forks the server that `freeze` saved. The fork is ready immediately. */
   fork(seed: number): void {
     this.controller.send("fork", seed);
     this.monoUs = this.frozenAtUs;
@@ -164,7 +163,7 @@ export class ServerProcess {
       throw noteFullDisk(serversFolder());
   }
 
-  /** Lets time pass for the server alone. @param goal as in "did not start" */
+  /** Advances only the server's clock until `isDone`. @param goal the verb for the error message, such as "start" */
   runUntil(goal: string, isDone: () => boolean): void {
     const limitUs = this.monoUs + WAIT_US_MAX;
     for (this.step(); !isDone(); this.step(this.deadlineUs)) {
@@ -173,7 +172,6 @@ export class ServerProcess {
     }
   }
 
-  /** @returns the id of a new connection */
   open(peer: Peer): number {
     const id = ++this.connectionCount;
     this.peers.set(id, peer);
@@ -202,12 +200,12 @@ export class ServerProcess {
     };
   }
 
-  /** It begins to shut down with the next step. */
+  /** Queues the stop signal. The server begins to shut down at the next `step`. */
   requestStop(): void {
     this.controller.send("signal", constants.signals[this.server.stopSignal]);
   }
 
-  /** Returns once all of its processes are gone. Peers are not notified. */
+  /** Kills the server, and returns once all of its processes are gone. Peers are not notified. */
   kill(): void {
     this.peers.clear();
     this.onDial = null;

@@ -5,17 +5,17 @@ import { CONTAINER_VARIABLE } from "../../../engine/files/container.ts";
 import { BackendError } from "../backend-error.ts";
 
 export interface Software {
-  /** As in "needs Redis". */
+  /** The product name used in messages, such as "Redis". */
   readonly name: string;
-  /** Any of them will do. */
+  /** Alternative executable names. Any one of them is enough. */
   readonly programs: readonly string[];
   /** Where to look after `PATH`. */
   readonly folders?: () => readonly string[];
-  /** By package manager. Several are separated by spaces. */
+  /** The package names for each package manager, separated by spaces. */
   readonly packages: Readonly<Partial<Record<keyof typeof INSTALL, string>>>;
 }
 
-/** The process, or in tests another platform. */
+/** The host's platform and environment: normally `process`, but tests pass a fake. */
 export type Computer = Pick<NodeJS.Process, "platform" | "env">;
 
 /** The conda environment that the jobs of `init ci` and the image of `--container` create. */
@@ -43,7 +43,7 @@ export function unsupportedSystem({ platform }: Computer): string | undefined {
   return platform === "darwin" ? "macOS" : platform === "win32" ? "Windows" : platform;
 }
 
-/** Where the jobs of `init ci` install the recorded version of a server. It wins over any other version. */
+/** The folder where `init ci` jobs install the recorded version of a server. It takes precedence over other installations. */
 export const recordedPrefixOf = ({ packages }: Software): string => `${CONDA_PREFIX}-${packages.conda}`;
 
 export function locate(software: Software, computer: Computer): string | undefined {
@@ -54,7 +54,7 @@ export function locate(software: Software, computer: Computer): string | undefin
   );
 }
 
-/** Why a server cannot run, and what to do. It names the compiler too, if that is missing. */
+/** Explains why a server cannot run and how to fix that, including a missing C compiler. Returns undefined if it can run. */
 export function serverProblem(server: Software, computer: Computer = process): string | undefined {
   const system = unsupportedSystem(computer);
   if (system !== undefined)
@@ -68,14 +68,14 @@ export function serverProblem(server: Software, computer: Computer = process): s
   return `it needs ${names}, and there is no ${programs} in PATH. Install it: ${installCommand(missing, computer)} (or ${ADD_CONTAINER})`;
 }
 
-/** @throws BackendError if it is not installed, or cannot work on this operating system */
+/** @throws BackendError if the software is not installed, or cannot work on this operating system */
 export function findProgram(software: Software): string {
   const found = unsupportedSystem(process) === undefined ? locate(software, process) : undefined;
   if (found === undefined) throw new BackendError(serverProblem(software));
   return found;
 }
 
-/** Changes when the program is updated, or a library beside it, such as an extension. Asking the program would take too long. */
+/** Returns a fingerprint that changes when the program or its libraries are updated. Running it to get a version is too slow. */
 export function versionOf(program: string): string {
   const path = realpathSync(program);
   const { size, mtimeMs } = statSync(path);
@@ -83,7 +83,7 @@ export function versionOf(program: string): string {
   return JSON.stringify([path, size, mtimeMs, libraries?.mtimeMs, process.env["LD_LIBRARY_PATH"]]);
 }
 
-/** For the package manager of this computer, or else for the first that has the software. */
+/** Returns the install command for this host's package manager, or else for the first manager that has the software. */
 export function installCommand(missing: readonly Software[], computer: Computer = process): string {
   if (computer.platform === "darwin" && missing.every((each) => each === COMPILER))
     return "xcode-select --install";

@@ -1,17 +1,17 @@
-/** Measures a long step of a server, from the controller's reports of which thread has the turn. */
+/** Measures the CPU and wall time of a long server step, from the controller's periodic reports of the running thread. */
 import { readFileSync } from "node:fs";
 import type { TimeSpent } from "../../../engine/threads/run-limit.ts";
 
-/** `BUSY_MS` of `native/controller.c`. */
+/** The interval between the controller's reports. Must match `BUSY_MS` in `native/controller.c`. */
 const REPORT_MS = 500;
 /** `/proc` counts in USER_HZ, which is 100 on x86-64 and arm64. */
 const TICK_MS = 10;
 
-/** Null if it has ended. */
+/** Returns the CPU time that a thread has used, or null if the thread has exited. */
 function cpuMsOf(thread: number): number | null {
   try {
     const text = readFileSync(`/proc/${thread}/task/${thread}/stat`, "latin1");
-    // See proc(5). The name, in parentheses, may have spaces.
+    // See proc(5). Skip past the process name, which is in parentheses and may contain spaces.
     const [user, system] = text
       .slice(text.lastIndexOf(")") + 2)
       .split(" ")
@@ -22,7 +22,7 @@ function cpuMsOf(thread: number): number | null {
   }
 }
 
-/** @returns a function to call with each report, which gives the time so far */
+/** @returns a function to call on each controller report, which returns the time spent so far */
 export function createStepMeter(): (thread: number) => TimeSpent {
   const latestMs = new Map<number, number>();
   let [cpuMs, wallMs] = [0, 0];

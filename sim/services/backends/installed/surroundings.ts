@@ -1,4 +1,4 @@
-/** The two places in which a gateway can work. */
+/** Provides the network and clock for a `Gateway`, from either the real host or a simulated machine. */
 import net from "node:net";
 import type { Program } from "../../nodejs/program/program.ts";
 import { type ProgramInstance, runningInstance } from "../../nodejs/program-instance.ts";
@@ -16,7 +16,7 @@ export const THIS_COMPUTER: Surroundings = {
   },
 };
 
-/** The program of a simulated machine that only holds a server. */
+/** Creates the program for a simulated machine that only hosts an installed server. */
 export function serverProgram(
   begin: (surroundings: Surroundings, instance: ProgramInstance) => void,
 ): Program {

@@ -1,11 +1,11 @@
-/** Checksums of what a server has received and sent in its last two runs. If the runs differ, they show whether the server began it. */
+/** Checksums of a server's input and output in its last two runs. If the runs differ, they show whether the server diverged first. */
 import { crc32 } from "node:zlib";
 
-/** Later ones are not compared. */
+/** Entries beyond this limit are not recorded or compared. */
 const ENTRIES_MAX = 2_000_000;
 
 export class Transcript {
-  /** Those of outputs are negative. */
+  /** The current run's checksums. Output checksums are stored as negative numbers. */
   private sums: number[] = [];
   private sumsBefore: number[] = [];
 
@@ -19,7 +19,7 @@ export class Transcript {
       this.sums.push(direction === "input" ? crc32(data) : -1 - crc32(data));
   }
 
-  /** Whether the first difference is in an output. */
+  /** Whether the first difference between the two runs is in the server's output. */
   get hasServerDiverged(): boolean {
     const index = this.sums.findIndex((sum, place) => sum !== this.sumsBefore[place]);
     return (this.sums[index] ?? 0) < 0;

@@ -1,10 +1,10 @@
-/** What each server that speaks PostgreSQL's protocol does with its connections, whoever answers the questions. */
+/** Connection handling shared by all servers that implement the PostgreSQL wire protocol. */
 import type { Socket } from "node:net";
 import { type Input, withoutWaiting } from "../../../engine/wire/input.ts";
 import { errorMessage, type Problem, readFirstMessage } from "../../wire/postgres.ts";
 
 export const PORT = 5432;
-/** How long a server reads its log after a crash before it lets anybody in. */
+/** How long a server spends on crash recovery before it accepts clients. */
 export const RECOVERY_MS = 200;
 export const STARTING: Problem = {
   severity: "FATAL",
@@ -16,9 +16,9 @@ const REQUEST = { ssl: 80_877_103, gss: 80_877_104, cancel: 80_877_102 };
 const LAST_WORDS_MS = 10;
 
 /**
- * Refuses encryption, and closes connections that only cancel a query.
+ * Declines encryption requests, and closes connections that only cancel a query.
  *
- * @returns the message that begins a session; null until it has arrived
+ * @returns the startup message, or null if it has not arrived yet
  */
 export function takeStartup(input: Input, socket: Socket): Buffer | null {
   for (;;) {
@@ -34,7 +34,7 @@ export function takeStartup(input: Input, socket: Socket): Buffer | null {
   }
 }
 
-/** On SIGTERM, tells all clients, and ends the program. */
+/** On SIGTERM, sends a shutdown error to all clients and exits. */
 export function endOnSigterm(sockets: () => Iterable<Socket>): void {
   process.on("SIGTERM", () => {
     const text = "terminating connection due to administrator command";

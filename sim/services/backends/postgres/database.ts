@@ -1,6 +1,6 @@
 /**
- * PostgreSQL itself, compiled to WebAssembly (PGlite). Making one takes seconds of processor time, so a process keeps it for all of its
- * runs, and each of them finds it exactly as it was in the beginning. It uses the time and randomness of its caller.
+ * A PGlite database (PostgreSQL compiled to WebAssembly). Creating one takes seconds of CPU time, so a process reuses it for all
+ * runs and resets it before each. It gets its time and randomness from the caller.
  */
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import { applySchema, type AppliedSchema } from "../schema/apply-schema.ts";
@@ -15,13 +15,13 @@ import { matchSettings } from "../settings/match-settings.ts";
 import { postgresTarget } from "../settings/postgres.ts";
 
 export interface Database extends AppliedSchema {
-  /** Makes it as it was in the beginning, with its schema and nothing else. */
+  /** Restores the database to its initial state. */
   reset(): void;
-  /** What it tells each client at first of its settings, as messages. */
+  /** The ParameterStatus messages that each client receives when it connects. */
   readonly parameters: Uint8Array;
-  /** Answers whole messages of PostgreSQL's protocol. */
+  /** Executes complete PostgreSQL protocol messages, and returns the response bytes. */
   answer(messages: Uint8Array, surroundings: Surroundings): Uint8Array;
-  /** What it holds now. No transaction may be open. */
+  /** Saves the database's current contents. No transaction may be open. */
   save(): Promise<SavedDatabase>;
 }
 
@@ -29,21 +29,21 @@ export interface SavedDatabase extends AppliedSchema {
   readonly files: Uint8Array;
 }
 
-/** Small, since all of its files are in memory anyway. */
+/** Server arguments. The buffer pool is small, since all database files are in memory anyway. */
 const START = ["-c", "shared_buffers=4MB", "-c", "max_connections=100"];
-/** Loads what PostgreSQL would otherwise load when somebody needs it first. */
+/** A query that triggers PostgreSQL's lazy loading up front, so that it does not happen during a run. */
 const WARM_UP = "select to_tsvector('english', 'cats'), pg_sleep(0)";
 
 const EXTENSION_ADVICE =
   'PGlite does not ship it. For vector, install @electric-sql/pglite-pgvector; for others, use postgres({ server: "installed" })';
 
-/** @param from the file that asks for it @param startMs the wall time at the start of a run */
+/** @param from the file from which PGlite is resolved @param startMs the wall time at the start of a run */
 export async function createDatabase(
   from: string,
   contents: Schema | SavedDatabase,
   startMs = WALL_START_MS,
 ): Promise<Database> {
-  // All systems share the empty files.
+  // Start at the default time, because the empty database files are shared by all simulated systems.
   let present = beginning(WALL_START_MS);
   const { PGlite, file } = loadPGlite(from, () => present, Math.min(startMs, WALL_START_MS));
   const isSaved = "files" in contents;
@@ -56,7 +56,7 @@ export async function createDatabase(
     extensions: { libraries: libraries.plugin },
   });
   const { FS } = database.Module;
-  // The usual ones draw many numbers at once, and keep them from one run to the next.
+  // Replace the default random devices, which buffer random bytes and would carry them from one run to the next.
   for (const name of ["random", "urandom"]) {
     FS.unlink(`/dev/${name}`);
     FS.createDevice("/dev", name, () => Math.floor(present.random() * 256), null);
@@ -99,7 +99,7 @@ async function load(schema: Schema, exchange: Exchange): Promise<AppliedSchema> 
   if (schema.original === undefined) return applied;
   const session = new Session(exchange);
   const select = (sql: string): Promise<string[][]> => session.reconnect().then(() => session.select(sql));
-  // The machine counts connections itself.
+  // Skip the connection limits, because our protocol server counts connections itself.
   const overridden = ["max_connections", "superuser_reserved_connections"];
   const { notes } = await matchSettings(
     postgresTarget(select, { ...schema.original, role: "postgres", overridden }),
@@ -107,7 +107,7 @@ async function load(schema: Schema, exchange: Exchange): Promise<AppliedSchema> 
   return { notes: [...applied.notes, ...notes], defaults: await session.defaults() };
 }
 
-/** The same in each process, until a run begins. */
+/** Returns a fixed clock and random sequence for use outside of runs, so that every process builds the same database. */
 export function beginning(nowMs: number): Surroundings {
   let state = 1;
   return {

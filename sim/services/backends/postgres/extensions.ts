@@ -14,15 +14,15 @@ import type { EmscriptenModule, Entry } from "./wasm-snapshot.ts";
 import { inputExists, listInput, readInput } from "../../nodejs/files/inputs.ts";
 import { dirname, hostPath, join } from "../../nodejs/host/paths.ts";
 
-/** Extensions in packages of their own, which are used if they are installed. */
+/** PGlite extensions that are published as separate packages. They are used if installed. */
 const PACKAGES = ["@electric-sql/pglite-pgvector"];
-/** Enough for all libraries that PGlite ships, together. */
+/** The memory reserved for extensions' static data. It is enough for all libraries that PGlite ships. */
 const RESERVED_BYTES = 4 * 2 ** 20;
 
 type WasmFunction = (...values: number[]) => number;
 type Functions = Record<string, WasmFunction>;
 
-/** Node.js has it, and its types do not. */
+/** Node.js provides the `WebAssembly` global, but its type definitions do not declare it. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object;
   readonly Instance: new (module: object, imports: object) => { readonly exports: Functions };
@@ -36,12 +36,12 @@ interface EmscriptenOptions {
 }
 
 export interface Libraries {
-  /** An extension in the sense of PGlite, by which it lets us see how libraries are loaded. */
+  /** A PGlite plugin that lets us intercept the loading of shared libraries. */
   readonly plugin: object;
   /**
-   * To be called just before the snapshot is taken.
+   * Reserves memory for the libraries' static data. Call it just before the memory snapshot is taken.
    *
-   * @returns a function to call each time that the snapshot has been restored
+   * @returns a function to call after each restore of the snapshot
    */
   reserve(module: EmscriptenModule): () => void;
 }
@@ -49,7 +49,7 @@ export interface Libraries {
 export function createLibraries(): Libraries {
   let calloc: WasmFunction;
   let reserved: { readonly module: EmscriptenModule; next: number; readonly end: number } | null = null;
-  /** Whether the next allocation is that of a library's static data, with which Emscripten begins to load it. */
+  /** Whether the next allocation is for a library's static data, which Emscripten allocates first when it loads a library. */
   let isLoading = false;
   const images: { readonly start: number; readonly bytes: Uint8Array }[] = [];
 
@@ -99,7 +99,7 @@ export function createLibraries(): Libraries {
   };
 }
 
-/** The only kind that Emscripten takes as an export. This one has two integers as parameters, and returns one. */
+/** Wraps a function of type `(i32, i32) => i32` as a WebAssembly function, since Emscripten accepts only those as exports. */
 function toWasmFunction(f: WasmFunction): WasmFunction {
   // (module (import "e" "f" (func $f (param i32 i32) (result i32))) (export "f" (func $f)))
   const bytes = Buffer.from("0061736d0100000001070160027f7f017f02070101650166000007050101660000", "hex");
@@ -107,16 +107,16 @@ function toWasmFunction(f: WasmFunction): WasmFunction {
 }
 
 /**
- * Makes the files of all extensions appear when PostgreSQL lists their folder or misses a file in it.
+ * Installs all extension files lazily, when PostgreSQL lists the extension folder or looks up a missing file in it.
  *
- * @param main where PGlite's package begins
+ * @param main the main file of the PGlite package
  */
 export function offerExtensions({ FS, WASM_PREFIX }: EmscriptenModule, main: string): void {
   const folder = FS.lookupPath(`${WASM_PREFIX}/share/postgresql/extension`).node;
   const usual = folder.node_ops;
   let files: ReturnType<typeof unpack> | undefined;
   function install(): void {
-    // This is a part of the snapshot, as the files are.
+    // Remove the hooks. Restoring the snapshot brings them back, and also removes the installed files.
     folder.node_ops = usual;
     for (const { name, data } of (files ??= unpack(main))) {
       FS.mkdirTree(posix.dirname(`${WASM_PREFIX}/${name}`));

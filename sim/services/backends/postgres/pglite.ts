@@ -1,4 +1,4 @@
-/** Loads PGlite, the package, in a way that it asks us for the time and for random numbers. */
+/** Loads the PGlite package so that it gets its time and random numbers from the simulator. */
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { compileFunction } from "node:vm";
@@ -32,22 +32,22 @@ export interface PGliteClass {
 
 export interface LoadedPGlite {
   readonly PGlite: PGliteClass;
-  /** Where it begins. */
+  /** The main file of the PGlite package. */
   readonly file: string;
 }
 
 type Body = (module: object, ...names: readonly unknown[]) => void;
 
-/** @param from the file that asks for it @returns where the package begins @throws BackendError */
+/** @param from the file from which PGlite is resolved @returns the package's main file @throws BackendError */
 export const findPGlite = (from: string): string => findPackages("PGlite", from, NEEDS.pglite.packages)[0];
 
-/** @param main where the package begins */
+/** @param main the main file of the PGlite package */
 export function versionOf(main: string): string {
   const manifest = readFileSync(hostPath(join(dirname(dirname(main)), "package.json")), "utf8");
   return (JSON.parse(manifest) as { readonly version: string }).version;
 }
 
-/** @param from the file that asks for it @param originMs the wall time at which its monotonic clock shows 0 */
+/** @param from the file from which PGlite is resolved @param originMs the wall time at which PGlite's monotonic clock shows 0 */
 export function loadPGlite(from: string, present: () => Surroundings, originMs: number): LoadedPGlite {
   const main = findPGlite(from);
   const file = hostPath(main);
@@ -71,11 +71,11 @@ export function loadPGlite(from: string, present: () => Surroundings, originMs: 
     importLate: async (id: string) => require(id),
     Date: createDate({ watch: { look: () => ({ wallMs: present().nowMs() }) }, env: {} }),
     performance: { now: () => present().nowMs() - originMs },
-    // Its own timeouts would hit whichever client comes next: see `timeouts.ts`.
+    // Disable PGlite's timers, which would fire during whichever client's query runs next. See `timeouts.ts`.
     setTimeout() {},
     crypto: { getRandomValues: fill },
   };
-  // A text that is compiled so can import nothing by itself.
+  // Code compiled with `compileFunction` cannot use `import()`, so redirect those calls to our own function.
   const text = readFileSync(file, "utf8").replaceAll(/\bimport\(/g, "importLate(");
   const body = compileFunction(text, ["module", ...Object.keys(names)], { filename: file }) as Body;
   body(module, ...Object.values(names));
@@ -83,9 +83,9 @@ export function loadPGlite(from: string, present: () => Surroundings, originMs: 
 }
 
 /**
- * The files of a database with nothing in it. Making them takes most of the time, so they are kept on disk.
+ * Returns the files of an empty database. Creating them takes most of the startup time, so they are kept on disk.
  *
- * @param main where the package begins
+ * @param main the main file of the PGlite package
  */
 export async function emptyFiles(main: string, PGlite: PGliteClass): Promise<Uint8Array<ArrayBuffer>> {
   const options = { initDbStartParams: ["--wal-segsize=1"] };

@@ -1,4 +1,4 @@
-/** PostgreSQL beside a user's services. */
+/** The settings of a `postgres()` machine. */
 import { isMainThread } from "node:worker_threads";
 import type { Setup } from "../installed/setup.ts";
 import { readCopies } from "../copies.ts";
@@ -18,22 +18,22 @@ import { hashOf } from "../../../engine/files/disk-cache.ts";
 import { cachedResult } from "../../nodejs/files/cached-result.ts";
 
 export interface PostgresSettings {
-  /** The copies that `cache-sim record` has made of its databases. Each run starts from them. */
+  /** Database copies made by `cache-sim record`. Each run starts from this data. */
   readonly data?: string | readonly string[];
-  /** What is there at the beginning of each run: SQL; or the path of a file of SQL, such as a dump; or that of a folder of migrations. */
+  /** The initial schema and data of each run: SQL text, the path of an SQL file such as a dump, or a migrations folder. */
   readonly schema?: string;
   /**
-   * `installed` for the PostgreSQL that is installed on this computer, whose transactions run at the same time. By default it is PGlite, which
-   * runs one after the other.
+   * Set to `installed` to use the host's PostgreSQL, which runs transactions concurrently. The default, PGlite, runs them one at
+   * a time.
    */
   readonly server?: "installed";
-  /** Where the installed server cannot run, use PGlite instead of failing. The verdict then says what it could not find. */
+  /** If the installed server cannot run, use PGlite instead of failing. The result then lists the bugs that PGlite can hide. */
   readonly fallback?: boolean;
-  /** How many connections it accepts. By default as many as the recorded server, or 100. */
+  /** The maximum number of connections. Default: the recorded server's limit, or 100. */
   readonly connectionsMax?: number;
   /** For an installed server: lines of `postgresql.conf`, as `{ statement_timeout: "5s" }`. */
   readonly config?: Readonly<Record<string, string | number>>;
-  /** It runs after `schema`. Only an installed server takes programs with `real: true`. */
+  /** Setup programs, which run after `schema`. Only an installed server supports programs with `real: true`. */
   readonly setup?: Setup;
 }
 
@@ -41,15 +41,12 @@ export interface PostgresMachine {
   readonly postgres: PostgresSettings;
 }
 
-/**
- * PostgreSQL, which services reach by any client: as `postgres://db`, if that is the machine's name. Any user, password and database will
- * do.
- */
+/** Defines a PostgreSQL machine. Any client reaches a machine named `db` at `postgres://db`, with any user, password and database. */
 export function postgres(settings: PostgresSettings = {}): PostgresMachine {
   return { postgres: settings };
 }
 
-/** @param file of the system, from which paths begin */
+/** @param file the machine file, which paths are relative to */
 export async function loadPostgres(
   file: string,
   settings: PostgresSettings,
@@ -68,7 +65,7 @@ export async function loadPostgres(
     setup.steps.length === 0
       ? undefined
       : await cachedResult(["PGlite after setup", schemaId, setup], async () => {
-          // Programs may import this file through `cache-sim/node`, and cannot load what runs programs.
+          // Imported lazily: simulated programs may import this file via `cache-sim/node`, and cannot load the runner.
           const { runSetup } = await import("./run-setup.ts");
           const made = await runSetup(await createDatabase(file, schema, startMs), server, setup);
           return { ...made, id: hashOf(made.files) };
@@ -78,12 +75,12 @@ export async function loadPostgres(
   let database: Database;
   const prepare = async (): Promise<void> =>
     void (database = await (creating ??= createDatabase(file, saved ?? schema, startMs)));
-  // A thread that runs nothing needs only to know that the schema is sound.
+  // Store the result of applying the schema, so that a thread that only validates it need not create the database.
   const notes =
     saved !== undefined || schema.scripts.length === 0
       ? (saved ?? schema).notes
       : await cachedResult(["PGlite", id], () => prepare().then(() => database.notes), { readsFiles: false });
-  // A worker is there to run plans, and the time limit of its first is not meant for this.
+  // A worker thread creates the database now, so that this does not count toward the time limit of its first run.
   if (!isMainThread) await prepare();
   const machine: BackendMachine = () => {
     let isRecovering = false;
@@ -111,7 +108,7 @@ export async function loadPostgres(
           if (wallMs === null) throw new Error("it is down at the end of the run");
           const surroundings = beginning(wallMs);
           const exchange = (bytes: Uint8Array): Uint8Array => database.answer(bytes, surroundings);
-          // All clients have shared this session.
+          // Reset the session first, because all clients have shared it.
           const rollback = message("Q", "rollback");
           exchange(Buffer.concat([rollback, message("S"), rollback, message("Q", "discard all")]));
           for (const [name = "", value = ""] of database.defaults)

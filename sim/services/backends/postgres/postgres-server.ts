@@ -1,6 +1,6 @@
 /**
- * The program of a `postgres` machine. The database has room for one session, so those of its clients take turns: one transaction after the
- * other, as if each of them locked everything.
+ * The server program of a `postgres()` machine. PGlite has a single session, so clients take turns using it: a turn lasts for one
+ * transaction, as if that transaction locked everything.
  */
 import { createServer, type Socket } from "node:net";
 import { endOnSigterm, PORT, RECOVERY_MS, STARTING, takeStartup } from "./connections.ts";
@@ -23,7 +23,7 @@ import { ChangingFunctions, createSessionSettings, type SessionSettings } from "
 import { readTimeouts, TIMEOUT_ERRORS, type TimeoutName, type Timeouts, timeoutsOf } from "./timeouts.ts";
 import { featuresIn } from "./used-features.ts";
 
-/** A session that waits longer may be deadlocked with another connection of the same program. */
+/** How long a session waits for the database by default. A longer wait may be a deadlock with the same program's other connection. */
 const TURN_MS = 5000;
 
 const FULL: Problem = { severity: "FATAL", code: "53300", text: "sorry, too many clients already" };
@@ -38,33 +38,33 @@ interface Session {
   readonly socket: Socket;
   readonly settings: SessionSettings;
   readonly channels: Set<string>;
-  /** What it has asked and nobody has begun with, each up to the point where it expects an answer. */
+  /** Queued message batches. Each batch ends where the client expects a response. */
   readonly waiting: (readonly Message[])[];
-  /** Whether what it asks belongs to something that has been refused. */
+  /** Whether an earlier batch was rejected, so that further messages must be discarded until the next Sync. */
   isRefused: boolean;
   timeouts: Timeouts;
-  /** For what it is in: the queue, `pg_sleep`, idleness, a transaction. */
+  /** The session's timers: for waiting in the queue, `pg_sleep`, the idle timeout and the transaction timeout. */
   readonly timers: Map<"queue" | "sleep" | "idle" | "transaction", NodeJS.Timeout>;
 }
 
 export interface PostgresServerOptions {
   readonly connectionsMax: number;
-  /** Whether the machine has run before. */
+  /** Whether the machine is restarting, rather than starting for the first time. */
   readonly isRecovering: boolean;
-  /** Called before each turn of a client, while no transaction is open. */
+  /** Called before a client gets to use the database, while no transaction is open. */
   readonly beforeTurn: () => void;
-  /** Called for all that the database is asked. */
+  /** Called each time messages are sent to the database. */
   readonly asked: () => void;
 }
 
-/** Gives the simulator a turn, and leaves the session as it was. @returns null while a client's transaction is open */
+/** Runs the simulator's own query without disturbing the clients. @returns null while a client's transaction is open */
 export type Borrow = (messages: Uint8Array) => Buffer | null;
 
 export function serve(
   database: Database,
   { connectionsMax, isRecovering, beforeTurn, asked }: PostgresServerOptions,
 ): Borrow {
-  /** How long the current statement has slept. It runs at once, and its answer is delayed. */
+  /** How long the current statement has spent in `pg_sleep`. The statement runs at once, and its response is delayed instead. */
   let sleptMs = 0;
   const surroundings = {
     nowMs: () => Date.now() + sleptMs,
@@ -77,9 +77,9 @@ export function serve(
   }
   const sessions = new Set<Session>();
   const queue = new Set<Session>();
-  /** Whose transaction is open. */
+  /** The session whose transaction is open. */
   let holder: Session | null = null;
-  /** Whose settings the database has. */
+  /** The session whose settings are currently applied to the database. */
   let present: Session | null = null;
   let count = 0;
   let isReady = !isRecovering;
@@ -91,10 +91,10 @@ export function serve(
   const used = new Set(featuresIn(rowsOf(ask(message("Q", FUNCTION_BODIES))).join()));
   const objects = createSessionObjects(ask, used);
   const functions = new ChangingFunctions();
-  /** Closed sessions whose objects are dropped before the next turn. */
+  /** Closed sessions whose temporary objects must be dropped before the next transaction. */
   const closed: Session[] = [];
 
-  /** Ends what a client has left open. After an error, the database skips all questions up to the end of those that belong together. */
+  /** Rolls back a client's open transaction. Sync is needed because, after an error, PostgreSQL skips all messages until one. */
   function takeBack(): void {
     const rollback = message("Q", "rollback");
     ask(rollback, message("S"), rollback);
@@ -145,7 +145,7 @@ export function serve(
     goOn();
   }
 
-  /** Ends the session after that timeout, unless the timer is stopped or runs already. */
+  /** Starts a timer that ends the session after the named timeout, unless that timer is already running. */
   function limit(session: Session, timer: "idle" | "transaction", name: TimeoutName): void {
     const timeoutMs = session.timeouts[name];
     if (!timeoutMs) return stopTimer(session, timer);
@@ -162,7 +162,7 @@ export function serve(
     stopTimer(session, "queue");
   }
 
-  /** Lets those go on who may. */
+  /** Runs queued requests, starting with the session whose transaction is open, until none can proceed. */
   function goOn(): void {
     const next = (): Session | undefined => holder ?? queue.values().next().value;
     for (let session = next(); session?.waiting.length && !session.timers.has("sleep"); session = next()) {
@@ -173,7 +173,7 @@ export function serve(
     for (const session of queue) if (session !== holder && !session.timers.has("queue")) limitWait(session);
   }
 
-  /** Waiting for a turn counts as waiting for a lock. */
+  /** Times out a session's wait for the database, as if it were waiting for a lock. */
   function limitWait(session: Session): void {
     const lockMs = session.timeouts.lock_timeout || TURN_MS;
     const statementMs = session.timeouts.statement_timeout || Infinity;
@@ -186,10 +186,10 @@ export function serve(
     session.timers.set("queue", setTimeout(giveUp, Math.min(lockMs, statementMs)));
   }
 
-  /** @returns whether the settings stay in force for the next session */
+  /** Switches the database away from the current session. @returns whether its settings were left in place for the next session */
   function leave(next?: Session): boolean {
     if (present === null) return false;
-    // Objects are hidden and dropped with the rights of the server.
+    // Hiding and dropping session objects needs superuser rights, so the settings must be reset if there may be such objects.
     const hasObjects = used.has("temporary") || used.has("named");
     const areKept = present.settings.leave(ask, hasObjects ? undefined : next?.settings);
     objects.leave(present.pid);
@@ -198,10 +198,10 @@ export function serve(
     return areKept;
   }
 
-  /** A message as the database gets it. One that is refused must fail in there, so that its transaction aborts. */
+  /** Rewrites a client's message for the database. An unsupported statement becomes one that fails, so that its transaction aborts. */
   function translate(session: Session, { type, body }: Message): Buffer {
     const renamed = session.settings.renamed(type, body);
-    // The name of a setting may be a parameter.
+    // A timeout setting's name may be passed as a bind parameter.
     if (type === "B" && body.includes("_timeout")) used.add("timeouts");
     if (type !== "Q" && type !== "P") return message(type, renamed);
     const [texts, rest] = textsOf(renamed, type === "Q" ? 1 : 2);
@@ -250,19 +250,19 @@ export function serve(
       ),
     );
     const end = answer.findLast(({ type }) => type === "Z");
-    // A statement that is only prepared keeps nobody out, also if its client is never heard of again.
+    // Preparing a statement must not block other sessions, even if the client then goes silent.
     const isPrepared =
       end === undefined &&
       holder === null &&
       batch.every(({ type }) => "PDCH".includes(type)) &&
       answer.every(({ type }) => type !== "E");
     if (isPrepared) ask(message("S"));
-    // Without an end, it goes on within what it has begun.
+    // Without a ReadyForQuery message the session is still mid-transaction, so it keeps the database.
     holder = isPrepared || end?.body.toString() === "I" ? null : session;
     if (end !== undefined) startTimeouts(session, end.body.toString());
   }
 
-  /** @param status `I` outside of a transaction, `T` in one, `E` in one that has failed */
+  /** @param status the transaction status: `I` for idle, `T` for in a transaction, `E` for in a failed transaction */
   function startTimeouts(session: Session, status: string): void {
     if (used.has("timeouts") && status !== "E") session.timeouts = readTimeouts(ask);
     if (status === "I") stopTimer(session, "transaction");
@@ -271,7 +271,7 @@ export function serve(
     limit(session, "idle", status === "I" ? "idle_session_timeout" : "idle_in_transaction_session_timeout");
   }
 
-  /** What a client discards, the database discards for all of them. */
+  /** Restores other clients' state after a `DISCARD ALL` or `DEALLOCATE ALL`, which affects the whole shared session. */
   function keepOthers(session: Session, answer: readonly Message[]): void {
     const isDone = (tag: string): boolean =>
       answer.some(({ type, body }) => type === "C" && body.toString() === `${tag}\0`);
@@ -283,13 +283,13 @@ export function serve(
     listenAgain();
   }
 
-  /** The database knows no difference between its clients. */
+  /** Repeats every client's `LISTEN`, because one client's `UNLISTEN` affects all clients of the shared session. */
   function listenAgain(): void {
     const all = new Set([...sessions].flatMap(({ channels }) => [...channels]));
     for (const each of all) ask(message("Q", `listen "${each}"`));
   }
 
-  /** LISTEN and NOTIFY: which session listens to which channel. */
+  /** Tracks which session listens to which channel, and forwards notifications to the listeners. */
   function follow(session: Session, batch: readonly Message[], answer: readonly Message[]): void {
     const texts = batch
       .map(({ type, body }) => (type === "Q" || type === "P" ? body.toString() : ""))
@@ -347,7 +347,7 @@ export function serve(
         if (type === "X") return void socket.end();
         batch.push(next);
         if (type === "Q" && /\bcopy\b.*\bfrom\s+stdin\b/is.test(body.toString())) {
-          // What is copied has to be there as a whole before the database may begin.
+          // PGlite needs all `COPY` data up front, so ask the client for it now and buffer it.
           isCopying = true;
           socket.write(message("G", Buffer.from([0, 0, 0])));
           continue;
@@ -367,7 +367,7 @@ export function serve(
     present?.settings.leave(ask);
     const answer = Buffer.from(database.answer(messages, surroundings));
     functions.note(messagesOf(answer));
-    // As before a `Bind`, since a query drops the statement without a name.
+    // Pass a fake `Bind` to restore the client's unnamed statement, which our query has dropped.
     present?.settings.enter(ask, [{ type: "B", body: Buffer.alloc(0) }]);
     return answer;
   };
@@ -378,7 +378,7 @@ function stopTimer({ timers }: Session, name: Parameters<Session["timers"]["get"
   timers.delete(name);
 }
 
-/** Explains why `currval` and `lastval` can fail here. */
+/** Adds a hint to the error from `currval` or `lastval`, which can fail because clients share one session. */
 function withHint({ type, body }: Message): Message {
   if (type !== "E" || !body.includes("is not yet defined in this session")) return { type, body };
   return { type, body: Buffer.concat([body.subarray(0, -1), Buffer.from(`H${SEQUENCE_HINT}\0\0`)]) };

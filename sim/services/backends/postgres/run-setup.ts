@@ -1,4 +1,3 @@
-/** Runs the programs of `setup` against PGlite. */
 import { message, messagesOf } from "../../wire/postgres.ts";
 import type { Program } from "../../nodejs/program/program.ts";
 import type { Hashed } from "../../nodejs/work/hash-watch.ts";
@@ -8,14 +7,12 @@ import type { serve } from "./postgres-server.ts";
 import { SWAP_LOCKS, USE_INSTALLED } from "./session-functions.ts";
 
 export interface PostgresSetup {
-  /** The name of the machine. */
   readonly host: string;
   readonly steps: readonly SetupStep[];
-  /** The wall time at the start of a run. */
   readonly startMs: number;
 }
 
-/** @param server the program of the machine @throws BackendError */
+/** @param server the program that serves the database to clients @throws BackendError */
 export async function runSetup(
   database: Database,
   server: Program,
@@ -36,11 +33,11 @@ export async function runSetup(
     },
   };
   const advice = `give it real: true, with ${USE_INSTALLED}`;
-  // Migration tools take an advisory lock against other copies of themselves. Here there are none, so they may have it.
+  // Allow advisory locks during setup. Migration tools use them to exclude other instances, and here there are none.
   swapLocks();
   const hashed = await runSteps(steps, async (step, seed) => {
     const problem = await runSimulated(() => serving, { host, step, seed, startMs, advice });
-    // Ends whatever it has left open.
+    // Roll back any transaction that the program left open, and reset the session.
     const rollback = message("Q", "rollback");
     for (const each of [rollback, message("S"), rollback, message("Q", "discard all")]) send(each);
     return problem;

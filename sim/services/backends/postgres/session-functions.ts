@@ -3,7 +3,7 @@ import type { EmscriptenModule } from "./wasm-snapshot.ts";
 
 export const USE_INSTALLED = 'postgres({ server: "installed" })';
 
-/** SQL can reach JavaScript only through files: looking for `/sleep/20` sleeps 20 ms. */
+/** A virtual folder through which SQL calls JavaScript: looking up the file `/sleep/20` sleeps for 20 ms. */
 const FOLDER = "/sleep";
 
 export const SESSION_FUNCTIONS = `
@@ -34,7 +34,7 @@ export const SESSION_FUNCTIONS = `
   create or replace function pg_catalog.pg_sleep_until(timestamptz) returns void language sql strict
     as $$ select pg_sleep_for($1 - clock_timestamp()) $$;`;
 
-/** Exchanges the advisory locks of sessions with the functions that refuse them. A second time undoes it. */
+/** Swaps the real session-level advisory lock functions with our stubs that raise an error. Running it again swaps them back. */
 export const SWAP_LOCKS = `
   do $do$ declare f record; begin
     for f in select proname as name, pg_get_function_identity_arguments(oid) as arguments
@@ -45,7 +45,6 @@ export const SWAP_LOCKS = `
     end loop;
   end $do$`;
 
-/** @param sleep advances the database's clock */
 export function offerSleep({ FS }: EmscriptenModule, sleep: (ms: number) => void): void {
   FS.mkdirTree(FOLDER);
   const { node } = FS.lookupPath(FOLDER);

@@ -1,23 +1,23 @@
 /**
- * The objects that belong to one session, though all clients share that of PGlite. Temporary ones are hidden while it is another
- * client's turn. Held cursors and statements of `PREPARE` cannot be hidden, so other clients may not use their names.
+ * Keeps each client's session objects separate, although all clients share PGlite's one session. Temporary objects are hidden
+ * while another client runs. Held cursors and `PREPARE` statements cannot be hidden, so other clients may not use their names.
  */
 import { message, quoted, rowsOf } from "../../wire/postgres.ts";
 import type { Ask } from "./session-settings.ts";
 import type { Feature } from "./used-features.ts";
 
 export interface SessionObjects {
-  /** Whether the session had any when its last turn ended. */
+  /** Whether the session owned any objects when it last used the database. */
   has(pid: number): boolean;
   enter(pid: number): void;
   leave(pid: number): void;
-  /** Drops those of a session that has ended. It must be nobody's turn. */
+  /** Drops a closed session's objects. No session may be using the database at the time. */
   drop(pid: number): void;
-  /** The name of another session's cursor or statement, if the SQL uses one. */
+  /** Returns the name of another session's cursor or prepared statement, if the SQL uses one. */
   foreignNameIn(sql: string, pid: number): string | undefined;
 }
 
-/** Catalogs, and the prefixes of their columns. */
+/** The system catalogs that hold temporary objects, with their column name prefixes. */
 const CATALOGS = Object.entries({ pg_class: "rel", pg_type: "typ", pg_proc: "pro" });
 const TEMPORARY = CATALOGS.map(
   ([catalog, prefix]) => `select '${catalog}', '${prefix}name', oid, ${prefix}name from ${catalog}
@@ -25,19 +25,19 @@ const TEMPORARY = CATALOGS.map(
 ).join(" union all ");
 const NAMED = `select format('deallocate %I', name), name from pg_prepared_statements where from_sql
   union all select format('close %I', name), name from pg_cursors where is_holdable`;
-/** Far above those that a run assigns. */
+/** An OID far above any that PostgreSQL assigns during a run. */
 const UNUSED_OID = 4_000_000_000;
 
-/** `DISCARD TEMP` drops what depends on the temporary schema, so hidden objects depend on another for the time. */
+/** `DISCARD TEMP` drops everything that depends on the temporary schema, so hidden objects are moved to a fake schema OID. */
 const moveDependents = (from: string | number, to: string | number): string =>
   `update pg_depend set refobjid = ${to} where refclassid = 'pg_namespace'::regclass and refobjid = ${from}::oid`;
 
 export function createSessionObjects(ask: Ask, used: ReadonlySet<Feature>): SessionObjects {
   const run = (...statements: readonly string[]) =>
     rowsOf(ask(message("Q", statements.join(";")))) as string[][];
-  /** By session: the statements that bring its temporary objects back. */
+  /** For each session, the statements that restore its hidden temporary objects. */
   const hidden = new Map<number, readonly string[]>();
-  /** By the statement that drops it. */
+  /** Held cursors and prepared statements, keyed by the SQL that drops them. */
   let named = new Map<string, { readonly name: string; readonly owner: number }>();
 
   function hide(pid: number): void {

@@ -1,57 +1,57 @@
-/** What a client of the database has for itself, though all of them share one session: its settings, and the statements that it has prepared. */
+/** Keeps each client's settings and prepared statements separate, although all clients share one PGlite session. */
 import { message, type Message, quoted, rowsOf, textsOf } from "../../wire/postgres.ts";
 
 export type Ask = (...messages: readonly Uint8Array[]) => readonly Message[];
 
 export interface SessionSettings {
-  /** Those that its connection began with. */
+  /** The settings from the connection's startup message. */
   readonly initial: readonly (readonly [name: string, value: string])[];
-  /** The names of its statements, as the database knows them. */
+  /** The names of the client's prepared statements, with the session prefix that they have in the database. */
   readonly statements: ReadonlySet<string>;
-  /** A message with the names that only this session has. */
+  /** Rewrites a client's message so that statement names have this session's unique prefix. */
   renamed(type: string, body: Buffer): Buffer;
-  /** An answer with the names that the client has given. */
+  /** Removes the session's prefix from the statement names in an error response. */
   forClient(type: string, body: Buffer): Buffer;
-  /** Looks whether anything has become of its settings. */
+  /** Inspects a request and its response to detect whether the client's settings may have changed. */
   note(asked: readonly Message[], answer: readonly Message[]): void;
   /**
-   * Puts its settings in force.
+   * Applies the client's settings to the database.
    *
-   * @param next what it is about to ask: it may be about the statement without a name, which others have replaced
-   * @param areKept whether `leave` has kept them in force for it
+   * @param next the client's next messages, which may use its unnamed statement after another client has replaced it
+   * @param areKept whether `leave` left the same settings in place
    */
   enter(ask: Ask, next: readonly Message[], areKept?: boolean): void;
-  /** The database has dropped all prepared statements. It gets them again in this session's next turn, unless this session has asked for that. */
+  /** Called when the database has dropped all prepared statements. This client's are prepared again, unless it requested the drop. */
   dropped(isAskedFor: boolean): void;
-  /** Equal for sessions with the same settings, as those of one pool. */
+  /** Returns a key that is equal for sessions with the same settings, such as the connections of one pool. */
   key(): string;
   /**
-   * Remembers them, and takes them back unless the next session has the same.
+   * Saves the client's settings, and resets them in the database unless the next session has the same ones.
    *
-   * @returns whether they stay in force
+   * @returns whether the settings were left in place
    */
   leave(ask: Ask, next?: SessionSettings): boolean;
 }
 
-/** What a connection begins with and what is no setting. */
+/** Startup message fields that are not settings. */
 const OTHERS: ReadonlySet<string> = new Set(["user", "database", "replication", "options", ""]);
 
-/** Names with a dot are those of settings that a client makes up, as for the policies of its tables. */
+/** Matches statements that set a custom setting (a name with a dot), as used by row-level security policies. */
 const MADE_UP = /\bset\s+(?:session\s+)?([\w"]+\.[\w".]+)\s*(?:=|to\b)|\bset_config\s*\(\s*'(\w+\.[\w.]+)'/gi;
-/** The name of a setting may be a parameter of the statement. */
+/** Matches a `set_config` call that takes the setting's name from a bind parameter. */
 const NAMED_BY_PARAMETER = /\bset_config\s*\(\s*\$(\d+)/gi;
 
 /** The command tags of statements that can change a setting. */
 const CHANGING: ReadonlySet<string> = new Set(["SET\0", "RESET\0", "DISCARD ALL\0", "DO\0"]);
-/** So can a function of the user's. Looking for one is much cheaper than reading `pg_settings`. */
+/** Finds a user-defined function that may change a setting. This check is much cheaper than reading `pg_settings`. */
 const CHANGING_FUNCTIONS = `select 1 from pg_catalog.pg_proc where oid >= 16384
   and (replace(lower(prosrc), 'current_setting', '') like '%set%' or prosqlbody is not null) limit 1`;
 
-/** The command tags of statements that define no function. */
+/** The command tags of statements that cannot define a function. */
 const PLAIN =
   /^(?:SELECT|INSERT|UPDATE|DELETE|MERGE|BEGIN|START|COMMIT|ROLLBACK|SAVEPOINT|RELEASE|SET|SHOW)\b/;
 
-/** Whether the database has a function that may change a setting. It is asked again only when that may have changed. */
+/** Tracks whether the database has a function that may change a setting. The result is memoized until a statement may define one. */
 export class ChangingFunctions {
   private areThere: boolean | null = null;
 
@@ -66,7 +66,7 @@ export class ChangingFunctions {
 
 let count = 0;
 
-/** @param first what its connection began with: names and values in turn */
+/** @param first the connection's startup parameters, as alternating names and values */
 export function createSessionSettings(
   first: readonly string[],
   functions: ChangingFunctions,
@@ -84,20 +84,20 @@ export function createSessionSettings(
   ];
   /** Whether the client has ever run a statement that can change a setting. */
   let hasChanged = false;
-  /** Whether it has done so in this turn. */
+  /** Whether the client may have changed a setting since its settings were last saved. */
   let isStale = false;
-  /** Whether it may do so at any time without a sign, as with a prepared `set_config`. */
+  /** Whether the client may change a setting undetected at any time, as with a prepared `set_config` call. */
   let isUnpredictable = false;
-  /** Those that PostgreSQL has in no list. */
+  /** The names of settings that `pg_settings` does not list, and that must be read by name. */
   const unlisted = new Set([
     "session_authorization",
     "role",
     ...values.map(([name]) => name).filter((name) => name.includes(".")),
   ]);
-  /** For each statement, the numbers of the parameters that name a setting. */
+  /** For each prepared statement, the numbers of the parameters that hold a setting's name. */
   const naming = new Map<string, readonly number[]>();
   let unnamed: Buffer | null = null;
-  /** The messages that have prepared its statements, by their names. */
+  /** The Parse message of each prepared statement, by statement name. */
   const prepared = new Map<string, Buffer>();
   let areDropped = false;
 
@@ -189,7 +189,7 @@ export function createSessionSettings(
   };
 }
 
-/** @param rest of a message that binds a statement, after the names: the formats, and then the values as in a row */
+/** @param rest the part of a Bind message after the names: format codes, then values encoded as in a DataRow */
 function parametersOf(rest: Buffer): readonly (string | null)[] {
   return rowsOf([{ type: "D", body: rest.subarray(2 + 2 * rest.readInt16BE(0)) }])[0] ?? [];
 }

@@ -1,4 +1,4 @@
-/** The timeouts of a session. PGlite has no signals and cannot tell its clients apart, so the server in front of it enforces them. */
+/** Session timeouts. PGlite has no signals and cannot tell its clients apart, so our protocol server enforces them. */
 import { message, type Problem, rowsOf } from "../../wire/postgres.ts";
 import type { Ask } from "./session-settings.ts";
 
@@ -17,7 +17,7 @@ export const TIMEOUT_ERRORS = {
 } satisfies Record<string, Problem>;
 
 export type TimeoutName = keyof typeof TIMEOUT_ERRORS;
-/** In milliseconds. One that is 0 or missing is off. */
+/** Timeout values in milliseconds. A timeout that is 0 or missing is disabled. */
 export type Timeouts = Readonly<Partial<Record<TimeoutName, number>>>;
 
 const NAMES = Object.keys(TIMEOUT_ERRORS);
@@ -29,7 +29,7 @@ const UNITS_MS: Readonly<Record<string, number>> = {
   d: 86_400_000,
 };
 
-/** @param settings names and values, such as `5s`; the last of a name counts */
+/** @param settings pairs of a name and a value such as `5s`. If a name repeats, the last value wins. */
 export function timeoutsOf(settings: readonly (readonly [string, string])[]): Timeouts {
   return Object.fromEntries(
     settings
@@ -41,7 +41,7 @@ export function timeoutsOf(settings: readonly (readonly [string, string])[]): Ti
   );
 }
 
-/** Leaves an open transaction as it is: `SHOW` takes no snapshot, and a named statement does not replace the client's unnamed one. */
+/** Reads the timeouts without disturbing the client: `SHOW` takes no snapshot, and a named statement leaves the unnamed one alone. */
 export function readTimeouts(ask: Ask): Timeouts {
   const own = "simulator";
   const questions = NAMES.flatMap((name) => [

@@ -1,9 +1,8 @@
 /**
- * Puts a WebAssembly program of Emscripten's back to an earlier moment: its memory, and the files that it keeps in JavaScript's. Both are
- * then bit for bit as they were, so whatever it does next is the same each time.
+ * Snapshots and restores an Emscripten WebAssembly program: its memory and its in-memory file system. Both are restored bit for
+ * bit, so the program behaves the same after every restore.
  */
 
-/** A file or a folder. */
 export interface Entry {
   contents: Uint8Array | Folder | null;
   usedBytes?: number;
@@ -38,7 +37,7 @@ export interface EmscriptenModule {
     mkdirTree(path: string): void;
     writeFile(path: string, data: Uint8Array, options: { readonly canOwn: boolean }): void;
     unlink(path: string): void;
-    /** @param input gives its next byte */
+    /** @param input returns the next byte that is read from the device */
     createDevice(folder: string, name: string, input: () => number, output: null): void;
   };
 }
@@ -46,7 +45,7 @@ export interface EmscriptenModule {
 const CHUNK_BYTES = 65_536;
 const ZEROS = Buffer.alloc(CHUNK_BYTES);
 
-/** @returns puts it back to this moment */
+/** @returns a function that restores the module to its current state */
 export function takeSnapshot(module: EmscriptenModule): () => void {
   const restoreMemory = memoryOf(module);
   const restoreFiles = filesOf(module);
@@ -58,13 +57,13 @@ export function takeSnapshot(module: EmscriptenModule): () => void {
 
 function memoryOf({ wasmMemory, stackSave, stackRestore }: EmscriptenModule): () => void {
   let memory = Buffer.from(wasmMemory.buffer);
-  // Most of it has never been used.
+  // Save only the used part, since most of the memory has never been touched.
   let usedBytes = memory.length;
   while (usedBytes > 0 && isEmpty(memory, usedBytes - CHUNK_BYTES)) usedBytes -= CHUNK_BYTES;
   const saved = Buffer.from(memory.subarray(0, usedBytes));
   const stack = stackSave();
   return () => {
-    // It may have grown.
+    // If the memory has grown, its buffer has been replaced.
     if (memory.buffer !== wasmMemory.buffer) memory = Buffer.from(wasmMemory.buffer);
     for (let from = 0; from < usedBytes; from += CHUNK_BYTES) {
       const to = from + CHUNK_BYTES;
@@ -99,7 +98,7 @@ function filesOf({ FS, MEMFS }: EmscriptenModule): () => void {
     (stream) => stream && { stream, before: { ...stream }, shared: { ...stream.shared } },
   );
 
-  // A file is copied when somebody writes to it, which few files see.
+  // Copy on write, since few files are ever written to.
   const { stream: operations } = MEMFS.ops_table.file;
   const { write } = operations;
   operations.write = (stream, ...rest) => {

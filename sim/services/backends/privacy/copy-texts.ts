@@ -1,4 +1,4 @@
-/** Extracts the text from the copy of a database, in each of the four formats that `record` writes. */
+/** Extracts the text from a database copy, in any of the four formats that `record` writes. */
 import { isUtf8 } from "node:buffer";
 import { tryJsonObject } from "../../../engine/text/try-json.ts";
 import { Input } from "../../../engine/wire/input.ts";
@@ -9,9 +9,9 @@ import { bson } from "../installed/servers/mongodb.ts";
 import { END_OF_STATEMENT } from "../installed/servers/mysql-copy.ts";
 
 export interface TextSink {
-  /** A stored value, or a part of a structured one. */
+  /** Receives a stored value, or one part of a structured value. */
   value(text: string): void;
-  /** Definitions, and the names of tables and columns. */
+  /** Receives schema text: definitions, and table and column names. */
   schema(text: string): void;
 }
 
@@ -79,7 +79,7 @@ function readMysql(body: Buffer, sink: TextSink): void {
   }
 }
 
-/** Messages and documents both begin with their length. No server loads a truncated one. */
+/** Splits length-prefixed MongoDB messages or documents. A truncated one is ignored, since no server would load it. */
 function* framesOf(bytes: Buffer): Generator<Buffer> {
   for (let at = 0; at + 4 <= bytes.length;) {
     const end = at + Math.max(4, bytes.readInt32LE(at));
@@ -89,7 +89,7 @@ function* framesOf(bytes: Buffer): Generator<Buffer> {
   }
 }
 
-/** The kind, length and name of the section that holds the documents of an `insert`. */
+/** The size of the header (kind, length and name) of the message section that holds an `insert`'s documents. */
 const SECTION_HEAD_BYTES = 1 + 4 + "documents\0".length;
 
 function readMongodb(body: Buffer, sink: TextSink): void {

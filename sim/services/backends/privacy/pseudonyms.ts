@@ -17,18 +17,18 @@ import { type Vocabulary, vocabularyOf, WORD } from "./words.ts";
 type Copies = readonly Pick<Copy, "kind" | "body">[];
 type Range = [start: number, end: number];
 
-/** Findings are about times, amounts and counts, so those stay visible. */
+/** Timestamps, amounts and counts are not pseudonymized, because bug reports depend on them. */
 const TIMESTAMP = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.Z+-]*/g;
 const QUANTITY = /^(?:\d{1,8}|\d+\.\d+|[\d./-]{1,7})$/;
 const TOO_SHORT = /^(?:\w\w|.)$/;
-/** Quotes, tags and table borders end a phrase, so that JSON and markup stay valid. */
+/** What may separate two words of a phrase. Quotes, tags and table borders may not, so that JSON and markup stay valid. */
 const GAP = /^\s*[^"<>|{}[\]\s]{0,3}\s*$/;
 const ENCODED = /(?<!\\)(?:\\+x[\da-f]{12,}|[\w+/-]{12,})/g;
 
 const phraseOf = (words: readonly string[]): string => words.join(" ").toLowerCase();
 const isPseudonym = (word: string): boolean => word.startsWith("private-");
 
-/** "Item 1" identifies nobody, and reports are full of such phrases. A phone number does. */
+/** Whether a phrase could identify someone. A phone number could, but "Item 1", which is common in reports, could not. */
 function isDistinctive(words: readonly string[]): boolean {
   const textCount = words.filter((word) => /\p{L}/u.test(word)).length;
   return textCount >= 2 || (textCount === 0 && words.join("").length >= (words.length === 2 ? 7 : 5));
@@ -51,8 +51,8 @@ function indexCopies(copies: Copies): { stored: TextSet; schema: Vocabulary; key
 }
 
 /**
- * The same text gets the same pseudonym as long as the rows are the same. The rows are the key of the hash, so a reader without
- * the copy cannot confirm a guess.
+ * Returns a function that replaces private text with pseudonyms, which are stable as long as the database rows do not change. The
+ * hash is keyed by the rows, so a reader without the database copy cannot confirm a guess.
  */
 export function createPseudonymizer(
   copies: Copies,
@@ -97,7 +97,7 @@ export function createPseudonymizer(
     return ranges;
   }
 
-  /** Hashes decode to noise with short words in it, so only a longer word counts. */
+  /** Whether hex or base64 text decodes to a private word. Short words are ignored, since hashes decode to noise that has some. */
   function encodesPrivateText(run: string): boolean {
     const [, hex] = /^(?:\\+x|0x)?([\da-f]+)$/i.exec(run) ?? [];
     const decoded = hex === undefined ? Buffer.from(run, "base64") : Buffer.from(hex, "hex");

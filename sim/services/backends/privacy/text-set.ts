@@ -1,4 +1,4 @@
-/** A set of strings that stores only 52-bit hashes. A large copy has more phrases than a `Set` can hold. */
+/** A set of strings that stores only 52-bit hashes. A large database copy has more phrases than a `Set` can hold. */
 export class TextSet {
   private slots = new Float64Array(1024);
   private size = 0;

@@ -9,7 +9,7 @@ export const WORD = new RegExp(
 );
 
 export interface Vocabulary {
-  /** Whether it has the word or phrase, with the same spelling. */
+  /** Whether the vocabulary contains the word or phrase, with the same case. */
   has(text: string): boolean;
   hasInAnyCase(word: string): boolean;
 }

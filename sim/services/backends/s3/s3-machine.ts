@@ -1,4 +1,3 @@
-/** An object store beside a user's services. */
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import { contentsOf } from "../contents.ts";
@@ -12,17 +11,17 @@ export interface S3Machine {
   readonly s3: S3Settings;
 }
 
-/** An S3 server that accepts any credentials. Faults cut it off, but don't crash it: what goes wrong there is its `trouble`. */
+/** Defines an S3 server that accepts any credentials. Faults can disconnect it but never crash it; `trouble` sets its failures. */
 export function s3(settings: S3Settings = {}): S3Machine {
   return { s3: settings };
 }
 
-/** For invariants: the objects that an `s3()` machine held at the end of the run, sorted by bucket and key. */
+/** Returns the objects in an `s3()` machine at the end of the run, sorted by bucket and key. Use it in invariants. */
 export function objectsOf(run: RunRecord, machine: string): readonly S3Object[] {
   return contentsOf(run, "s3", machine) as readonly S3Object[];
 }
 
-/** @param file of the system @param names further ones for its certificate */
+/** @param file the machine file @param names additional host names for the TLS certificate */
 export async function loadS3(
   file: string,
   host: string,

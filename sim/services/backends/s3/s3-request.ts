@@ -3,21 +3,21 @@ import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 
 export interface S3Request {
   readonly method: string;
-  /** `/BUCKET/KEY`, percent-encoded. */
+  /** The percent-encoded path, in the form `/BUCKET/KEY`. */
   readonly path: string;
-  /** Empty, or with its question mark. */
+  /** The query string including its `?`, or an empty string. */
   readonly query: string;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
 }
 
 const ACCESS_KEY = "S3RVER";
-/** In signatures of version 4 and 2. */
+/** Matches the access key in an AWS Signature Version 4 or Version 2 header. */
 const KEY_IN_HEADER = /(?<=Credential=)[^/]*|(?<=^AWS )[^:]*/;
 const KEY_IN_QUERY = /(?<=[?&]X-Amz-Credential=).*?(?=%2F|\/)|(?<=[?&]AWSAccessKeyId=)[^&]*/i;
 
 /**
- * @param host the name of the machine
+ * @param host the name of the S3 machine
  * @returns null if the body is malformed
  */
 export function normalizeRequest(incoming: IncomingMessage, bytes: Buffer, host: string): S3Request | null {
@@ -43,7 +43,7 @@ export function normalizeRequest(incoming: IncomingMessage, bytes: Buffer, host:
   return { method, path: bucket === null ? path : `/${bucket}${path}`, query, headers, body };
 }
 
-/** Decodes `aws-chunked`, in which the SDKs send streams. Signatures and trailing checksums are ignored. */
+/** Decodes the `aws-chunked` encoding that the AWS SDKs use for streams. Signatures and trailing checksums are ignored. */
 function joinChunks(bytes: Buffer): Buffer | null {
   const chunks: Buffer[] = [];
   for (let at = 0; ;) {

@@ -1,7 +1,7 @@
 /**
- * The program of an `s3` machine: a proxy in front of S3rver. S3rver writes files in place, so a broken upload would leave half an
- * object. The proxy makes requests atomic, as in S3: it passes on only complete ones, one at a time. It adds conditional writes
- * and trouble.
+ * The server program of an `s3()` machine: a proxy in front of S3rver. S3rver writes files in place, so a broken upload would
+ * leave half an object. The proxy makes requests atomic, as in S3, by forwarding only complete ones, one at a time. It also adds
+ * conditional writes and injected failures.
  */
 import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
@@ -15,12 +15,12 @@ import { readObjects, type S3Response, type Send, startS3rver, writeObject } fro
 export interface S3Settings extends ProviderSettings {
   /** The buckets that exist when a run starts. Each also has the host name `BUCKET.MACHINE`. */
   readonly buckets?: readonly string[];
-  /** By default it listens on 80 and, with TLS, on 443. */
+  /** The port to listen on. Default: 80 for HTTP and 443 for HTTPS. */
   readonly port?: number;
 }
 
 export interface S3Serving extends TroubleSource {
-  /** The main file of the package. */
+  /** The main file of the S3rver package. */
   readonly s3rver: string;
   readonly host: string;
   readonly identity: ServerIdentity;
@@ -66,7 +66,7 @@ export async function serve(settings: S3Settings, serving: S3Serving): Promise<O
   return { read: readObjects, write: writeObject };
 }
 
-/** @returns the error for a request whose `If-Match`, or a write whose `If-None-Match`, does not hold */
+/** @returns an error response if `If-Match` fails, or if `If-None-Match` fails on a write; otherwise null */
 async function checkConditions({ method, path, headers }: S3Request, send: Send): Promise<S3Response | null> {
   const wanted = headers["if-match"]?.replaceAll('"', "");
   const mustBeNew = headers["if-none-match"] === "*" && (method === "PUT" || method === "POST");

@@ -1,4 +1,4 @@
-/** The package S3rver, on a Unix socket and the disk of the simulated machine. */
+/** Runs the S3rver package on a Unix socket, storing its data on the simulated machine's disk. */
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
@@ -21,10 +21,10 @@ type S3rver = new (options: object) => { configureBuckets(): Promise<unknown>; c
 
 const FOLDER = "/tmp/cache-sim-buckets";
 const SOCKET = `${FOLDER}.sock`;
-/** What it appends to a key to name its files. */
+/** The suffixes that S3rver appends to an object's key to name its files. */
 const SUFFIX = { body: "._S3rver_object", headers: "._S3rver_metadata.json", md5: "._S3rver_object.md5" };
 
-/** @param main the main file of the package */
+/** @param main the main file of the S3rver package */
 export async function startS3rver(main: string, buckets: readonly string[]): Promise<Send> {
   mkdirSync(FOLDER, { recursive: true });
   const app = new (createRequire(main)(main) as S3rver)({
@@ -63,14 +63,13 @@ export function readObjects(): S3Object[] {
   });
 }
 
-/** See `ObjectAccess.write`. */
 export function writeObject(path: string, object: Pick<S3Object, "body" | "headers"> | null): void {
   const file = `${FOLDER}/${path}`;
   let folder = dirname(file + SUFFIX.body);
   mkdirSync(folder, { recursive: true });
   if (object === null) {
     for (const suffix of Object.values(SUFFIX)) rmSync(file + suffix, { force: true });
-    // It would list an empty folder as a prefix.
+    // Remove empty folders, which S3rver would list as key prefixes.
     for (; dirname(folder) !== FOLDER && readdirSync(folder).length === 0; folder = dirname(folder))
       rmdirSync(folder);
     return;

@@ -1,7 +1,7 @@
 /**
- * Runs a schema, statement by statement. A migration is one transaction, as most tools have it. A dump, and a file with its own
- * `BEGIN`, run as in psql. PostgreSQL's own errors decide the rest: which statement cannot run in a transaction, and which role is
- * missing.
+ * Applies a schema, statement by statement. Each migration runs in one transaction, as in most migration tools. A dump, or a file
+ * with its own `BEGIN`, runs as in psql. PostgreSQL's errors tell us which statements cannot run in a transaction, and which
+ * roles are missing.
  */
 import { BackendError } from "../backend-error.ts";
 import { quotedName, runStepOfCopy } from "./load-copy.ts";
@@ -12,16 +12,16 @@ import { AS_SUPERUSER, type Exchange, Session, type SqlError } from "./session.t
 import { HOSTED_EXTENSION, SUPABASE_NOTE, SUPABASE_SCHEMAS, SUPABASE_SQL } from "./supabase.ts";
 
 export interface AppliedSchema {
-  /** For the user: what was skipped or added. */
+  /** Messages that tell the user what was skipped or added. */
   readonly notes: readonly string[];
-  /** The names and values of the settings that the schema has made the default. */
+  /** The default settings that the schema has set for new sessions, as name and value pairs. */
   readonly defaults: readonly (readonly string[])[];
 }
 
 const CONTROL = /^(?:begin|start|commit|end|rollback|abort|savepoint|release|(?:set|prepare) transaction)\b/;
 /**
- * The statement may work once the transaction is over: it runs only outside of one, commits by itself, uses a new value of an enum,
- * alters a table with pending triggers, or finds the lock table full.
+ * Error codes after which a statement may succeed if we commit first: it cannot run in a transaction, commits by itself, uses a
+ * new enum value, alters a table with pending triggers, or finds the lock table full.
  */
 const NEEDS_COMMIT: ReadonlySet<string> = new Set(["25001", "2D000", "55P04", "55006", "53200"]);
 const RESET_USER = /^(?:reset session authorization|set session authorization default)$/;
@@ -33,15 +33,14 @@ interface Progress {
   readonly session: Session;
   readonly isSupabase: boolean;
   readonly notes: string[];
-  /** Those that the schema uses and has not created. */
+  /** The roles that we created because the schema uses them without creating them. */
   readonly roles: Set<string>;
-  /** The errors for the extensions of a copy that the server lacks. */
+  /** The error messages for extensions that a database copy uses but the server lacks. */
   readonly lacking: string[];
-  /** What to do about an extension that the server lacks. */
+  /** Advice for the user if the server lacks an extension. */
   readonly extensionAdvice: string;
 }
 
-/** @throws BackendError with the file and the line of the statement that fails */
 export async function applySchema(
   { scripts, isSupabase, notes }: Schema,
   exchange: Exchange,
@@ -99,7 +98,7 @@ async function runScript(progress: Progress, script: Script): Promise<void> {
     const { file, line } = steps.findLast(isControl) ?? last;
     throw new BackendError(`${file}:${line}: ${name} ends in an open transaction: add COMMIT`);
   }
-  // A dump empties the search path, which the migrations after it need.
+  // Reset the session, because a dump clears the search path that later migrations need.
   if (isDump) await session.reconnect();
 }
 
@@ -144,7 +143,7 @@ async function runCopied(
   );
   if (error === null || isHarmlessInDump(step, error)) return;
   if (MISSING_EXTENSION.test(error.text)) {
-    // Many serve only operators, so it is an error once something needs it.
+    // Many extensions are only for administration, so a missing one is an error only if a later statement fails.
     lacking.push(error.text);
     return void notes.push(skipped([step], error.text));
   }
@@ -152,7 +151,7 @@ async function runCopied(
     lacking.length > 0
       ? `Before that: ${lacking.join(", ")}. ${extensionAdvice}`
       : "Install the version of PostgreSQL that was recorded";
-  // The detail may have the values of a row.
+  // Omit the error's detail, which may contain private row values.
   throw failure(step, { ...error, detail: undefined, hint });
 }
 
@@ -160,26 +159,26 @@ function isControl({ words }: SchemaStep): boolean {
   return CONTROL.test(`${words[0]} ${words[1]}`);
 }
 
-/** The file has been decoded, so the server gets UTF-8 whatever the file says. */
+/** Detects `SET client_encoding`, which is skipped because we have decoded the file and always send UTF-8. */
 function isClientEncoding({ words }: SchemaStep): boolean {
   return words[0] === "set" && words[1] === "client_encoding";
 }
 
 /** Errors that psql prints and passes over when it restores a sound dump into an empty database. */
 function isHarmlessInDump({ words }: SchemaStep, { code, text }: SqlError): boolean {
-  // `--clean` drops what is not there yet.
+  // A dump made with `--clean` drops objects that do not exist yet.
   if (words[0] === "drop" || (words[0] === "alter" && words.includes("drop"))) return code !== "42601";
-  // A setting of a later version, or a tablespace.
+  // The dump may use a setting from a later PostgreSQL version, or a tablespace that does not exist here.
   if (words[0] === "set") return code === "42704" || words[1] === "default_tablespace";
   return words.join(" ") === "create schema public" || (code === "42704" && text.startsWith("tablespace "));
 }
 
-/** The schema may have switched to a role that cannot do this. */
+/** Creates a missing role as the superuser, since the schema may have switched to a role that cannot create roles. */
 async function createRole(session: Session, name: string, { words }: SchemaStep): Promise<boolean> {
   const [[user = "", current = ""] = []] = await session.select("select session_user, current_user");
   const role = quotedName(name);
   const create = [`create role ${role}`];
-  // A role to which the schema switches is to create what follows.
+  // If the schema switches to this role, the role needs permission to create the objects that follow.
   if (words[0] === "set") {
     create.push(`grant create on database postgres to ${role}`, `grant create on schema public to ${role}`);
   }
@@ -189,7 +188,7 @@ async function createRole(session: Session, name: string, { words }: SchemaStep)
   return (await session.attempt(statements.join(";"))) === null;
 }
 
-/** @param step the statement at which it happens: deferred constraints are checked now */
+/** @param step the statement to blame if the commit fails, for example on a deferred constraint */
 async function commit(session: Session, step: SchemaStep): Promise<void> {
   const error = session.isInTransaction ? await session.run("commit") : null;
   if (error !== null) throw failure(step, { ...error, text: `at the commit: ${error.text}` });
@@ -201,7 +200,7 @@ async function hasTable({ session, isSupabase }: Progress): Promise<boolean> {
   return schemas.some(([name = ""]) => !others.has(name));
 }
 
-/** One note for them all, at the place of the first. */
+/** Formats one note for all the skipped statements, with the file and line of the first. */
 function skipped(steps: readonly SchemaStep[], reason: string): string {
   const { file, line } = steps[0] as SchemaStep;
   const kinds = new Set(steps.map(({ words }) => words.slice(0, 2).join(" ").toUpperCase()));

@@ -1,7 +1,7 @@
-/** PostgreSQL's lexical structure, as far as it decides where a statement ends. */
+/** A PostgreSQL lexer, just detailed enough to find where each statement ends. */
 
 export interface Token {
-  /** `quoted` is a string or a quoted identifier, `comment` one that begins with `--`, and `command` one of psql. */
+  /** `quoted` is a string or a quoted identifier, `comment` is a `--` comment, and `command` is a psql backslash command. */
   readonly kind: "word" | "quoted" | "comment" | "command" | "symbol";
   readonly start: number;
   readonly end: number;
@@ -12,7 +12,7 @@ const WORD = /[\w\u0080-\uFFFF][\w$\u0080-\uFFFF]*/y;
 const DOLLAR_TAG = /\$(?:[A-Za-z_\u0080-\uFFFF][\w\u0080-\uFFFF]*)?\$/y;
 
 export class Lexer {
-  /** Where the next token is looked for. */
+  /** The offset at which the search for the next token starts. */
   position = 0;
   /** Whether a backslash escapes in every string, as with `standard_conforming_strings = off`. */
   hasEscapes = false;
@@ -22,7 +22,7 @@ export class Lexer {
     this.text = text;
   }
 
-  /** Null at the end. A string or a comment that is never closed is one token up to there, for PostgreSQL to refuse. */
+  /** Returns null at the end of the text. An unterminated string or comment becomes one last token, for PostgreSQL to reject. */
   next(): Token | null {
     const { text } = this;
     let start = this.endOf(SPACE, this.position);
@@ -76,7 +76,7 @@ export class Lexer {
     return text.length;
   }
 
-  /** These comments nest. */
+  /** Returns the end of a block comment, or null if it is unterminated. Block comments nest in PostgreSQL. */
   private blockCommentEnd(start: number): number | null {
     let depth = 0;
     for (let at = start; at < this.text.length; at++) {

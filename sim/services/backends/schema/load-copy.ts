@@ -1,4 +1,4 @@
-/** A copy of PostgreSQL as a part of a schema. The server that loads it may be older than the recorded one, and lack its locales. */
+/** Loads a recorded PostgreSQL copy as part of a schema. The server may be older than the recorded one, and may lack its locales. */
 import { type Copy, notesOf } from "../copies.ts";
 import type { Schema } from "./read-schema.ts";
 import { type SchemaStep, toScript } from "./script.ts";
@@ -11,14 +11,14 @@ const ABOUT_RIGHTS = /^(?:grant|revoke|alter default privileges|alter database) 
 const GRANT_NEW_OBJECTS = ["schemas", "tables", "sequences"]
   .map((kind) => `alter default privileges grant all on ${kind} to public;`)
   .join("\n");
-/** This privilege exists since PostgreSQL 17. */
+/** The `MAINTAIN` privilege was added in PostgreSQL 17, so older servers reject it. */
 const MAINTAIN = /,MAINTAIN\b|\bMAINTAIN,/;
 
 export const quotedName = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
-/** The copies run first. */
+/** Adds database copies to a schema. The copies are loaded before the schema's own scripts. */
 export function withCopies(schema: Schema, copies: readonly Copy[], database = "postgres"): Schema {
-  // The line that is put back keeps the numbers of the others.
+  // The newline replaces the copy's header line, so that line numbers in errors stay correct.
   const scripts = copies.map(({ name, body }) => ({
     ...toScript("", name, `\n${body.toString()}`),
     copyInto: database,
@@ -37,7 +37,7 @@ export function withCopies(schema: Schema, copies: readonly Copy[], database = "
   };
 }
 
-/** Says what PGlite does otherwise than the recorded server. */
+/** Adds notes to each copy about how PGlite behaves differently from the recorded server. */
 export function copiesForPglite(copies: readonly Copy[]): Copy[] {
   return copies.map((copy, index) => {
     const { notes = [], locale, restrictedRoles = [] } = copy;
@@ -52,7 +52,7 @@ export function copiesForPglite(copies: readonly Copy[]): Copy[] {
   });
 }
 
-/** @returns an error that leaves the copy incomplete */
+/** Runs one statement of a copy, working around known incompatibilities. @returns any error that could not be worked around */
 export async function runStepOfCopy(
   session: Session,
   step: SchemaStep,
@@ -63,7 +63,7 @@ export async function runStepOfCopy(
   if (error === null) return null;
   const note = (text: string): null => (notes.push(`${file}:${line}: ${text}`), null);
   const start = words.join(" ");
-  // Another copy has made it.
+  // Ignore a role or schema that another copy has already created.
   if (
     /^create (?:role|schema)\b/.test(start) &&
     [CODE.existingObject, CODE.existingSchema].includes(error.code)
@@ -72,7 +72,7 @@ export async function runStepOfCopy(
   if (error.text.includes('"maintain"') && MAINTAIN.test(sql))
     return runStepOfCopy(session, { ...step, sql: sql.replace(MAINTAIN, "") }, notes);
   if (ABOUT_RIGHTS.test(`${start} `)) return note(`skipped ${words[0]?.toUpperCase()}: ${error.text}`);
-  // The rows to which it refers were left out. It still holds for new rows.
+  // The copy omits rows that this foreign key refers to. With `not valid`, the key is still enforced for new rows.
   if (error.code === CODE.foreignKey && words[0] === "alter") {
     const refusal = await session.run(`${sql} not valid`);
     return refusal === null

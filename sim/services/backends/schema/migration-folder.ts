@@ -1,12 +1,12 @@
-/** Which files of a folder build a schema, and in which order, by the conventions of the usual migration tools. */
+/** Finds the migration files in a folder and their order, following the conventions of common migration tools. */
 import { readdirSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path/posix";
 import { BackendError } from "../backend-error.ts";
 
 export interface Migrations {
-  /** Paths from the folder, in the order in which they run. */
+  /** The migration files in the order in which they run, relative to the folder. */
   readonly files: readonly string[];
-  /** All others, each with the reason. */
+  /** The files that do not run, each with the reason. */
   readonly skipped: ReadonlyMap<string, Reason>;
 }
 
@@ -14,18 +14,18 @@ export type Reason = "down" | "code" | "baseline" | "unlisted" | "callback" | "s
 
 const SQL = /^[^.].*\.sql$/i;
 const CODE = /^(?:V|Migration)?\d.*(?<!\.d)\.(?:[cm]?[jt]s|go|py|rb|java|kt|php|cs|exs|rs)$/;
-/** golang-migrate, sqlx and Diesel; yoyo; postgrator; Flyway. */
+/** Matches the down migration file names of golang-migrate, sqlx, Diesel, yoyo, postgrator and Flyway. */
 const DOWN = /(?:^|\.)(?:down|rollback)\.sql$|^\d+\.undo\.|^U\d[\d._]*__/i;
 const DOWN_FOLDER = /(?:^|\/)(?:downs?|revert|rollbacks?|undo)\//i;
-/** A migration that has a folder of its own: Prisma and Drizzle; Diesel and Hasura. */
+/** Matches a migration that has its own folder, as in Prisma, Drizzle, Diesel and Hasura. */
 const OWN_FOLDER = /\/(?:migration|up)\.sql$/;
-/** Beside a folder of migrations: Supabase, Graphile Migrate. */
+/** Files next to the migrations folder that run before or after the migrations, in Supabase and Graphile Migrate. */
 const BEFORE = /^roles\.sql$/;
 const AFTER = /^(?:seeds?|current)\.sql$/;
 const FLYWAY_VERSION = /^(?:V|B(?=.*__))(\d+(?:[._]\d+)*)(?:__.*)?\.sql$/;
 const FLYWAY_CALLBACK =
   /^(?:before|after)(?:Each)?(?:Migrate|Repeatables|Versioned|Undo|Clean|Info|Validate|Baseline|Repair|Connect)[A-Za-z]*(?=__|\.sql$)/;
-/** The callbacks that run, by their rank. Versioned migrations have rank 0, and repeatable ones 3. */
+/** The sort rank of each Flyway callback that runs. Versioned migrations have rank 0, and repeatable ones rank 3. */
 const CALLBACK_RANKS: Readonly<Record<string, number>> = {
   afterConnect: -2,
   beforeMigrate: -1,
@@ -35,12 +35,12 @@ const CALLBACK_RANKS: Readonly<Record<string, number>> = {
   afterMigrateApplied: 5,
 };
 const JOURNAL = "meta/_journal.json";
-/** More than a time stamp has. */
+/** Numbers in file names are padded to this length for sorting. It exceeds the length of any timestamp. */
 const DIGITS_MAX = 30;
-/** Symbolic links may form a cycle. */
+/** Limits the folder depth, since symbolic links may form a cycle. */
 const DEPTH_MAX = 8;
 
-/** @param readText reads a file by its path from the folder */
+/** @param readText reads a file, given its path relative to the folder */
 export function findMigrations(folder: string, readText: (file: string) => string): Migrations {
   const all = filesIn(folder, 0);
   const skipped = new Map<string, Reason>();
@@ -51,12 +51,12 @@ export function findMigrations(folder: string, readText: (file: string) => strin
     .map((file) => [file, skipped.get(file) ?? reasonFor(file, chosen)] as const);
   const migrations = [...files, ...others.flatMap(([file, reason]) => (reason === "other" ? [] : [file]))];
   const folders = new Set(migrations.map(outermost));
-  // A subfolder without any migration is named as a whole, such as `meta/`.
+  // A subfolder without migrations is reported once as a whole, such as `meta/`, rather than file by file.
   const nameOf = (file: string): string => (folders.has(outermost(file)) ? file : outermost(file));
   return { files, skipped: new Map(others.map(([file, reason]) => [nameOf(file), reason])) };
 }
 
-/** `a/` for `a/b/c.sql`, and `c.sql` for itself. */
+/** Returns a path's first component: `a/` for `a/b/c.sql`, and `c.sql` for `c.sql`. */
 function outermost(file: string): string {
   return file.replace(/(?<=\/).*/s, "");
 }
@@ -120,7 +120,7 @@ function isSql(file: string): boolean {
   return SQL.test(basename(file));
 }
 
-/** `1-users-down.sql` goes back only if its counterpart is there: `2-cool-down.sql` may be a migration like any other. */
+/** Whether a file is a down migration. `1-users-down.sql` needs a matching up file, since `2-cool-down.sql` may be a normal one. */
 function isDown(file: string, names: ReadonlySet<string>): boolean {
   if (DOWN.test(basename(file)) || DOWN_FOLDER.test(file)) return true;
   const counterparts = [
@@ -130,10 +130,10 @@ function isDown(file: string, names: ReadonlySet<string>): boolean {
   return counterparts.some((other) => other !== file && names.has(other));
 }
 
-/** The order in Drizzle's journal or in Sqitch's plan. Null if the folder has neither. */
+/** Returns the migration order from Drizzle's journal or Sqitch's plan, or null if the folder has neither. */
 function listedOrder(names: ReadonlySet<string>, readText: (file: string) => string): string[] | null {
   if (names.has("sqitch.plan")) {
-    // A change that is reworked later has a copy of its script, named after a tag in between.
+    // If a Sqitch change is reworked later, its earlier script is kept in a file named after a tag between the two entries.
     const entries: readonly string[] = readText("sqitch.plan").match(/(?<=^[ \t]*\+?)[^\s%#+-]\S*/gm) ?? [];
     return entries.flatMap((name, index) => {
       if (name.startsWith("@")) return [];
@@ -155,12 +155,12 @@ function listedOrder(names: ReadonlySet<string>, readText: (file: string) => str
 
 function reasonFor(file: string, chosen: ReadonlySet<string>): Reason {
   if (isSql(file)) return "subfolder";
-  // db-migrate writes a script for each pair of SQL files, which only runs them.
+  // db-migrate generates a JavaScript wrapper for each pair of SQL files. It only runs them, so it is not a code migration.
   const sqlFile = join(dirname(file), "sqls", basename(file).replace(/\.js$/, "-up.sql"));
   return CODE.test(basename(file)) && !chosen.has(sqlFile) ? "code" : "other";
 }
 
-/** Null for a callback of Flyway that does not run. */
+/** Returns a file's sort rank, or null for a Flyway callback that does not run. */
 function rankOf(file: string): number | null {
   const name = basename(file);
   const [callback] = FLYWAY_CALLBACK.exec(name) ?? [];
@@ -168,7 +168,7 @@ function rankOf(file: string): number | null {
   return name.startsWith("R__") ? 3 : 0;
 }
 
-/** Flyway's version as a text that sorts by value. Null for other names. */
+/** Returns the Flyway version in a file name, padded so that it sorts numerically. Returns null if there is none. */
 function versionOf(file: string): string | null {
   const [, version] = FLYWAY_VERSION.exec(basename(file)) ?? [];
   return version === undefined ? null : padded(version.replaceAll("_", ".").replace(/(?:\.0+)+$/, ""));
@@ -184,7 +184,7 @@ function sortKey(file: string): string {
   if (rankOf(file) !== 0) return basename(file).slice(0, -".sql".length).replaceAll("_", " ");
   const version = versionOf(file);
   if (version !== null) return `V${version} `;
-  // Diesel has written its time stamps with and without dashes.
+  // Remove the dashes from Diesel's timestamps, since it has written them both with and without.
   return padded(file.replace(/^(\d{4})-(\d\d)-(\d\d)-(\d{6})(?=.*\/)/, "$1$2$3$4"));
 }
 

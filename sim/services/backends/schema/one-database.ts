@@ -1,8 +1,8 @@
-/** A machine has one database, whatever clients call it, and its files are wherever it keeps them. */
+/** Adapts schema statements to a simulated machine, which has a single database and no tablespaces. */
 import { Lexer } from "./lexer.ts";
 import type { Statement } from "./split-sql.ts";
 
-/** Whether a statement makes, removes or moves a database or a tablespace. */
+/** Whether a statement creates, drops or moves a database or a tablespace. */
 export function isAboutStorage({ words }: Statement): boolean {
   const [verb, object] = words;
   if (object === "tablespace") return true;
@@ -11,7 +11,7 @@ export function isAboutStorage({ words }: Statement): boolean {
   return words.includes("tablespace") || !words.some((word) => ["set", "reset", "owner"].includes(word));
 }
 
-/** The statement, with the machine's database in place of the one that it names. */
+/** Returns the statement's SQL with the database name replaced by the simulated machine's. */
 export function onOwnDatabase({ sql, words }: Statement, name = "postgres"): string {
   if (!["alter", "comment", "grant", "revoke"].includes(words[0] ?? "") || !words.includes("database"))
     return sql;
@@ -19,7 +19,7 @@ export function onOwnDatabase({ sql, words }: Statement, name = "postgres"): str
   let before = "";
   for (let token = lexer.next(); token !== null; token = lexer.next()) {
     const text = sql.slice(token.start, token.end).toLowerCase();
-    // A table may be called database.
+    // `TO` and `FROM` are not names. They follow the word `database` if a table has that name.
     const isName = (token.kind === "word" || token.kind === "quoted") && text !== "to" && text !== "from";
     if (isName && /^(?: alter|.* on| alter (?:role|user) .* in) database$/s.test(before)) {
       return `${sql.slice(0, token.start)}${name}${sql.slice(token.end)}`;

@@ -1,4 +1,4 @@
-/** What `postgres({ schema })` names, as scripts in the order in which they run. */
+/** Reads the `schema` option of `postgres()` into an ordered list of scripts. */
 import { existsSync, statSync } from "node:fs";
 import { BackendError } from "../backend-error.ts";
 import { findMigrations, type Reason } from "./migration-folder.ts";
@@ -8,16 +8,16 @@ import { dirname, join, resolve } from "../../nodejs/host/paths.ts";
 import type { ServerProfile } from "../settings/profile.ts";
 
 export interface Schema {
-  /** The first copy among the scripts, with the profile of its server. */
+  /** The name and the recorded server profile of the first database copy among the scripts. */
   readonly original?: { readonly name: string; readonly recorded: ServerProfile };
   readonly scripts: readonly Script[];
-  /** Whether it relies on what Supabase has in every database. */
+  /** Whether the schema relies on objects that Supabase provides in every database. */
   readonly isSupabase: boolean;
-  /** For the user: which files do not run. */
+  /** Messages that tell the user which files were skipped. */
   readonly notes: readonly string[];
 }
 
-/** What is a path even if nothing is there: `./my schema.sql`, `/srv/db`, `db/migrations`, `schema.sql`. */
+/** Matches text that is a path rather than SQL, even if no such file exists: `./my schema.sql`, `/srv/db`, `schema.sql`. */
 const PATH = /^(?:\.{1,2}\/.*|\/[^\s*]\S*|(?!--)[^\s;('"*./]*[./][^\s;('"*]*)$/;
 const NOT_SQL = /\.(?:[cm]?[jt]s|prisma|rb|py|hcl|xml|ya?ml|json)$/;
 const DUMP_THEM =
@@ -33,8 +33,8 @@ const REASONS: Readonly<Record<Reason, string>> = {
 };
 
 /**
- * @param file of the system, from which paths begin
- * @param schema SQL, or where it is: a file, or a folder of migrations
+ * @param file the machine file, which paths are relative to
+ * @param schema SQL text, or the path of an SQL file or a migrations folder
  * @throws BackendError
  */
 export function readSchema(file: string, schema: string): Schema {

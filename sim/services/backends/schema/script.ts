@@ -1,4 +1,4 @@
-/** One file of a schema as statements, with psql's commands resolved. */
+/** Parses one schema file into statements, and resolves psql commands such as `\i`. */
 import { existsSync, readFileSync } from "node:fs";
 import { decodeText, TextError } from "@phyxius/text";
 import { BackendError } from "../backend-error.ts";
@@ -6,37 +6,37 @@ import { splitSql, type Statement } from "./split-sql.ts";
 import { dirname, isAbsolute, join, resolve } from "../../nodejs/host/paths.ts";
 
 export interface Script {
-  /** What messages call it. */
+  /** The script's name in messages. */
   readonly name: string;
   readonly steps: readonly SchemaStep[];
-  /** Whether pg_dump wrote it. */
+  /** Whether the script was written by pg_dump. */
   readonly isDump: boolean;
-  /** For a copy of `cache-sim record`: the database into which it goes. */
+  /** The database to load the script into. Set only for copies made by `cache-sim record`. */
   readonly copyInto?: string;
-  /** Whether it begins as a dump does, and does not end so. */
+  /** Whether the script looks truncated: it has pg_dump's header but not its final comment. */
   readonly isCutOff: boolean;
-  /** Whether it replaces all migrations before it, as a checkpoint of Atlas does. */
+  /** Whether the script is an Atlas checkpoint, which replaces all earlier migrations. */
   readonly isCheckpoint: boolean;
 }
 
 export interface SchemaStep extends Statement {
-  /** The script, or a file that it includes. */
+  /** The file that contains the statement: the script itself, or a file that it includes. */
   readonly file: string;
 }
 
-/** The only command of psql that remains a step. */
+/** The only psql command that is kept as a step. The others are ignored, expanded or rejected. */
 export const CONNECT = "\\connect";
 
-/** Tools that keep a dump, such as dbmate and Rails, remove its comments. */
+/** Recognizes pg_dump output by its header comment or its `search_path` line, since dbmate and Rails strip the comments. */
 const DUMP =
   /^-- PostgreSQL database (?:cluster )?dump\s*$|^SELECT pg_catalog\.set_config\('search_path', '', false\);/m;
-/** These change only what psql prints or permits. Its own variables have names in upper case. */
+/** psql commands that only affect psql itself, and can be ignored. Its built-in variables have uppercase names. */
 const IGNORED =
   /^\\(?:restrict|unrestrict|q?echo|warn|timing|pset|encoding|[atx]|(?:un)?set\s+[A-Z_]+)(?:\s|$)/;
 const INCLUDE = /^\\(i|ir|include|include_relative)\s+(?:'(.+)'|(.+?));?$/;
 
 /**
- * @param base the folder at which names start
+ * @param base the folder that file names are relative to
  * @param outer the files that include this one
  */
 export function readScript(base: string, name: string, outer: readonly string[] = []): Script {
@@ -69,7 +69,7 @@ function resolveCommand(base: string, step: SchemaStep, outer: readonly string[]
       `${file}:${line}: ${problem}: run the file with psql, dump the result with pg_dump, and use that dump`,
     );
   }
-  // `\i` starts at the folder in which psql runs, which is usually one of these two.
+  // `\i` is relative to psql's working directory, which is usually the base folder or the including file's folder.
   const beside = isAbsolute(path) ? path : join(dirname(file), path);
   const candidates = command === "i" || command === "include" ? [path, beside] : [beside];
   const name = candidates.find((each) => existsSync(resolve(base, each)));
@@ -86,7 +86,7 @@ export function readText(base: string, name: string): string {
   if (beginning === "toc.dat\0") throw binaryDump(name, "tar");
   try {
     const text = decodeText(bytes);
-    // In a dump that still has the line ends of pg_dump, a carriage return is a part of a value.
+    // If a dump still has pg_dump's LF line endings, any carriage return is part of a value and must be kept.
     const isUntouched = beginning.startsWith("--\n-- Po") && text.includes("\nINSERT INTO ");
     return isUntouched ? bytes.toString() : text;
   } catch (error) {

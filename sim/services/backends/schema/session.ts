@@ -1,28 +1,28 @@
-/** The session in which a schema is applied, on either kind of server. */
+/** The database session in which a schema is applied, on PGlite or on an installed PostgreSQL. */
 import { errorFieldsOf, type Message, message, messagesOf, rowsOf } from "../../wire/postgres.ts";
 
-/** Sends messages of PostgreSQL's protocol, and resolves with all that the server answers. */
+/** Sends PostgreSQL protocol messages, and returns the server's complete response. */
 export type Exchange = (messages: Buffer) => Uint8Array | Promise<Uint8Array>;
 
-/** The fields of an error that matter here. */
+/** The fields of a PostgreSQL error that schema loading uses. */
 export interface SqlError {
-  /** SQLSTATE */
+  /** The SQLSTATE error code. */
   readonly code: string;
   readonly text: string;
   readonly detail: string | undefined;
   readonly hint: string | undefined;
   readonly context: string | undefined;
-  /** In characters of the statement, counted from 1. Many errors have none. */
+  /** The error's 1-based character position in the statement. Many errors have none. */
   readonly position: number | undefined;
 }
 
-/** What `ALTER DATABASE` and `ALTER ROLE` have set for new sessions, the more specific ones last. */
+/** Selects the session defaults set by `ALTER DATABASE` and `ALTER ROLE`, with the most specific ones last. */
 const DEFAULTS = `select split_part(pair, '=', 1), substr(pair, strpos(pair, '=') + 1)
   from pg_catalog.pg_db_role_setting, unnest(setconfig) pair
   where setrole in (0, 'postgres'::regrole)
     and setdatabase in (0, (select oid from pg_catalog.pg_database where datname = current_database()))
   order by setrole, setdatabase`;
-/** PGlite does not know as whom its session began, so `RESET SESSION AUTHORIZATION` and `DISCARD ALL` do not go back there. */
+/** Switches to the superuser explicitly. In PGlite, `RESET SESSION AUTHORIZATION` and `DISCARD ALL` do not restore the first user. */
 export const AS_SUPERUSER = "set session authorization postgres";
 const SAVEPOINT = "cache_sim_statement";
 
@@ -35,10 +35,10 @@ export class Session {
     this.exchange = exchange;
   }
 
-  /** Runs a statement of the schema so that `undo` can follow its failure, also within a transaction. */
+  /** Runs a statement so that `undo` can recover if it fails. Inside a transaction, this sets a savepoint first. */
   async attempt(sql: string, rows?: string): Promise<SqlError | null> {
     if (!this.isInTransaction) return this.run(sql, rows);
-    // In one message with the statement, which saves two round trips.
+    // Send the savepoint commands in the same message as the statement, which saves two round trips.
     const prefix = `${this.hasSavepoint ? `release ${SAVEPOINT};` : ""}savepoint ${SAVEPOINT};`;
     this.hasSavepoint = true;
     const error = errorIn(await this.ask(prefix + sql, rows));
@@ -49,7 +49,7 @@ export class Session {
     if (this.hasSavepoint) await this.ask(`rollback to ${SAVEPOINT}`);
   }
 
-  /** Runs a statement without a savepoint, as those must that control the transaction. */
+  /** Runs a statement without a savepoint, as transaction control statements require. */
   async run(sql: string, rows?: string): Promise<SqlError | null> {
     if (this.hasSavepoint) await this.ask(`release ${SAVEPOINT}`);
     this.hasSavepoint = false;
@@ -65,13 +65,13 @@ export class Session {
     return this.select(DEFAULTS);
   }
 
-  /** Takes back all that the schema has set for the session. */
+  /** Resets all session state that the schema has set. */
   async discard(): Promise<void> {
     await this.run(AS_SUPERUSER);
     await this.run("discard all");
   }
 
-  /** Makes it like a new session. */
+  /** Resets the session and applies the default settings, as if the client had reconnected. */
   async reconnect(): Promise<void> {
     await this.discard();
     await this.run(`select set_config(name, value, false) from (${DEFAULTS}) defaults (name, value)`);

@@ -1,33 +1,33 @@
-/** Splits a file of SQL as psql does, and leaves out the sections that migration tools run only to go back. */
+/** Splits an SQL file into statements as psql does, and omits the rollback ("down") sections of migrations. */
 import { Lexer, type Token } from "./lexer.ts";
 
 export interface Statement {
-  /** Without its semicolon. A command of psql begins with its backslash. */
+  /** The statement's text, without the semicolon. A psql command includes its leading backslash. */
   readonly sql: string;
-  /** Where it begins, counted from 1. */
+  /** The 1-based line on which the statement begins. */
   readonly line: number;
-  /** Its first keywords and unquoted names outside of parentheses, in lower case. */
+  /** The statement's first keywords and unquoted names outside parentheses, in lowercase. */
   readonly words: readonly string[];
-  /** What follows `COPY ... FROM stdin`. */
+  /** The data that follows `COPY ... FROM stdin`, and its first line number. */
   readonly rows?: { readonly text: string; readonly line: number };
 }
 
-/** Comments that begin a section. */
+/** The marker comments with which migration tools start an "up" or a "down" section. */
 const UP = [
-  /^migrate:up\b/, // dbmate
-  /^\+(?:goose|migrate)\s+up\b/, // goose, sql-migrate
-  /^up\s+migration\b/, // node-pg-migrate
-  /^!ups$/, // Play
+  /^migrate:up\b/, // dbmate's marker
+  /^\+(?:goose|migrate)\s+up\b/, // the marker of goose and sql-migrate
+  /^up\s+migration\b/, // node-pg-migrate's marker
+  /^!ups$/, // Play Framework's marker
 ];
 export const DOWN = [
   /^migrate:down\b/,
   /^\+(?:goose|migrate)\s+down\b/,
   /^down\s+migration$/,
   /^!downs$/,
-  /^create above \/ drop below$/, // tern
-  /^\/\/\s*@undo$/, // MyBatis
+  /^create above \/ drop below$/, // the marker of the tern migration tool
+  /^\/\/\s*@undo$/, // the marker of MyBatis Migrations
 ];
-/** Comments that end a statement, even one without a semicolon: Drizzle, goose and sql-migrate, Liquibase. */
+/** Marker comments that end a statement even without a semicolon, in Drizzle, goose, sql-migrate and Liquibase. */
 const BREAK = /^(?:>\s*statement-breakpoint|\+(?:goose|migrate)\s+statementend|changeset\s+\S+:)/;
 const WORDS_MAX = 16;
 
@@ -50,7 +50,7 @@ export function splitSql(text: string): Statement[] {
     if (sections.isUp()) statements.push(whole);
   }
 
-  /** They begin on the next line, and end at `\.` or with the file. */
+  /** Reads the data rows of a `COPY`, which start on the next line and end at `\.` or at the end of the file. */
   function takeRows(): NonNullable<Statement["rows"]> {
     const start = lexer.lineEnd(lexer.position) + 1;
     let end = start;
@@ -71,7 +71,7 @@ export function splitSql(text: string): Statement[] {
       if (isUp !== null) sections.enter(isUp);
     } else if (kind === "command") {
       const sql = text.slice(start, end).trimEnd();
-      // It runs before the statement in which it stands.
+      // A psql command in the middle of a statement runs before that statement.
       if (sections.isUp()) statements.push({ sql, line: lineAt(start), words: [] });
     } else if (kind === "symbol" && text[start] === ";" && !open?.isNested) close();
     else (open ??= new OpenStatement(start)).add(token, text);
@@ -86,7 +86,7 @@ class OpenStatement {
   readonly words: string[] = [];
   readsRows = false;
   private parentheses = 0;
-  /** `BEGIN ATOMIC` of a function's body, and each `CASE` in it. */
+  /** The nesting depth of `BEGIN ATOMIC` function bodies and the `CASE` expressions inside them. */
   private blocks = 0;
   private previous = "";
 
@@ -95,7 +95,7 @@ class OpenStatement {
     this.end = start;
   }
 
-  /** Whether a semicolon here is a part of it. */
+  /** Whether a semicolon here is inside parentheses or a block, and so does not end the statement. */
   get isNested(): boolean {
     return this.parentheses > 0 || this.blocks > 0;
   }
@@ -116,7 +116,7 @@ class OpenStatement {
   }
 }
 
-/** `---- Up Migration ----` is `up migration`. */
+/** Normalizes a comment: `---- Up Migration ----` becomes `up migration`. */
 function wordsOfComment(comment: string): string {
   const isFrame = (at: number): boolean => "- \t\r".includes(comment[at] ?? "x");
   let [start, end] = [0, comment.length];
@@ -127,12 +127,12 @@ function wordsOfComment(comment: string): string {
 
 function createSections() {
   let isUp = true;
-  /** Ordinary comments may say the same as some markers, so these count only in a file that has begun in their style. */
+  /** The file's opening marker. Some markers look like ordinary comments, so they count only if the file opened in the same style. */
   let style = "";
   return {
     isUp: (): boolean => isUp,
     enter: (up: boolean): void => void (isUp = up),
-    /** Whether a comment begins a section that runs. Null if it begins none. */
+    /** Returns true if the comment starts an "up" section, false if it starts a section to skip, and null if it is not a marker. */
     begunBy(comment: string, isFirst: boolean): boolean | null {
       if (isFirst && /^(?:atlas:txtar|up:?|up\s+migration\b.*)$/.test(comment)) style = comment;
       if (UP.some((marker) => marker.test(comment))) return true;
@@ -143,7 +143,7 @@ function createSections() {
   };
 }
 
-/** Returns the line of a position. It is fast for positions that are near the one before. */
+/** Returns a function that maps an offset to its line number. It is fast when successive offsets are close. */
 function createLineCounter(text: string): (position: number) => number {
   let [at, line] = [0, 1];
   return (position) => {

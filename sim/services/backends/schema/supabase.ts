@@ -1,4 +1,4 @@
-/** Migrations for Supabase refer to objects that it has in every database. These stand-ins let them run on a plain PostgreSQL. */
+/** Stubs for the objects that Supabase provides in every database, so that Supabase migrations run on plain PostgreSQL. */
 import type { Script } from "./script.ts";
 
 /** Extensions that `supabase db pull` lists, and that serve Supabase's own services. */
@@ -43,7 +43,7 @@ alter default privileges in schema public grant all on sequences to anon, authen
 alter role service_role bypassrls;
 `;
 
-/** @param path of the schema: the folder `supabase`, or something in it */
+/** @param path the schema's path, which counts as Supabase if it is a folder named `supabase` or is inside one */
 export function needsSupabase(path: string, scripts: readonly Script[]): boolean {
   if (!path.split(/[\\/]/).slice(-3).includes("supabase")) return false;
   const bringsOwn = scripts.some(({ steps }) =>

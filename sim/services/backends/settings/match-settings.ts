@@ -10,16 +10,16 @@ import {
 } from "./profile.ts";
 import { isSameRelease, versionDifference } from "./versions.ts";
 
-/** The simulator's server, after it has loaded one copy. */
+/** A simulated server that has loaded a database copy, and should get that copy's recorded settings. */
 export interface SettingsTarget {
   /** The path of the copy, for messages. */
   readonly name: string;
   readonly recorded: ServerProfile;
   readonly rules: SettingRules;
-  /** The settings that the machine file chooses. They are neither applied nor reported. */
+  /** The settings that the machine file sets explicitly. Their recorded values are neither applied nor reported. */
   readonly overridden: readonly string[];
   read(): Promise<ServerProfile>;
-  /** The server may reject the setting, which the next `read` shows. */
+  /** Tries to apply a setting. If the server rejects it, the next `read` shows the old value. */
   set(name: string, value: string, simulated: ServerProfile): unknown;
 }
 
@@ -45,7 +45,7 @@ export async function matchSettings(
 }
 
 function differences(rules: SettingRules, recorded: ServerProfile, simulated: ServerProfile): string[] {
-  // Releases differ in many internal defaults, which the note about the versions covers.
+  // Compare default values only within the same release. Releases differ in many defaults, and the version note covers that.
   const comparesDefaults = recorded.changed === undefined || isSameRelease(recorded, simulated);
   const isCompared = (name: string): boolean =>
     recorded.changed?.includes(name) === true ||

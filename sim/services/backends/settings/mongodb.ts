@@ -1,4 +1,4 @@
-/** The profile of MongoDB. */
+/** Reads a MongoDB server's version and settings, and defines which settings the simulator copies. */
 import type { Document } from "bson";
 import { names, type ServerProfile, type SettingRules, settingsOf } from "./profile.ts";
 import { versionIn } from "./versions.ts";
@@ -50,7 +50,7 @@ export async function mongodbProfile(run: Run): Promise<ServerProfile> {
   };
 }
 
-/** All applied parameters are numbers or booleans. */
+/** Builds the command that sets a server parameter. All parameters that we apply are numbers or booleans. */
 export const mongodbAssignment = (name: string, value: string): Document => ({
   setParameter: 1,
   [name]: value === "true" || (value !== "false" && Number(value)),

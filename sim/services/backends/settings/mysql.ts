@@ -1,8 +1,8 @@
-/** The profile of MariaDB or MySQL. */
+/** Reads a MariaDB or MySQL server's version and settings, and defines which settings the simulator copies. */
 import { names, type ServerProfile, type SettingRules, settingsOf } from "./profile.ts";
 import { versionIn } from "./versions.ts";
 
-/** Resolves with no rows if the server rejects the query. */
+/** Runs a query. Resolves with no rows if the server rejects it. */
 type Select = (sql: string) => Promise<string[][]>;
 
 export const MYSQL_RULES: SettingRules = {
@@ -30,12 +30,12 @@ const CHANGED = {
     where global_value_origin not in ('COMPILE-TIME', 'AUTO')`,
   MySQL: "select variable_name from performance_schema.variables_info where variable_source <> 'COMPILED'",
 };
-/** The simulator's server has no time zone tables, so it gets the current offset. */
+/** Selects the current UTC offset. The simulated server has no time zone tables, so it cannot use a zone name. */
 const OFFSET = "select time_format(timediff(now(), utc_timestamp()), '%H:%i')";
-/** The simulator's own statements, which restore rows, must fit into a packet. */
+/** The smallest `max_allowed_packet` that we apply, since the simulator's own statements that restore rows must fit in a packet. */
 const PACKET_BYTES_MIN = 2 ** 20;
 
-/** The session must still have the server's time zone. */
+/** Reads the server's version and settings. The session must still be using the server's time zone. */
 export async function mysqlProfile(select: Select): Promise<ServerProfile> {
   const all = Object.fromEntries(await select("show global variables")) as Record<string, string>;
   const [[version = ""] = []] = await select("select version()");
@@ -66,7 +66,7 @@ export async function mysqlProfile(select: Select): Promise<ServerProfile> {
   };
 }
 
-/** A server without access control shows no grants. The end of a grant may have a password hash, and is dropped. */
+/** Summarizes `SHOW GRANTS`, which is empty without access control. Each grant's end is dropped, as it may hold a password hash. */
 function privilegesIn(grants: readonly string[]): string {
   const granted = grants.flatMap((grant) => /^GRANT (?!USAGE |PROXY )(.+?) TO /.exec(grant)?.[1] ?? []);
   const hasAll = granted.some((each) =>
@@ -75,9 +75,9 @@ function privilegesIn(grants: readonly string[]): string {
   return hasAll || grants.length === 0 ? "all" : granted.join("; ");
 }
 
-/** Undefined for a value that must not be applied. @param value has no apostrophe or backslash: see `isSensitive` */
+/** Returns the `SET` statement, or undefined to skip the setting. @param value has no apostrophe or backslash: see `isSensitive` */
 export function mysqlAssignment(name: string, value: string, isSameProduct: boolean): string | undefined {
-  // The two products interpret some modes differently. The copy's `config` has the portable ones.
+  // MariaDB and MySQL interpret some SQL modes differently. The portable modes are applied through the copy's `config`.
   if (name === "sql_mode" && !isSameProduct) return undefined;
   if (name === "max_allowed_packet" && Number(value) < PACKET_BYTES_MIN) return undefined;
   if (name === "transaction_isolation")

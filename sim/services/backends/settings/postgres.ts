@@ -1,4 +1,4 @@
-/** The profile of a PostgreSQL database, installed or PGlite. */
+/** Reads a PostgreSQL or PGlite database's version and settings, and defines which settings the simulator copies. */
 import { quoted } from "../../wire/postgres.ts";
 import type { SettingsTarget } from "./match-settings.ts";
 import {
@@ -17,7 +17,7 @@ const RULES: SettingRules = {
   atStart:
     names(`max_connections superuser_reserved_connections max_prepared_transactions max_locks_per_transaction
     max_pred_locks_per_transaction max_pred_locks_per_relation max_pred_locks_per_page track_commit_timestamp`),
-  // The planner's settings decide the order of rows, and what a serializable transaction locks.
+  // Planner settings are included because they affect row order, and what a serializable transaction locks.
   afterLoad:
     names(`*.* statement_timeout lock_timeout transaction_timeout idle_*_timeout deadlock_timeout default_transaction_*
     synchronous_commit bytea_output extra_float_digits xmlbinary xmloption array_nulls backslash_quote transform_null_equals
@@ -31,11 +31,11 @@ const RULES: SettingRules = {
     max_worker_processes jit* *_buffers *_mem *shared_memory* huge_page* effective_* *io_* *_flush_after max_stack_depth
     num_os_semaphores max_files_per_process default_statistics_target`),
 };
-/** Each connection costs shared memory at every start. */
+/** The cap on a recorded `max_connections`, because each allowed connection costs shared memory at every server start. */
 const CONNECTIONS_MAX = 1000;
 export const CTYPE = "letter case (ctype)";
 
-/** `reset_val` is the value at the start of the session. The C locale formats the same in each encoding, and its messages are English. */
+/** Selects all settings. Locales that act like `C`, such as `C.UTF-8` or English for messages, are normalized to `C`. */
 const settingsQuery = (column: string): string => `select name,
     case when name ~ '^lc_' and ${column} ~ '^(C|POSIX)([.]|$)' or name = 'lc_messages' and ${column} ~ '^(en|$)' then 'C'
       else concat(${column}, case when unit !~ '^[0-9]' and ${column} !~ '^-' then unit end) end,
@@ -45,7 +45,7 @@ const settingsQuery = (column: string): string => `select name,
 const customQuery = (custom: readonly string[]): string => `select name, current_setting(name, true), true
   from unnest(array[${custom.map(quoted).join()}]::text[]) name where current_setting(name, true) is not null`;
 
-/** Character 201 is a capital E with an accent. */
+/** Probes the database's case conversion and sort order. Character 201 is "É". */
 const TEXT_TRAITS = `select '${CTYPE}', case when case when to_json(d) ->> 'datlocprovider' = 'i' or encoding <> pg_char_to_encoding('UTF8')
       then datctype not in ('C', 'POSIX') else lower(capital) <> capital end then 'Unicode' else 'ASCII' end
     from pg_database d, chr(case when encoding = pg_char_to_encoding('UTF8') then 201 else 69 end) capital where datname = current_database()
@@ -71,7 +71,7 @@ interface ProfileOptions {
   readonly role: string;
   /** The names of the custom settings to look for. */
   readonly custom: readonly string[];
-  /** The column of `pg_settings` that has the values which a client would get. */
+  /** The `pg_settings` column with the values that a client would get. `reset_val` is the value at the start of the session. */
   readonly column: "setting" | "reset_val";
 }
 
@@ -96,7 +96,7 @@ export function postgresStartSettings(recorded: ServerProfile | undefined): Sett
   return isTooLarge ? { ...settings, max_connections: String(CONNECTIONS_MAX) } : settings;
 }
 
-/** @param select runs its statements as in a new session */
+/** @param select must run its statements as if in a new session */
 export function postgresTarget(
   select: Select,
   { role, ...target }: Pick<SettingsTarget, "name" | "recorded" | "overridden"> & { readonly role: string },

@@ -9,25 +9,25 @@ export type Settings = Readonly<Record<string, string>>;
 
 export interface ServerProfile {
   readonly product: "PostgreSQL" | "MariaDB" | "MySQL" | "MongoDB" | "Redis" | "Valkey";
-  /** Such as `15.4`. */
+  /** The version number, such as `15.4`. */
   readonly version: string;
-  /** A value that may be a credential, a path or a command is replaced by its digest. */
+  /** The server's settings. A value that may be a credential, a path or a command is replaced by its hash. */
   readonly settings: Settings;
   /** The names of the settings that were changed from their defaults, if the server reports that. */
   readonly changed?: readonly string[] | undefined;
   /** Observed behaviour that has no setting, such as privileges and sort order. */
   readonly traits: Settings;
-  /** The server rejected the query for its settings. */
+  /** Whether the server rejected the query for its settings. */
   readonly isRestricted?: boolean;
 }
 
-/** A setting that matches no rule is never applied, and is reported if it differs. */
+/** Patterns that decide when each recorded setting is applied. A setting that matches none is only reported if it differs. */
 export interface SettingRules {
-  /** Passed to the server before it loads the copy, so every supported version must accept them. */
+  /** Settings passed on the command line, before the data is loaded. Every supported server version must accept them. */
   readonly atStart?: RegExp;
-  /** Tried on the running server after it has loaded the copy. */
+  /** Settings that are tried on the running server after it has loaded the database copy. */
   readonly afterLoad: RegExp;
-  /** Addresses, logins, files, logs, replication and tuning. The simulator chooses its own, and does not compare them. */
+  /** Settings for addresses, logins, files, logs, replication and tuning. They are neither applied nor compared. */
   readonly operational: RegExp;
 }
 
@@ -35,7 +35,7 @@ const DIGEST = "digest/";
 const NUMBER_OR_SWITCH = /^(?:-?\d+(?:\.\d+)?|on|off|yes|no|true|false|)$/i;
 const SENSITIVE_NAME =
   /(?:command|cmd|program|script|(?<!^search_)path|(?<!pro)file(?:name)?|dir(?:ectory)?|librar(?:y|ies)|conninfo|dsn)$|^init_/i;
-/** Words, lists and time zones. It excludes paths, URLs, options and shell syntax. */
+/** Matches harmless values: words, lists and time zones, but not paths, URLs, command options or shell syntax. */
 const PLAIN_VALUE =
   /^(?!.*(?:^| )-)[\p{L}\d_ .,:+"$@-]*$|^(?:<[\w:+-]+>)?[+-][\d:]+$|^[A-Z]\w+(?:\/[A-Z][\w+-]+)+$/u;
 
@@ -72,7 +72,7 @@ export function applicable(profile: ServerProfile | undefined, rule: RegExp | un
   );
 }
 
-/** @param list names separated by white space, in which `*` stands for any text */
+/** Builds a regex that matches setting names. @param list names separated by whitespace, with `*` as a wildcard */
 export function names(list: string): RegExp {
   const patterns = list.trim().replaceAll(".", "\\.").replaceAll("*", "[\\w.-]*").split(/\s+/);
   return new RegExp(`^(?:${patterns.join("|")})$`, "i");

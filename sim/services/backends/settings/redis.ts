@@ -1,13 +1,13 @@
-/** The profile of Redis or Valkey. */
+/** Reads a Redis or Valkey server's version and settings, and defines which settings the simulator copies. */
 import { names, type ServerProfile, type SettingRules, settingsOf } from "./profile.ts";
 import { versionIn } from "./versions.ts";
 
-/** Resolves with an Error if the server rejects the command. */
+/** Runs a Redis command. Resolves with an Error if the server rejects it. */
 type Run = (command: readonly string[]) => Promise<unknown>;
 
 export const REDIS_RULES: SettingRules = {
   atStart: names("appendonly appendfsync databases"),
-  // The size limits of compact encodings decide the order in which members are returned.
+  // The size limits of compact encodings are included because they affect the order in which members are returned.
   afterLoad:
     names(`save auto-aof-* aof-load-truncated aof-use-rdb-preamble no-appendfsync-on-rewrite stop-writes-on-bgsave-error
     maxmemory* lfu-* maxclients timeout notify-keyspace-events lua-time-limit busy-reply-threshold proto-max-bulk-len
@@ -23,7 +23,7 @@ const pairsOf = (reply: unknown): string[][] =>
     ? reply.flatMap((name, at) => (at % 2 === 0 ? [[String(name), String(reply[at + 1] ?? "")]] : []))
     : [];
 
-/** @param user with which the service logs in */
+/** @param user the user that the service logs in as */
 export async function redisProfile(run: Run, user = "default"): Promise<ServerProfile> {
   const info = String(await run(["INFO", "server"]));
   const valkey = /^valkey_version:.*/m.exec(info);

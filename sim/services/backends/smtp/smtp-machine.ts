@@ -1,4 +1,3 @@
-/** A mail provider beside a user's services. */
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import { contentsOf } from "../contents.ts";
@@ -12,17 +11,17 @@ export interface SmtpMachine {
   readonly smtp: SmtpSettings;
 }
 
-/** A mail server that accepts any login. Faults cut it off, but don't crash it: what goes wrong there is its `trouble`. */
+/** Defines a mail server that accepts any login. Faults can disconnect it but never crash it; `trouble` sets its failures. */
 export function smtp(settings: SmtpSettings = {}): SmtpMachine {
   return { smtp: settings };
 }
 
-/** For invariants: the messages that an `smtp()` machine has accepted, oldest first. */
+/** Returns the messages that an `smtp()` machine has accepted, oldest first. Use it in invariants. */
 export function mailsOf(run: RunRecord, machine: string): readonly Mail[] {
   return contentsOf(run, "smtp", machine) as readonly Mail[];
 }
 
-/** @param file of the system @param names further ones for its certificate */
+/** @param file the machine file @param names additional host names for the TLS certificate */
 export async function loadSmtp(
   file: string,
   host: string,

@@ -1,4 +1,4 @@
-/** The program of an `smtp` machine: the package smtp-server, with trouble at the end of each message. */
+/** The server program of an `smtp()` machine. It wraps the smtp-server package, and injects failures after each message's data. */
 import type { EventEmitter } from "node:events";
 import type * as http from "node:http";
 import { createRequire } from "node:module";
@@ -10,16 +10,16 @@ import { awaitFate, drawFate, type ProviderSettings, type TroubleSource } from "
 import type { Mail } from "../store-access.ts";
 
 export interface SmtpSettings extends ProviderSettings {
-  /** By default it listens on 25 and 587 with STARTTLS, and on 465 with TLS. */
+  /** The port to listen on. Default: 25 and 587 with STARTTLS, and 465 with TLS. */
   readonly port?: number;
-  /** Serves HTTP here: `GET /last?to=ADDRESS` waits for a mail to that address, and returns the last one as JSON. */
+  /** The port of an HTTP API, in which `GET /last?to=ADDRESS` waits for mail to that address and returns the latest as JSON. */
   readonly mailboxPort?: number;
 }
 
 export interface SmtpServing extends TroubleSource {
   readonly packages: readonly [server: string, parser: string];
   readonly identity: ServerIdentity;
-  /** Receives each accepted message. */
+  /** The list to which each accepted message is appended. */
   readonly mails: Mail[];
 }
 
@@ -92,7 +92,7 @@ export function serve(settings: SmtpSettings, serving: SmtpServing): void {
       onData: (stream: Readable, session: Session, reply: Reply) =>
         void receive(stream, session).then(() => reply(null), reply),
     });
-    // It reports each broken connection.
+    // Ignore the error that smtp-server emits for each broken connection.
     smtp.on("error", () => {});
     smtp.server.listen(port, "0.0.0.0").prependListener("connection", (socket) => {
       const peer = peerOf(socket);
@@ -102,7 +102,7 @@ export function serve(settings: SmtpSettings, serving: SmtpServing): void {
   }
 }
 
-/** @returns what to call when a mail has come */
+/** Starts the HTTP mailbox API. @returns a function to call when a mail arrives */
 function serveMailbox(port: number, mails: readonly Mail[]): () => void {
   const { createServer } = createRequire(import.meta.url)("node:http") as typeof http;
   const waiting = new Map<http.ServerResponse, string>();

@@ -1,12 +1,12 @@
-/** MongoDB beside a user's services. */
+/** The settings of a `mongodb()` machine. */
 import type { Setup } from "../setup.ts";
 
 export interface MongodbSettings {
-  /** The copies that `cache-sim record` has made of its databases, with their logins. Each run starts from them. */
+  /** Database copies made by `cache-sim record`, including their logins. Each run starts from this data. */
   readonly data?: string | readonly string[];
-  /** The name of a replica set with this one member. Transactions, change streams and retryable writes need one. */
+  /** Runs the server as a single-member replica set with this name. Transactions, change streams and retryable writes need one. */
   readonly replicaSet?: string;
-  /** Passwords by name, for programs that log in. These users are in the database `admin`. */
+  /** Passwords by user name, for programs that log in. The users are created in the `admin` database. */
   readonly users?: Readonly<Record<string, string>>;
   /** Server parameters, as `{ ttlMonitorSleepSecs: 1 }`. */
   readonly config?: Readonly<Record<string, string | number>>;
@@ -17,7 +17,7 @@ export interface MongodbMachine {
   readonly mongodb: MongodbSettings;
 }
 
-/** The `mongod` of this computer, in virtual time and without access control: `mongodb://db/app`, if that is the machine's name. */
+/** Runs the installed `mongod` in virtual time, without access control. A machine named `db` is reached at `mongodb://db/app`. */
 export function mongodb(settings: MongodbSettings = {}): MongodbMachine {
   return { mongodb: settings };
 }

@@ -1,4 +1,4 @@
-/** The MongoDB of this computer. */
+/** Runs the host's installed MongoDB in the simulator. */
 import { createRequire } from "node:module";
 import type * as Bson from "bson";
 import { readAll } from "../../../../engine/wire/input.ts";
@@ -12,24 +12,24 @@ import type { MongodbSettings } from "./mongodb-machine.ts";
 import { acceptedSettings } from "../recorded-settings.ts";
 import { MONGODB_RULES, mongodbAssignment, mongodbProfile } from "../../settings/mongodb.ts";
 
-/** The length of a document, and the type of its first field. */
+/** The bytes before the first field name in a BSON document: the document's length and the field's type. */
 const BEFORE_NAME_BYTES = 5;
 /** The commands with which drivers monitor a server. */
 const HEARTBEATS: ReadonlySet<string> = new Set(["hello", "isMaster", "ismaster"]);
 
-/** Only a system with MongoDB loads it. */
+/** Loads `bson` lazily, since only systems with MongoDB need it. */
 export const bson = (): typeof Bson => createRequire(import.meta.url)("bson") as typeof Bson;
 
 const PORT = 27_017;
-/** Small journal files, since each run copies them. */
+/** WiredTiger options. The journal files are kept small, since each run copies them. */
 const WIRED_TIGER =
   "log=(file_max=1MB,prealloc=false),eviction=(threads_min=1,threads_max=1),session_max=2000,mmap=false";
 const PARAMETERS = { diagnosticDataCollectionEnabled: false };
 
-/** `NamespaceNotFound` of `drop`, and a user who exists. */
+/** Error codes to ignore when loading a copy: `NamespaceNotFound` from `drop`, and "user already exists". */
 const HARMLESS_CODES: ReadonlySet<unknown> = new Set([26, 51_003]);
 
-/** @param file of the system, from which paths begin @param host the name of its machine */
+/** @param file the machine file, which paths are relative to @param host the name of the server's machine */
 export function mongodbServer(
   file: string,
   host: string,
@@ -46,7 +46,7 @@ export function mongodbServer(
     bootMs: 5000,
     isForked: true,
     env: {
-      // A member finds itself in its set by connecting to each address.
+      // The server's own address. A replica set member identifies itself by connecting to each address in the set.
       CACHE_SIM_SELF: `${host}:${PORT}`,
       // See `native/counter.c`.
       CACHE_SIM_COUNTER: "mongod",
@@ -76,7 +76,7 @@ export function mongodbServer(
         const { errmsg } = askMongodb(connection, "admin", { createUser, pwd, roles: ["root"] });
         if (errmsg !== undefined) throw new BackendError(`users: ${errmsg}`);
       }
-      // Of two copies of a database, the earlier is loaded last, and stays.
+      // Load in reverse order, so that the first copy wins if two contain the same database.
       for (const copy of copies().toReversed()) loadCopy(connection, copy);
       connection.close();
       return Promise.resolve([]);
@@ -102,7 +102,7 @@ export function mongodbServer(
   };
 }
 
-/** Each `hello` waits for the next change of the set. */
+/** Waits until the server is the primary. Each `hello` blocks until the replica set's topology changes. */
 function awaitPrimary(connection: Connection): void {
   let hello = askMongodb(connection, "admin", { hello: 1 }, { promoteLongs: false });
   for (let count = 0; hello["isWritablePrimary"] !== true; count++) {
@@ -129,7 +129,6 @@ function isHeartbeat(request: Buffer): boolean {
   return request.readInt32LE(12) === OP_MSG && HEARTBEATS.has(command);
 }
 
-/** Sends a command as `OP_MSG`. */
 export function askMongodb(
   connection: Pick<Connection, "ask">,
   $db: string,
@@ -165,7 +164,7 @@ function queryMongodb(
   return EJSON.serialize(findAll(connection, database, collection as string, filter));
 }
 
-/** @param isRaw true for the bytes of each document */
+/** @param isRaw whether to return each document as raw BSON bytes */
 export function findAll(
   connection: Pick<Connection, "ask">,
   database: string,

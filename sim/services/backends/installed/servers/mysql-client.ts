@@ -1,4 +1,4 @@
-/** As much of MySQL's protocol as it takes to run statements and to see where a client logs in. */
+/** A minimal MySQL protocol client: enough to run statements, and to read the database name from a client's login. */
 import { Fields, readAll } from "../../../../engine/wire/input.ts";
 import {
   cellOf,
@@ -24,7 +24,7 @@ const CAPABILITY = {
 };
 const UTF8MB4 = 45;
 const QUERY = "\x03";
-/** Selected after a script, to tell where its results end. */
+/** A marker that is selected after each script, to detect the end of the script's results. */
 const END = "cache-sim: end of script";
 
 export const quoted = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
@@ -42,12 +42,12 @@ export function packetsOf(payload: Buffer, sequence = 0): Buffer {
 }
 
 export const queryOf = (sql: string): Buffer => packetsOf(Buffer.from(`${QUERY}${sql}`));
-/** Each command starts at 0. */
+/** Returns a packet's sequence number, which restarts at 0 with each command. */
 export const sequenceOf = (packet: Buffer): number => packet[3] as number;
 export const afterFirstPacket = (bytes: Buffer): Buffer =>
   bytes.subarray(HEADER_BYTES + bytes.readUIntLE(0, 3));
 
-/** The same greeting with a constant challenge for passwords, which stands in two parts after the server's version. */
+/** Replaces the random password challenge in a server greeting with a constant. It is stored in two parts after the version. */
 export function withFixedChallenge(greeting: Buffer): Buffer {
   if (greeting[HEADER_BYTES] === ERROR) return greeting;
   const at = greeting.indexOf(0, HEADER_BYTES) + 5;
@@ -57,9 +57,9 @@ export function withFixedChallenge(greeting: Buffer): Buffer {
 }
 
 export interface Login {
-  /** Empty if it names none. */
+  /** The requested database, or an empty string if the login names none. */
   readonly database: string;
-  /** Neither compressed nor encrypted. */
+  /** Whether the connection is neither compressed nor encrypted. */
   readonly isPlain: boolean;
   readonly withoutPassword: Buffer;
 }
@@ -77,9 +77,9 @@ export function readLogin(login: Buffer): Login {
 }
 
 /**
- * Runs scripts in one session, which it then closes. Each may have several statements.
+ * Runs scripts in one session, and then closes it. A script may have several statements.
  *
- * @param mayWait lets time pass for the server; not during a run
+ * @param mayWait whether the server's clock may advance. Must be false during a run.
  * @returns the first error
  */
 export function runScripts(
@@ -93,7 +93,7 @@ export function runScripts(
   return error;
 }
 
-/** Begins a session as root. @returns the error */
+/** Logs in as root. @returns the error message, or null on success */
 export function logIn(connection: Pick<Connection, "ask">, mayWait: boolean): string | null {
   const isOver = (bytes: Buffer): boolean => !mayWait || bytes.length > 0;
   const greeting = connection.ask("", isOver);
@@ -126,7 +126,7 @@ function errorIn(bytes: Buffer): string | null {
 
 const isEof = (payload: Buffer): boolean => payload[0] === EOF && payload.length < 9;
 
-/** What the first statement of a script has returned, in the text protocol. Null if it is no query. */
+/** Parses the text-protocol result of a script's first statement. Returns null if the statement has no result set. */
 export function resultOf(
   answer: Buffer,
 ): { readonly columns: Column[]; readonly rows: (string | null)[][] } | null {

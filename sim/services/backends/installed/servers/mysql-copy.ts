@@ -1,17 +1,16 @@
-/** Loads a copy into MariaDB or MySQL, which need not be the kind of server that it was made from. */
+/** Loads a recorded database copy into MariaDB or MySQL. The copy may come from either product. */
 import { BackendError } from "../../backend-error.ts";
 import type { Copy } from "../../copies.ts";
 import type { Connection } from "../connection.ts";
 import { logIn, runScript } from "./mysql-client.ts";
 
-/** The body of a routine has semicolons of its own. */
+/** Separates the statements in a copy. A semicolon is not enough, because stored routines contain semicolons. */
 export const END_OF_STATEMENT = "\n; -- end of statement\n";
 
 const UNKNOWN_COLLATION = /^error 1273: .*'([a-z\d]+)_(\w+)'/;
-/** A view comes before the table, view or function that it uses. */
+/** Matches the errors from creating a view before the table, view or function that it uses. */
 const TOO_EARLY = /^error (?:1146|1305|1356):/;
 
-/** @returns notes for the user */
 export function loadMysqlCopy(connection: Connection, { name, body }: Copy): string[] {
   const collations = new Map<string, string>();
   function run(sql: string): string | null {

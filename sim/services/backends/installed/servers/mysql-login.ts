@@ -1,6 +1,6 @@
 /**
- * The beginning of a connection to MariaDB or MySQL. Any password and database will do. MariaDB seeds each session from the CPU's
- * cycle counter, so its challenge is replaced, and `RAND()` is seeded again just before the first command.
+ * Rewrites the MariaDB or MySQL handshake so that any password and database are accepted. MariaDB seeds each session from the
+ * CPU's cycle counter, so for determinism we replace its challenge and reseed `RAND()` just before the first command.
  */
 import type { ConnectionEnds, Translator } from "../installed-server.ts";
 import {
@@ -18,7 +18,7 @@ import {
 const SEED_SESSION = "set rand_seed1 = crc32(concat(connection_id(), now(6))), rand_seed2 = crc32(now(6))";
 const NOTHING: Buffer = Buffer.alloc(0);
 
-/** @param existing the database that need not be created */
+/** @param existing the database that already exists. Any other is created when a client logs in to it. */
 export function translateLogin(
   { toServer, toClient, connect }: ConnectionEnds,
   existing: string,
@@ -28,7 +28,7 @@ export function translateLogin(
 
   function logIn(payload: Buffer): Buffer {
     const { database, isPlain, withoutPassword } = readLogin(payload);
-    // If this fails, the server tells the client that there is no such database.
+    // Errors are ignored here, because the server then tells the client that the database does not exist.
     if (database !== "" && database !== existing) runScripts(connect(), [createDatabase(database)], false);
     phase = isPlain ? "authentication" : "commands";
     return withoutPassword;

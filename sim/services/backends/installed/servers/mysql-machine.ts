@@ -1,10 +1,10 @@
-/** MariaDB or MySQL beside a user's services. */
+/** The settings of a `mysql()` machine, which runs MariaDB or MySQL. */
 import type { Setup } from "../setup.ts";
 
 export interface MysqlSettings {
-  /** The copies that `cache-sim record` has made of its databases. Each run starts from them. */
+  /** Database copies made by `cache-sim record`. Each run starts from this data. */
   readonly data?: string | readonly string[];
-  /** What is there at the beginning of each run: SQL, or the path of a `.sql` file such as a dump, or of a folder of migrations. */
+  /** The initial schema and data of each run: SQL text, the path of a `.sql` file such as a dump, or a migrations folder. */
   readonly schema?: string;
   /** The database in which `schema` runs, `app` by default. Any other is created, empty, when a client logs in to it. */
   readonly database?: string;
@@ -17,7 +17,7 @@ export interface MysqlMachine {
   readonly mysql: MysqlSettings;
 }
 
-/** The MariaDB or MySQL of this computer, in virtual time: `mysql://db/app`, if that is the machine's name. Any user and password will do. */
+/** Runs the installed MariaDB or MySQL in virtual time. A machine named `db` is reached at `mysql://db/app`, with any login. */
 export function mysql(settings: MysqlSettings = {}): MysqlMachine {
   return { mysql: settings };
 }

@@ -1,4 +1,4 @@
-/** The MariaDB or MySQL of this computer. */
+/** Runs the host's installed MariaDB or MySQL in the simulator. */
 import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { BackendError } from "../../backend-error.ts";
@@ -19,7 +19,7 @@ import { applicable } from "../../settings/profile.ts";
 
 const NUMBER_TYPES = new Set([0, 1, 2, 3, 4, 5, 8, 9, 13, 246]);
 
-/** Small files, few threads, and no I/O that the kernel completes later. A server ignores `loose` options that it lacks. */
+/** Server options for small files, few threads and no asynchronous kernel I/O. A server ignores unknown `loose` options. */
 const OPTIONS = [
   "--character-set-server=utf8mb4",
   "--max-allowed-packet=1G",
@@ -41,7 +41,7 @@ const OPTIONS = [
   "--loose-mysqlx=0",
 ];
 
-/** @param file of the system, from which paths begin */
+/** @param file the machine file, which paths are relative to */
 export function mysqlServer(
   file: string,
   { data: files, schema = "", database = "app", config = {} }: MysqlSettings,
@@ -59,7 +59,7 @@ export function mysqlServer(
     bootMs: 5000,
     isForked: true,
     env: { CACHE_SIM_SPINS: "1" },
-    // MariaDB writes 32 MB, and waits for room without end. Runs need more than two copies.
+    // MariaDB writes 32 MB, and hangs if the disk is full. Runs need space for more than two copies anyway.
     initialBytes: 2 ** 26,
     initialize({ program, data }) {
       const installer = join(dirname(realpathSync(program)), "../bin/mariadb-install-db");
@@ -99,7 +99,7 @@ export function mysqlServer(
       const recorded = copy.server;
       const select = (sql: string): Promise<string[][]> =>
         Promise.resolve(withConnection(connect(), (connection) => rowsOrNone(connection, sql)));
-      // A collation must fit its character set, so the machine file chooses both or neither.
+      // A collation must match its character set, so if the machine file sets either, both recorded values are ignored.
       const hasCharset = Object.keys(config).some((name) =>
         /^(?:character.set|collation).server$/.test(name),
       );
@@ -147,7 +147,7 @@ function readSql(file: string, schema: string): string[] {
   );
 }
 
-/** Also without Drizzle's separators, which are no comments, and its redundant `AUTO_INCREMENT`, which MariaDB refuses. */
+/** Returns a migration's "up" part, without Drizzle's separators and redundant `AUTO_INCREMENT`, which MariaDB rejects. */
 function upSection(sql: string): string {
   const down = [...sql.matchAll(/^--(.*)/gm)].find(([, comment = ""]) =>
     DOWN.some((marker) => marker.test(comment.trim().toLowerCase())),
@@ -168,7 +168,7 @@ function readText(path: string, schema: string): string {
   }
 }
 
-/** `DELIMITER` is a command of the mysql client. The server splits at semicolons by itself. */
+/** Splits a script at custom delimiters, since only the mysql client understands `DELIMITER`. The server handles semicolons. */
 function splitAtDelimiters(sql: string): string[] {
   const parts = sql.split(/^[ \t]*delimiter[ \t]+(\W+?)[ \t\r]*$/im);
   return parts
@@ -182,7 +182,6 @@ function splitAtDelimiters(sql: string): string[] {
     .filter((script) => script.trim() !== "");
 }
 
-/** Runs one query of an invariant, in the text protocol. */
 function queryMysql(connection: Connection, database: string, sql: string): object[] {
   const refusal = logIn(connection, true) ?? runScript(connection, `use ${quoted(database)}`, true).error;
   if (refusal !== null) throw new Error(refusal);

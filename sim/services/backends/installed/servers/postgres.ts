@@ -1,4 +1,4 @@
-/** The PostgreSQL of this computer. */
+/** Runs the host's installed PostgreSQL in the simulator. */
 import { realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { PORT, RECOVERY_MS, STARTING } from "../../postgres/connections.ts";
@@ -23,7 +23,7 @@ import { type Connection, withConnection } from "../connection.ts";
 import { queryPostgres } from "../../final-state/query-postgres.ts";
 import { CTYPE, postgresStartSettings, postgresTarget } from "../../settings/postgres.ts";
 
-/** A quick start, and no background work that a short run has no use for. */
+/** Default settings that speed up startup and disable background work that a short run does not need. */
 const CONFIG = {
   fsync: "off",
   full_page_writes: "off",
@@ -32,14 +32,14 @@ const CONFIG = {
   bgwriter_lru_maxpages: 0,
   bgwriter_delay: "10s",
   max_parallel_workers_per_gather: 0,
-  // The leader of a parallel build of an index spins while it waits for its workers.
+  // Disabled because the leader of a parallel index build busy-waits for its workers.
   max_parallel_maintenance_workers: 0,
   jit: "off",
   max_logical_replication_workers: 0,
   max_wal_senders: 0,
   superuser_reserved_connections: 0,
   shared_buffers: "16MB",
-  // The usual second is as long as clients wait, so they would never see the error.
+  // With the default of one second, clients would time out before they saw the deadlock error.
   deadlock_timeout: "1ms",
   timezone: "UTC",
   log_timezone: "UTC",
@@ -51,14 +51,14 @@ const STARTUP_BYTES = { min: 8, max: 10_000 };
 
 const isAnswered = (bytes: Buffer): boolean => messagesOf(bytes).some(({ type }) => type === "Z");
 
-/** @param file of the system, from which paths begin */
+/** @param file the machine file, which paths are relative to */
 export function postgresServer(
   file: string,
   { data: files, schema = "", connectionsMax, config = {} }: PostgresSettings,
 ): InstalledServer {
   const given = copiesOnDemand(file, "postgres", files);
   let kept: Copy[] | undefined;
-  // Programs visit an empty database only to create their own.
+  // Skip additional databases without tables. Programs connect to those only to create their own database.
   const copies = (): Copy[] =>
     (kept ??= given().filter(({ body }, index) => index === 0 || body.includes(" TABLE ")));
   const limit = config["max_connections"] ?? connectionsMax;
@@ -80,7 +80,7 @@ export function postgresServer(
       ...INITDB,
       ...localeOptions(copies()[0]?.locale),
       ...(copies()[0]?.server?.traits[CTYPE] === "Unicode" ? ["--lc-ctype=C.UTF-8"] : []),
-      // Otherwise it would remove the sign of a full disk.
+      // Keep the files after a failure, or we could not detect that the disk was full.
       "--no-clean",
     ],
     args({ data, socket }) {
@@ -93,7 +93,7 @@ export function postgresServer(
         port: PORT,
         unix_socket_directories: dirname(socket),
         lc_messages: "C",
-        // In files, which go with the folder.
+        // Keep shared memory in files, so that it is deleted along with the data folder.
         dynamic_shared_memory_type: "mmap",
       };
       return ["-D", data, ...Object.entries(all).flatMap(([name, value]) => ["-c", `${name}=${value}`])];
@@ -143,11 +143,11 @@ function select(connection: Connection, database: string, sql: string): string[]
 const roleOf = (copy: Copy | undefined, user: string): string =>
   copy?.restrictedRoles?.includes(user) === true ? user : "postgres";
 
-/** Of a database besides the first, which has taken the name `postgres`. */
+/** The simulated name of any recorded database but the first. The first one is always loaded as `postgres`. */
 const nameOf = ({ database = "" }: Copy): string =>
   database === "postgres" ? "recorded postgres" : database;
 
-/** ICU has all locales, on each computer. */
+/** Returns the `initdb` options for a locale. They use ICU, which has every locale on every host. */
 function localeOptions(locale: string | undefined): string[] {
   if (locale === undefined) return [];
   const [name = "und"] = /^[a-z]{2,3}(?:[-_][A-Za-z\d]+)*(?=[.@]|$)/.exec(locale) ?? [];
@@ -173,7 +173,7 @@ async function apply(
   return [...notes];
 }
 
-/** Changes only the message that begins a session. Requests for encryption may come before it. */
+/** Rewrites only a connection's startup message. Encryption requests may precede that message, and pass unchanged. */
 function translate(
   { toServer, toClient, close, sinceRestartMs }: ConnectionEnds,
   copies: readonly Copy[],
@@ -198,7 +198,7 @@ function translate(
   return { fromClient, fromServer: toClient };
 }
 
-/** Any user and any database will do: all of them are the server's own, but for those that copies have brought. */
+/** Rewrites a startup message so that any login works. Users and databases become `postgres`, unless a copy defines them. */
 function asOwner(first: Buffer, copies: readonly Copy[]): Buffer {
   const { user = "", database = user, ...others } = startupFieldsOf(first);
   const copy = copies.find((each) => each.database === database) ?? copies[0];

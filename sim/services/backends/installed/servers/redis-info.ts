@@ -1,14 +1,14 @@
-/** Most clients send `INFO` when they connect. What it says of the real computer would make each run different, so that reads 0. */
+/** Most clients send `INFO` when they connect. Its values about the real host are replaced by 0, to keep runs deterministic. */
 import type { ConnectionEnds, Translator } from "../installed-server.ts";
 
 const REQUEST = /(?:^|\n)info[ \r\n]/i;
-/** The head of a bulk string or of a verbatim string that begins with a section, or with a client. */
+/** Matches the header of a bulk or verbatim string that holds an `INFO` or `CLIENT LIST` reply. */
 const REPLY = /([$=])(\d+)\r\n(?=(?:txt:)?(?:# [A-Z]\w+\r\n|id=\d+ addr=))/g;
 const OF_THE_COMPUTER =
   /^(os|executable|(?:used_memory|total_system_memory|allocator|rss_overhead|mem_fragmentation|mem_overhead)\w*|\w+_cow_\w+|total_net_output_bytes|instantaneous_output_kbps):[^\r]*/gm;
-/** In `CLIENT LIST`, these give away the length of the real reply. */
+/** These `CLIENT LIST` fields are masked too, because they depend on the length of the unmasked reply. */
 const OF_THE_REPLY = / (rbs|rbp|obl|tot-mem|tot-net-out)=\d+/g;
-/** A request may arrive in pieces. */
+/** How many trailing characters to keep, so that an `INFO` request split across chunks is still detected. */
 const TAIL_LENGTH = 5;
 
 export function hideComputer({ toServer, toClient }: ConnectionEnds): Translator {

@@ -1,4 +1,4 @@
-/** The Redis or Valkey of this computer. */
+/** Runs the host's installed Redis or Valkey in the simulator. */
 import { relative } from "node:path";
 import { inputOf, withoutWaiting } from "../../../../engine/wire/input.ts";
 import { readResp, respCommand } from "../../../../engine/wire/resp.ts";
@@ -22,15 +22,15 @@ const PERSISTENCE = {
   everysec: { save: "", appendonly: "yes", appendfsync: "everysec" },
   always: { save: "", appendonly: "yes", appendfsync: "always" },
 };
-/** Runs last seconds, so a replica does not wait for others before it gets its copy. */
+/** Runs last only seconds, so the primary syncs a replica at once instead of waiting for more replicas. */
 const CONFIG = { "repl-diskless-sync-delay": 0, "jemalloc-bg-thread": "no", "set-proc-title": "no" };
-/** On arm64 it tests the kernel through /proc, and would exit since that is empty. */
+/** On arm64, Redis checks for a kernel bug through /proc, and would exit because the simulator makes /proc look empty. */
 const ARM64_CONFIG = { "ignore-warnings": "ARM64-COW-BUG" };
-/** The simulator sets these, or cannot work with them: I/O threads spin while they wait. */
+/** Options that users may not set, because the simulator sets them or cannot support them (I/O threads busy-wait). */
 const RESERVED =
   /^(port|tls-port|unixsocket|dir|daemonize|logfile|loglevel|io-threads|cluster-enabled|replicaof|slaveof)$/i;
 
-/** @param file of the system, from which paths begin */
+/** @param file the machine file, which paths are relative to */
 export function redisServer(file: string, settings: RedisSettings): InstalledServer {
   const { persistence, config = {}, replica = false, failoverMs = 1000 } = settings;
   const copies = copiesOnDemand(file, "redis", settings.data);
@@ -57,12 +57,12 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
     port: PORT,
     readyLine: /ready to accept connections/i,
     stopSignal: "SIGTERM",
-    // Replication needs punctual heartbeats.
+    // Idle wake-ups must not be delayed if there is a replica, because replication heartbeats must be on time.
     allowsSlowTicks: !replica,
     env: {
-      // In /proc it finds its resident memory, and on x86-64 whether it can take its time from the CPU's counter.
+      // Hide /proc, where Redis reads its resident memory and, on x86-64, whether it can use the CPU's counter as a clock.
       CACHE_SIM_EMPTY_PROC: "1",
-      // The same on arm64: see `native/counter.c`.
+      // Keeps Redis from using the CPU's counter as a clock on arm64. See `native/counter.c`.
       CACHE_SIM_NO_FREQUENCY: "1",
     },
     args({ data, socket }, { isPreparing, primary }) {
@@ -84,7 +84,7 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
         ...(primary !== undefined && { replicaof: `${primary} ${PORT}` }),
       };
       return [
-        // `CLIENT LIST` shows the path, so it must not have the name of the temporary folder.
+        // The socket path is relative because `CLIENT LIST` shows it, and the temporary folder's name is random.
         "--unixsocket",
         relative(data, socket),
         ...Object.entries(all).flatMap(([name, value]) => [`--${name}`, ...String(value).split(" ")]),
@@ -96,7 +96,7 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
     },
     readSchema: () => idsOf(copies()),
     prepare(connect) {
-      // Each has all of the server, so the later ones only add their logins.
+      // Every copy holds the whole server's data, so only the first is loaded. The others only add their logins.
       const [copy] = copies();
       return Promise.resolve(copy === undefined ? [] : loadCopy(connect(), copy, passwordOf()));
     },
@@ -125,7 +125,6 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
 const loginOf = (password: string | undefined): string =>
   password === undefined ? "" : respCommand(["AUTH", password]);
 
-/** @returns notes for the user */
 function loadCopy(connection: Connection, { name, body }: Copy, password: string | undefined): string[] {
   const request = Buffer.concat([
     Buffer.from(loginOf(password)),
@@ -143,7 +142,6 @@ function loadCopy(connection: Connection, { name, body }: Copy, password: string
   return errors.length === 0 ? [] : [`${name}: fields of hashes do not expire, since that needs Redis 7.4`];
 }
 
-/** Runs one command of an invariant. */
 function queryRedis(connection: Connection, words: readonly unknown[]): unknown {
   const replyIn = (bytes: Buffer) => withoutWaiting(readResp(inputOf(bytes), { throwsErrors: true }));
   return replyIn(connection.ask(respCommand(words.map(String)), (bytes) => replyIn(bytes) !== undefined));
@@ -157,7 +155,7 @@ function replicationOf(failoverMs: number, passwordOf: () => string | undefined)
     promote: (connection) =>
       !ask(connection, "INFO replication").includes("master_link_down_since_seconds:-1") &&
       ask(connection, "REPLICAOF NO ONE").endsWith("+OK\r\n"),
-    // As Sentinel does, so that clients look for the primary again.
+    // Disconnect the clients, as Redis Sentinel does, so that they look up the primary again.
     demote: (connection, primary) =>
       void ask(
         connection,
