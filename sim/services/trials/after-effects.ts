@@ -1,4 +1,4 @@
-/** What a request leaves besides stored state: something in memory, cached values, and work that follows its answer. */
+/** Learns a request's side effects besides stored state: in-memory state, cached values, and work that runs after the response. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { pushTo } from "../../engine/kernel/collections.ts";
@@ -18,30 +18,30 @@ import { lastingIn } from "./settings.ts";
 import type { Surveyed } from "./surveyed.ts";
 import { SETUP_AGE_MS, type TrialRunner } from "./trial-runner.ts";
 
-/** Such as the values by which a job marks a row as done. */
+/** Whether the value looks like a status, such as the flag with which a job marks a row as done. */
 const isStatus = (value: unknown): boolean =>
   value === null ||
   typeof value === "boolean" ||
   (typeof value === "string" && /^(?:[a-z_]+|[A-Z_]+)$/.test(value));
 
-/** Work that follows an answer is looked for after these times. */
+/** The waits after a response at which to check for background work. */
 const LONGEST_MS = 6000;
 const LATE_WORK_MS = [200, 1500, LONGEST_MS];
 
-/** The oldest setup that a trial begins with, and the longest trial of a search. */
+/** The maximum age of the setup when a trial begins, plus the duration of the longest trial. */
 const KEPT_SETUP_MS = SETUP_AGE_MS + 120_000;
 
 export class AfterEffects {
-  /** Those that it has learned of. */
+  /** The operations that `learn` has analyzed so far. */
   readonly operations: Surveyed[] = [];
-  /** By provider route, the writes after whose response the service has called it. */
+  /** Maps each external provider route to the write operations that call it after they have responded. */
   readonly lateCallers = new Map<string, Surveyed[]>();
   readonly runner: TrialRunner;
   private readonly isIgnored: (table: string) => boolean;
   private readonly variation = new Variation(() => true);
-  /** What each read shows after the setup. */
+  /** Each read's response right after the setup, before any write. */
   private readonly untouched = new Map<PlanOperation, Observation>();
-  /** The operations that have shown cached values, or something from memory. */
+  /** The operations whose responses have contained cached or in-memory values. */
   private readonly cachedReads = new Set<string>();
 
   constructor(runner: TrialRunner, isIgnored: (table: string) => boolean) {
@@ -49,13 +49,13 @@ export class AfterEffects {
     this.isIgnored = isIgnored;
   }
 
-  /** The reads that make the same calls each time, and have followed each change of the stores. */
+  /** The reads that depend only on stored data: they always make the same backend calls, and have reflected every change. */
   get storedReads(): string[] {
     const reads = this.operations.filter(({ isRead, before }) => isRead && before.every(isReplayed));
     return [...new Set(reads.map(({ request }) => request.f))].filter((f) => !this.cachedReads.has(f));
   }
 
-  /** Restarts only the programs, a while after the setup. True if each request then does what it did before. */
+  /** Whether the setup survives a restart of the programs (not the databases): each request must behave as it did before. */
   async keepsSetup(): Promise<boolean> {
     const { runner } = this;
     await this.enter([]);
@@ -79,17 +79,17 @@ export class AfterEffects {
   }
 
   /**
-   * Sends an accepted request again, and adds its operation with what that shows.
+   * Resends an accepted request to observe its side effects, and adds it to `operations`.
    *
-   * @param reads those that may show what it changes. For a read, itself
-   * @returns false, and adds nothing, if a client makes it of several requests
+   * @param reads the reads that may show the request's changes. If the request is a read, just that read
+   * @returns false, and adds nothing, if the client sends several requests for this operation
    */
   async learn(first: Surveyed, reads: readonly PlanOperation[]): Promise<boolean> {
     const { request, before, isRead } = first;
     const hasOtherState =
       !isRead && (before.length > 0 || first.source.session !== undefined) && reads.length > 0;
     const atFirst = hasOtherState ? await this.observe([], reads) : undefined;
-    // The reads of a recording have not been sent in this state before.
+    // Recorded reads have not run in this state yet, so repeat them to learn which fields vary.
     if (atFirst && first.source.checkpointsOf)
       this.variation.learn(atFirst, await this.observe([], reads, 1000));
     const again = await this.observe([request], isRead ? [] : reads, isRead ? 0 : LONGEST_MS);
@@ -111,7 +111,7 @@ export class AfterEffects {
     this.operations.push(first);
   }
 
-  /** @param again the request with these reads @param atFirst the reads without it, unless the state is that of the setup */
+  /** @param again the result of the request and `reads` @param atFirst the reads alone, or undefined in the state right after setup */
   private async isKeptInMemory(
     again: Observation,
     reads: readonly PlanOperation[],
@@ -121,7 +121,7 @@ export class AfterEffects {
     for (const [at, read] of reads.entries()) {
       const only = (each: Observation): Observation => ({ ...each, reads: each.reads.slice(at, at + 1) });
       const usual = atFirst && only(atFirst);
-      // Memory shows in a read that the request has changed, and that undoing it does not change back.
+      // The service keeps state in memory if the request changed a read's response and a rollback does not restore it.
       if (this.showsUntouched(read, { ...only(again), effects: [] }, usual)) continue;
       if (this.showsUntouched(read, await this.observe([], [read]), usual)) continue;
       isRemembered = true;
@@ -144,10 +144,10 @@ export class AfterEffects {
     let settleMs = 0;
     this.operations.push(operation);
     const isAtOnce = countOf(again) === 0 || tablesOf(seen) === tablesOf(again);
-    // `again` may have the late work of the first attempt beside its own.
+    // Measure afresh, because `again` may also include background work of the first attempt.
     const whole = isAtOnce ? seen : await this.observe([request], [], LONGEST_MS);
     for (let last = seen; tablesOf(last) !== tablesOf(whole) && settleMs < LONGEST_MS;) {
-      // What the shorter wait has missed is taken and undone first.
+      // First let the work that the shorter wait missed finish, and roll it back.
       if (settleMs > 0) await this.observe([], [], LONGEST_MS - settleMs);
       settleMs = LATE_WORK_MS.find((ms) => ms > settleMs) as number;
       last = settleMs === LONGEST_MS ? whole : await this.observe([request], [], settleMs);
@@ -157,7 +157,7 @@ export class AfterEffects {
     for (const table of new Set([again, whole].flatMap(atProviders)))
       if (!this.isIgnored(table) && !atProviders(seen).includes(table))
         pushTo(this.lateCallers, table, operation);
-    // Late work belongs to the request too.
+    // Count the writes of background work as part of the request.
     if (settleMs > 0)
       Object.assign(operation, {
         settleMs: 2 * settleMs,
@@ -181,7 +181,6 @@ export class AfterEffects {
     return usual !== undefined && shown(seen) === shown(usual);
   }
 
-  /** The kinds of the calls that programs have made for a request. */
   private callsOf({ operation }: TrialResponse): string {
     const calls = this.runner.site.calls.all.filter(
       ({ activity, from, request }) =>

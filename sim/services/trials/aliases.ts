@@ -1,8 +1,8 @@
-/** Gives generated values, such as UUIDs, other names wherever they occur: in a field, inside a text, or as a key. */
+/** Maps generated values, such as UUIDs, to replacements. They apply in fields, inside strings and in keys. */
 
 export type Aliases = ReadonlyMap<string, string | number>;
 
-/** Shorter values occur in too many places to stand for one thing. */
+/** Whether a value is long enough to identify one thing. Shorter values often match by coincidence. */
 export const isDistinctive = (value: unknown): value is string | number =>
   typeof value === "number"
     ? Math.abs(value) >= 100_000
@@ -18,7 +18,7 @@ const areRows = (value: unknown): value is StoredRow[] =>
   value.length <= MATCHED_ROWS_MAX &&
   value.every((each) => typeof Reflect.get(Object(each), "table") === "string" && "row" in each);
 
-/** The positions of two rows that share a text which no other row of their table has. Numbers of a sequence may have moved. */
+/** Returns the indexes of two rows that share a string unique within their table. Sequence numbers may shift, so they are ignored. */
 function findSameRow(now: readonly StoredRow[], first: readonly StoredRow[]): [number, number] | undefined {
   for (const [at, { table, row }] of now.entries())
     for (const [field, value] of Object.entries(row)) {
@@ -30,7 +30,7 @@ function findSameRow(now: readonly StoredRow[], first: readonly StoredRow[]): [n
   return undefined;
 }
 
-/** The same requests give results of the same shape. Where two of them differ, one value stands for the other. */
+/** Compares the results of the same requests in two runs, and maps each value that differs to its counterpart in the first run. */
 export function aliasesBetween(now: unknown, first: unknown): Aliases {
   const aliases = new Map<string, string | number>();
   const [ofNow, ofFirst] = [new Set<unknown>(), new Set<unknown>()];
@@ -54,7 +54,8 @@ export function aliasesBetween(now: unknown, first: unknown): Aliases {
     if (a !== b && isDistinctive(a) && isDistinctive(b) && !aliases.has(String(a))) aliases.set(String(a), b);
   }
   compare(now, first);
-  // Rows may come in another order. A text that both starts have is not generated; a number of a sequence may have moved.
+  // Drop strings that occur in both runs, which only mean that rows were reordered. Keep numbers, since a sequence may have
+  // shifted.
   return new Map([...aliases].filter(([a, b]) => /^\d+$/.test(a) || !(ofFirst.has(a) || ofNow.has(b))));
 }
 
@@ -68,6 +69,6 @@ export function renamed<T>(value: T, aliases: Aliases): T {
   return String(whole ?? value.replaceAll(/[\w-]{6,}/g, (word) => String(aliases.get(word) ?? word))) as T;
 }
 
-/** With the values of this start again, as its calls show them. */
+/** Reverses `renamed`, so that the value matches what was actually sent in the current run. */
 export const asSent = <T>(value: T, aliases: Aliases): T =>
   renamed(value, new Map([...aliases].map(([now, first]) => [String(first), now])));

@@ -1,10 +1,10 @@
-/** Tells amounts, such as a balance or a stock, from counters by how requests change them. */
+/** Distinguishes amounts, such as a balance or stock level, from counters by how requests change them. */
 import { jsonOf } from "../workloads/openapi/json.ts";
 import { type Observation, sentCallsIn } from "./observation.ts";
 import { valuesIn } from "./outcome.ts";
 import type { FieldUpdate } from "./updates.ts";
 
-/** The number in a field of an outcome, or NaN. Databases return decimals as strings. */
+/** Parses a JSON-encoded field as a number, or returns NaN. Accepts quotes, because databases return decimals as strings. */
 export const numberIn = (field: string | undefined): number =>
   Number(/^"?(-?\d+(?:\.\d+)?)"?$/.exec(field ?? "")?.[1]);
 
@@ -17,11 +17,11 @@ export const numbersIn = (text: string): number[] =>
 /** Removes the floating-point error of a subtraction. */
 export const roundedAmount = (difference: number): number => Number(difference.toFixed(6));
 
-/** NaN unless the field holds a number before and after. */
+/** How much an update changed a numeric field. NaN unless both the old and the new value are numbers. */
 export const stepOf = ({ from, to }: FieldUpdate): number =>
   roundedAmount(numberOf(to[0]) - numberOf(from[0]));
 
-/** The numbers in the bodies that clients have sent, without their signs. A retry adds none. */
+/** The absolute values of the numbers in the clients' request bodies. A retried body counts once. */
 export const sentNumbersIn = (seen: Observation): number[] =>
   [...new Set(sentCallsIn(seen).map(({ request }) => request.body ?? ""))]
     .flatMap((body) =>
@@ -30,7 +30,7 @@ export const sentNumbersIn = (seen: Observation): number[] =>
     .map((value) => Math.abs(numberIn(JSON.stringify(value))))
     .filter((value) => !Number.isNaN(value));
 
-/** A step of one is a count, unless a client has sent that number. */
+/** Whether two values differ by an amount. A difference of 1 per step indicates a counter, unless a client sent the number 1. */
 export function differByAmount(
   a: string | undefined,
   b: string | undefined,

@@ -1,6 +1,6 @@
 /**
- * Finds the provider routes that a service calls once for several requests, as a tracing library does. The number of such calls depends
- * on the time between the requests and not on their overlap, so a single call is no effect of a single request.
+ * Finds the external routes that a service calls once for a batch of requests, as a tracing library does. The number of these
+ * calls depends on timing rather than on a race, so a call cannot be attributed to one request.
  */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
@@ -12,14 +12,14 @@ import type { Survey } from "./survey.ts";
 import type { Surveyed } from "./surveyed.ts";
 import type { TrialRunner } from "./trial-runner.ts";
 
-/** Twice as long as the survey waits for late work. */
+/** How long to wait for a batch to be flushed: twice the usual wait for background work. */
 const FLUSH_MS = 12_000;
-/** The experiments let much time pass, and tokens expire. After this time the system starts again. */
+/** Restart the system after this much simulated time, because auth tokens may expire during the long waits. */
 const UPTIME_MS_MAX = 300_000;
-/** The other operations that are tried after one that works only once. */
+/** How many other operations to try as the second request if the first cannot be repeated. */
 const PARTNERS_MAX = 3;
 
-/** `batched with data`: the calls hold values of the requests, all of which arrive. */
+/** `batched with data` means that the batch contains values from the requests, and that none of them is lost. */
 type Delivery = "per request" | "batched" | "batched with data";
 
 /** A route counts as batched only if no operation calls it for each request. */
@@ -49,7 +49,7 @@ export async function findBatchedCalls(survey: Survey): Promise<Log[]> {
   return logs;
 }
 
-/** Sends two requests one right after the other, and then with a long pause. Null if one of them is rejected. */
+/** Detects batching by sending two requests back to back, and then with a long pause. Returns null if either is rejected. */
 async function deliveryOf(
   runner: TrialRunner,
   table: string,
@@ -70,15 +70,15 @@ async function deliveryOf(
   if (callCountIn(together) !== 1) return "per request";
   const apart = await send(FLUSH_MS);
   if (apart === null) return null;
-  // Only the first request may be meant to cause a call, as with a welcome mail.
+  // The service may intend to call only for the first request, as with a welcome email. That is not batching.
   if (callCountIn(apart) <= 1) return "per request";
-  // A timer that forgets one of two requests makes one call too.
+  // A timer that drops one of the two requests also makes a single call, so check that all data arrived.
   const dueCount = deliveredCountIn(apart, table);
   if (deliveredCountIn(together, table) < dueCount) return "per request";
   return dueCount > 0 ? "batched with data" : "batched";
 }
 
-/** How often the calls to a route hold a value that the requests have sent, or an id or a text that they have received or stored. */
+/** Counts how often the calls to a route contain a value that the requests sent, or an id or string that they received or stored. */
 function deliveredCountIn(seen: Observation, table: string): number {
   const answers = answersOf(seen);
   const stored = seen.effects.flatMap((effect) => (effect.table === table ? [] : effect.row));
@@ -86,7 +86,7 @@ function deliveredCountIn(seen: Observation, table: string): number {
     ...valuesIn(answers.map(({ input }) => input)),
     ...valuesIn([stored, answers.map(({ body }) => body)]).filter(isDistinctive),
   ].filter((value) => (typeof value === "string" || typeof value === "number") && !isTime(value));
-  // A body that is not JSON is one text, with the values of all requests.
+  // A non-JSON body is a single string with the values of all requests, so count substrings.
   const countIn = (leaf: string): number =>
     sumOf([...new Set(ofRequests.map(String))], (value) =>
       isDistinctive(value) ? leaf.split(value).length - 1 : Number(leaf === value),

@@ -1,10 +1,10 @@
-/** Tells the fields that describe a change, such as its time or the version of its row, from those that are its content. */
+/** Distinguishes bookkeeping fields, such as an update timestamp or a row version, from a row's real content. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { Effect } from "../effects/effect.ts";
 import { isTime, valuesIn } from "./outcome.ts";
 import { changesIn, type FieldUpdate, growsByOne, type RowUpdate } from "./updates.ts";
 
-/** One request that ran alone. */
+/** The input and effects of a request that ran with no concurrent requests. */
 export interface Sample {
   readonly isRead: boolean;
   readonly input: Data;
@@ -19,11 +19,11 @@ const addsItem = ({ path, from, to }: FieldUpdate): boolean => path.includes("[]
 const fieldsIn = ({ effects }: Sample): FieldUpdate[] =>
   changesIn(effects).updates.flatMap(({ fields }) => fields);
 
-/** Whether further samples of its operation are needed to tell: an amount of 1 looks like a version. */
+/** Whether the request may have updated a version or timestamp. One sample cannot tell, since adding 1 looks like a version. */
 export const mayKeepBooks = (sample: Sample): boolean =>
   fieldsIn(sample).some((field) => growsByOne(field) || (setsTime(field) && !isTime(field.from[0])));
 
-/** @returns paths such as `notes.version` */
+/** Returns the paths of the bookkeeping fields, such as `notes.version`. */
 export function bookkeepingIn(samples: readonly Sample[]): string[] {
   const stamps = stampsIn(samples);
   const ofMongoose = samples.flatMap(fieldsIn).filter(({ path }) => path.endsWith(MONGOOSE_VERSION));
@@ -32,7 +32,7 @@ export function bookkeepingIn(samples: readonly Sample[]): string[] {
   ].sort();
 }
 
-/** Times that a later request overwrites. If one is all that a write changes, it is the purpose of that write, unless reads set it too. */
+/** Finds update timestamps. A timestamp that is a write's only change counts as real content, unless reads set it too. */
 function stampsIn(samples: readonly Sample[]): Set<string> {
   const pathsIn = (some: readonly Sample[]): string[] => some.flatMap(fieldsIn).map(({ path }) => path);
   const setsOnlyTimes = (sample: Sample): boolean => {
@@ -46,8 +46,8 @@ function stampsIn(samples: readonly Sample[]): Set<string> {
 }
 
 /**
- * Numbers that only ever grow by one, always beside other content of their row, and also when a request only edits that row. A number
- * that grows with new rows or items, or beside a status that the service chooses, counts something.
+ * Finds row versions: numbers that always grow by one, always together with other fields of their row, even in a plain edit. A
+ * number that grows only with new rows or items, or with a status that the service chooses, is a counter instead.
  */
 function versionsIn(samples: readonly Sample[], stamps: ReadonlySet<string>): string[] {
   const contentOf = ({ fields }: RowUpdate): FieldUpdate[] =>

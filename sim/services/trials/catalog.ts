@@ -1,4 +1,4 @@
-/** Starts a system, finds the requests that it accepts, and lists what each scenario of trials is to try. */
+/** Starts a system, finds the requests that it accepts, and lists the test cases (trials) of each scenario. */
 import { isCauseText } from "../../campaign/trials/trial-cause.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -41,9 +41,9 @@ import type { Site } from "./site.ts";
 import { Survey } from "./survey.ts";
 import { isMessage } from "../workloads/sockets/methods.ts";
 
-/** The survey sends about 30 requests for each, and the pairs grow with the square. */
+/** Limited because probing an operation takes about 30 requests, and the number of pairs grows quadratically. */
 const OPERATIONS_MAX = 100;
-/** The work of the setup has ended after the first time. What is stored during the second is background work. */
+/** The setup's work is assumed to end within `SETTLE_MS`. Writes during the following `IDLE_MS` count as background work. */
 const [SETTLE_MS, IDLE_MS] = [6000, 12_000];
 
 export interface CatalogOptions extends ListingLimits {
@@ -51,11 +51,11 @@ export interface CatalogOptions extends ListingLimits {
   readonly readyMs: number;
   readonly labelOf: (f: string) => string;
   readonly settings: TrialSettings;
-  /** Listing them takes much of the time, and comes last, so it changes nothing of the rest. */
+  /** Whether to list race candidates. This step is slow and runs last, so skipping it does not affect the other scenarios. */
   readonly listsRaces: boolean;
-  /** Gets the runner before its first request. */
+  /** Called with the runner before it sends its first request. */
   readonly watch?: (runner: TrialRunner) => void;
-  /** Hands over the operations to survey, each when the one before is done. Default: all. */
+  /** Selects the operations to probe. The iterable is consumed lazily, one operation at a time. Default: all. */
   readonly choose?: (all: readonly Operation[], survey: Survey) => Iterable<Operation>;
 }
 
@@ -102,7 +102,7 @@ export async function findPairs(
   );
 
   const all = sources.flatMap((source) => source.operations.map((f) => [source, f] as const));
-  // Only requests of the same test are paired.
+  // Recorded tests need no limit, because only requests of the same test are paired.
   const taken = sources.some(({ ofTests }) => ofTests) ? all : all.slice(0, OPERATIONS_MAX);
   const { operations, overLimit } = withRepeats(taken);
   const refused = await survey.survey(choose?.(operations, survey) ?? operations, userCount);
@@ -113,7 +113,7 @@ export async function findPairs(
     const [why] = noteOf("no request was accepted", refusalsOf(refused, labelOf));
     throw new NotReadyError(`${why}${site.troubles()}`);
   }
-  // Only a service that restarts for each trial gains enough.
+  // Reusing the setup pays off only for a service that must restart for each trial.
   runner.keepsSetup =
     runner.setup.length > 0 &&
     survey.operations.some(({ isRemembered }) => isRemembered) &&
@@ -122,7 +122,7 @@ export async function findPairs(
   const leftOut = {
     [RACES]: leftOutOf(found, "races", races),
     [PARTIAL_FAILURES]: leftOutOf(found, "partialFailures", partialFailures),
-    // Jobs write to the very tables that the others leave out.
+    // Ignore no tables here: scheduled jobs write to exactly the tables that the other scenarios ignore.
     [SCALE_OUT]: { ignoredTables: [], bookkeeping: [...found.bookkeeping], notes: [] },
   };
   const { isIgnored } = stateFilter(leftOut[PARTIAL_FAILURES].ignoredTables);
@@ -148,7 +148,7 @@ export async function findPairs(
     : { pairs: [], firstCount: 0, isFirstStage: false, obligations: [], unfinished: [] };
   const uncaptured = await runner.effects.uncaptured();
 
-  /** Logins, what the requests refer to, and what has filled the tables that they use. */
+  /** The ids of the setup requests that `requests` need: logins, referenced requests, and requests that filled the tables they use. */
   function setupOf(
     requests: readonly PlanOperation[],
     candidates: readonly Candidate[],
@@ -175,12 +175,12 @@ export async function findPairs(
   const testsRepeat = ({ requests, pair }: ListedPair): boolean =>
     requests.some(({ id, f }) => pair.requests.includes(id) && isRepeat(f));
   const ofReads = survey.operations.flatMap(({ isRead, seen }) => (isRead ? seen : []));
-  /** A redirect may hide a failure, and store only its message. */
+  /** Redirects do not count, because a redirect may hide a failure that stores only an error message. */
   const changesState = ({ isRemembered, answer, seen }: Surveyed): boolean =>
     answer.status < 300 && (isRemembered || storesMoreThan(ofReads, seen, isIgnored));
 
   function catalogOf(scenario: TrialScenario, trials: readonly ListedPair[]): TrialCatalog {
-    // One request of each shape is searched first.
+    // Repeats of a recorded request go last, so that each kind of request is searched once first.
     const listed = [...trials.filter((each) => !testsRepeat(each)), ...trials.filter(testsRepeat)];
     const field = SETTINGS_FIELD[scenario];
     const { accept = [], ignore = [] } = settings[field] ?? {};
@@ -201,7 +201,7 @@ export async function findPairs(
     const untestedLimits = scenario === RACES ? survey.untestedLimits(labelOf) : [];
     const cut = scenario === RACES ? unfinished : hasFaults ? unplaced : [];
     const isCut = cut.length > 0;
-    // A whole listing numbers the later pairs differently.
+    // If the listing was cut short, keep only its first stage: a complete listing would number the later pairs differently.
     const searched = isCut && isFirstStage ? listed.slice(0, firstCount) : listed;
     return {
       scenario,
@@ -218,7 +218,7 @@ export async function findPairs(
       ...(runner.keepsSetup && { keepsSetup: true }),
       ...(runner.recording && { recording: runner.recording }),
       setup: idsOf(runner.setup),
-      // Sequences have requests of their own, besides those of the survey.
+      // Request sequences add requests that the initial probing (`survey`) never sent.
       operations: [
         ...new Map(
           [...survey.allRequests.filter((request) => used.has(request)), ...used].map((each) => [
@@ -231,7 +231,7 @@ export async function findPairs(
         pair,
         orderCount,
         routes: ownNameOf(pair) === undefined ? labelsOf({ pair, requests }) : [],
-        // Hand-written operations may depend on all of their setup, without a reference.
+        // Hand-written operations may depend on any setup request without referencing it, so they get the whole setup.
         setup: setupOf(
           requests,
           candidates,
@@ -348,7 +348,7 @@ export async function findPairs(
   ];
 }
 
-/** Joins the recorded requests of one route, and omits the tables that the machine file ignores. */
+/** Merges the entries that have the same route and table, and omits the tables that the machine file ignores. */
 function forCatalog(
   obligations: readonly Obligation[],
   listed: readonly ListedPair[],
@@ -380,7 +380,7 @@ function withRepeats(firsts: readonly Operation[]): { operations: Operation[]; o
   return { operations: [...withReads, ...writes.map((f): Operation => [source, f])], overLimit: leftOut };
 }
 
-/** Without the body, which may hold secrets. */
+/** Describes why a request was rejected. Omits the response body, which may contain secrets. */
 const refusalText = ({ status }: TrialResponse): string =>
   status === 0 ? "it threw an error" : status < 400 ? "an error in the body" : `HTTP ${status}`;
 

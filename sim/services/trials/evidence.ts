@@ -1,4 +1,4 @@
-/** The calls and the changed rows of a trial, for the page of its run. */
+/** Collects a trial's calls and changed rows for the run's report page. */
 import type { Call } from "../../engine/contract/call.ts";
 import type { Effect } from "../effects/effect.ts";
 import { asSent } from "./aliases.ts";
@@ -23,7 +23,7 @@ export function evidenceOf(
   };
 }
 
-/** A row that has disappeared, and one with its key that has appeared, are one update. */
+/** Lists the changed rows. A removed row and an added row with the same key are merged into one update. */
 export function changedRows(effects: readonly Effect[]): ChangedRow[] {
   const rows = new Map<unknown, ChangedRow>();
   for (const { machine, table, keyFields, row, count } of effects) {

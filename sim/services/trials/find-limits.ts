@@ -1,4 +1,4 @@
-/** Finds the states in which a service accepts either of two requests but not both, as at the end of a stock or a balance. */
+/** Finds the states in which a service accepts either of two requests but not both, as when stock or a balance is about to run out. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -12,17 +12,17 @@ import { storedMovementsIn, type Trend, trendsIn } from "./trends.ts";
 
 /** Amounts are tried in powers of ten, so this many repeats of the largest accepted one exceed the limit. */
 const REPEATS_MAX = 12;
-/** The most repeats that are spent on a limit which the stored numbers predict. */
+/** The maximum number of repeats for reaching a limit that the stored numbers predict. */
 const DISTANT_REPEATS_MAX = 500;
-/** The repeats for a moving number whose ceiling may be in the code. Enough for the common limit of 100. */
+/** How often to repeat a request whose limit may be hard-coded. Enough for the common limit of 100. */
 const UNSEEN_REPEATS = 102;
-/** A limit in the service's code is in no state or response. It is looked for up to this many powers of ten above the usual amount. */
+/** A hard-coded limit appears in no row or response. Search for it up to this many powers of ten above the usual amount. */
 const UNSEEN_POWERS = 6;
 
 type Limit = readonly [last: Candidate, next: Candidate];
 type Change = Partial<RequestChoice>;
 
-/** The members of a survey that send requests. */
+/** The subset of the `Survey` class that this file needs to send requests. */
 interface Survey {
   readonly afterEffects: AfterEffects;
   readonly operations: readonly Surveyed[];
@@ -32,7 +32,7 @@ interface Survey {
 
 export interface Limits {
   readonly reached: readonly Limit[];
-  /** The operation reads and moves an amount, and no repeat was rejected. */
+  /** Whether the operation reads and changes an amount, but no repeat was rejected, so its limit remains untested. */
   readonly hasUntested: boolean;
 }
 
@@ -45,7 +45,7 @@ interface Series {
 
 type Lead = Trend & { readonly change: Change };
 
-/** @param isIgnored takes a table, or the path of a field */
+/** @param isIgnored called with a table name or a field path */
 export async function findLimits(
   survey: Survey,
   of: Surveyed,
@@ -65,7 +65,7 @@ export async function findLimits(
     const { length } = answersOf(seen);
     hasUntested ||= trends.some(
       ({ predictedCounts, step, suggestsLimit }) =>
-        // A number that has passed zero has had its chance to be rejected.
+        // A falling number has already been driven past zero without a rejection, so only rising numbers count as untested.
         predictedCounts.some((count) => count >= length) || (suggestsLimit && step > 0),
     );
   }
@@ -86,7 +86,7 @@ const reachableCountsOf = ({ predictedCounts }: Trend): number[] =>
 const repeatsFor = (trend: Trend): number =>
   Math.max(UNSEEN_REPEATS, ...reachableCountsOf(trend).map((count) => count + 2));
 
-/** Tries a few repeats with each amount. If they reach no limit, `leads` has the numbers that more repeats could exhaust. */
+/** Tries a few repeats with each amount. If they reach no limit, `leads` lists the numbers that more repeats could exhaust. */
 async function findNearLimits(
   survey: Survey,
   of: Surveyed,
@@ -101,7 +101,7 @@ async function findNearLimits(
   // A number may have to differ between requests, as a seat number does.
   if (acceptedCount <= 1 && requestOf({ values: 1 }) !== requestOf({ values: 1, offset: 0 }))
     all.push(await repeatUntilRejected(survey, of, {}));
-  // Another number may have to stay, as the id of the seat's event does.
+  // Also vary one number at a time, since others may have to stay fixed, like the event id in a seat booking.
   for (const change of acceptedCount === 1 ? singleNumberChanges(of) : [])
     all.push(await repeatUntilRejected(survey, of, change));
   for (const [amountField, value] of of.source.numbersOf?.(of.request.f) ?? [[undefined, 1] as const]) {
@@ -122,7 +122,7 @@ async function findNearLimits(
   return { reached, leads: leads.filter((lead) => !unlimited.some((each) => isMovedBy(each, lead))) };
 }
 
-/** A number in a request that the service never rejects: its usual value, and a trial with a larger one. */
+/** A request field that the service accepts at any size: its usual value, and a run with a larger value. */
 interface Unlimited {
   readonly value: number;
   readonly seen: Observation;
@@ -132,14 +132,14 @@ const isMovedBy = ({ value, seen }: Unlimited, { id, step }: Trend): boolean =>
   (Math.abs(step) !== 1 && Math.abs(step) === Math.abs(value)) ||
   storedMovementsIn(seen).some((each) => each.id === id && Math.abs(each.step) > Math.abs(step));
 
-/** Each moving number, with the variant of the request that moves it fastest. */
+/** Lists each number that changes with repeats, along with the request variant that changes it fastest. */
 async function leadsOf(
   survey: Survey,
   of: Surveyed,
   all: readonly Series[],
   isIgnored: (name: string) => boolean,
 ): Promise<Lead[]> {
-  // Sessions and request counts move with reads too.
+  // Ignore numbers that reads change too, such as session data and request counts.
   const ofReads = new Set(
     survey.operations.flatMap(({ isRead, seen }) =>
       isRead ? storedMovementsIn(seen).map(({ id }) => id) : [],
@@ -172,7 +172,7 @@ function largestNumberSeen({ operations }: Survey, { calls }: Surveyed): number 
     .reduce((a, b) => Math.max(a, b), 0);
 }
 
-/** Bisects the powers of ten from `lowest` up. Null if the service accepts none of them, and an accepted trial if it sets no limit. */
+/** Bisects for the largest accepted power of ten. Returns null if none is accepted, and an accepted run if there is no limit. */
 async function largestAcceptedPower(
   survey: Survey,
   of: Surveyed,
@@ -204,7 +204,7 @@ async function largestAcceptedPower(
   return isBreakdown(rejection) ? second : accepted;
 }
 
-/** The request failed without a check by the service, as when the amount overflows its column. */
+/** Whether the request failed with an internal error rather than by validation, as when the amount overflows its column. */
 function isBreakdown(seen: Observation): boolean {
   const hasBackendError = seen.calls.some(({ from, answer }) => from !== CLIENTS && answer?.isError === true);
   return answersOf(seen).some((answer) => answer.status === 0 || (hasFailed(answer) && hasBackendError));
@@ -219,7 +219,7 @@ async function sendInTurn(survey: Survey, of: Surveyed, changes: readonly Change
   return { requests, seen: await survey.afterEffects.observe(requests, [], 0, true) };
 }
 
-/** Repeats a request with other values until it is rejected, and goes back one step. */
+/** Repeats a request with varying values until it is rejected. The limit is the last accepted request and the first rejected one. */
 async function repeatUntilRejected(
   survey: Survey,
   of: Surveyed,
@@ -231,7 +231,7 @@ async function repeatUntilRejected(
   const count = seen.answers.findIndex((answer) => answer?.isAccepted !== true);
   const rejected = seen.answers[count];
   if (count < 1 || rejected === undefined) return { change, seen, limit: null };
-  // A rate limit can race only if it is checked by a read, and not by the write that counts.
+  // A rate limit can race only if it is checked by a separate read, rather than by the write that increments the counter.
   if (rejected.status === 429 && quotaCallsOf(rejected, seen)[0]?.request.access?.writes.length !== 0)
     return { change, seen, limit: null };
   const before = [...of.before, ...requests.slice(0, count - 1)];

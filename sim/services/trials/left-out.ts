@@ -1,4 +1,4 @@
-/** Decides from a survey what trials do not compare, and words that for the user. */
+/** Decides which tables and fields to exclude from state comparisons, and explains each exclusion to the user. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { TrialPair } from "../../campaign/trials/trials.ts";
 import type { Effect } from "../effects/effect.ts";
@@ -31,7 +31,7 @@ export async function findLeftOut(
   const { operations } = survey;
   const { isState } = stateFilter(background);
   const usages = operations.map((each) => usageOf(each, site, each.seen.effects.filter(isState)));
-  // Only the writers of such logs have to be sent twice.
+  // Checking repeatability costs a request, so do it only for operations that write to a doubtful log.
   const doubtful = logsOf(usages, patternOf).filter(
     ({ isOnlyForRaces, reason }) => isOnlyForRaces || reason === "counter",
   );
@@ -40,7 +40,7 @@ export async function findLeftOut(
     const again = await survey.variant(of, {}, [...of.before, of.request]);
     usages[at] = { ...(usages[at] as Usage), isRepeatable: again !== null };
   }
-  // A route that some request calls before its response is more than a batch.
+  // A route does not count as batched if some request calls it before responding.
   const batched = (await findBatchedCalls(survey)).filter(({ table }) =>
     usages.every(({ outside }) => !outside.includes(table)),
   );
@@ -65,7 +65,7 @@ export async function findLeftOut(
   return { background, logs, bookkeeping: bookkeepingIn(samples) };
 }
 
-/** For a saved plan that does not list it. */
+/** Finds the bookkeeping fields (timestamps and row versions) for a saved plan that does not list them. */
 export async function learnBookkeeping(
   runner: TrialRunner,
   pairs: readonly TrialPair[],
@@ -109,7 +109,7 @@ function usageOf(
   };
 }
 
-/** @param field of the machine file, with its settings */
+/** @param field the section of the machine file that the settings come from */
 export function leftOutOf(
   { background, logs, bookkeeping }: LeftOut,
   field: "races" | "partialFailures",

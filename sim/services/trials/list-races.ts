@@ -1,7 +1,7 @@
 /**
- * Lists the pairs for the race search in two stages. The first pairs are the likeliest to fail, and need few requests beyond the survey of
- * each route. The variants and rivals follow, and take most of the time. A listing that is cut short has the same first pairs as a whole
- * one, so their seeds mean the same in every command.
+ * Lists the request pairs for the race search in two stages. The first stage has the pairs most likely to fail, which need few
+ * extra requests. The second adds request variants and takes most of the time. An interrupted listing has the same first pairs as
+ * a complete one, so their seeds mean the same in every command.
  */
 import { latestFirst, type ListedPair } from "./listed-pair.ts";
 import { likeliestRoutes, likelyFirst } from "./races/likelihood.ts";
@@ -10,11 +10,11 @@ import { PairList } from "./races/pairs.ts";
 import { isRepeat } from "./repeated-requests.ts";
 import type { Survey } from "./survey.ts";
 
-/** One worker searches the first pairs while the others wait for the rest of the listing, so they are few. */
+/** Kept small, because only one worker searches the first pairs while the others wait for the rest of the listing. */
 const FIRST_PAIRS_MAX = 8;
 
 export interface ListingLimits {
-  /** Ends the listing after the first pairs, if there are any, and if there is time to repeat the survey for the others. */
+  /** Stop after the first stage, provided that it found pairs and `hasTimeToRepeat` allows listing the rest later. */
   readonly onlyFirstPairs?: boolean | undefined;
   readonly hasTimeToRepeat?: (() => boolean) | undefined;
   /** Once this is true, the listing adds only the pairs that need no further request. */
@@ -22,7 +22,6 @@ export interface ListingLimits {
 }
 
 interface ListedRaces {
-  /** In the order of the search. */
   readonly pairs: readonly ListedPair[];
   readonly firstCount: number;
   readonly isFirstStage: boolean;
@@ -48,7 +47,7 @@ export async function listRaces(
     ? "the search ended before all of its pairs were listed"
     : "not all of its pairs were listed within --time-budget";
   const unfinished = survey.operations.filter(({ request }) => survey.unfinished.has(request.f));
-  // Any route that writes the table may be a rival.
+  // The listing may lack a competing request if any unfinished route writes to the table.
   const mayLackRival = ({ f, table }: Obligation): boolean =>
     unfinished.some(
       ({ request, seen }) => request.f === f || seen.effects.some((each) => each.table === table),

@@ -1,4 +1,4 @@
-/** A trial as a catalog lists it. */
+/** One test case of the catalog, with the requests that it needs. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { CatalogPair } from "./trial-catalog.ts";
 import type { TrialPair } from "../../campaign/trials/trials.ts";
@@ -7,7 +7,7 @@ import type { Candidate } from "./surveyed.ts";
 
 export interface ListedPair extends Omit<CatalogPair, "setup"> {
   readonly candidates: readonly Candidate[];
-  /** All that it sends. */
+  /** Every request that the test case sends. */
   readonly requests: readonly PlanOperation[];
 }
 
@@ -20,7 +20,7 @@ export function latestFirst(pairs: readonly ListedPair[]): ListedPair[] {
   return pairs.toSorted((a, b) => depthOf(b) - depthOf(a));
 }
 
-/** For a request that no survey has named. */
+/** Turns a request that did not come from `Survey.planned` into a plan operation with the given id. */
 export const planned = (request: TrialRequest, id: string): PlanOperation => ({
   ...request,
   id,
@@ -30,7 +30,7 @@ export const planned = (request: TrialRequest, id: string): PlanOperation => ({
 
 interface Sent {
   readonly before: readonly PlanOperation[];
-  /** One stands for both. */
+  /** The two requests to send. If the second is omitted, the first is sent twice. */
   readonly requests: readonly [PlanOperation, PlanOperation?];
   readonly reads: readonly PlanOperation[];
 }

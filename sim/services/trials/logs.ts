@@ -1,4 +1,4 @@
-/** Tells the tables that requests fill as a side effect, such as an audit log, from the state of a service. */
+/** Distinguishes tables that requests fill as a side effect, such as an audit log, from a service's real state. */
 import type { CallAccess } from "../../engine/contract/call.ts";
 import type { Effect } from "../effects/effect.ts";
 import { isDistinctive } from "./aliases.ts";
@@ -6,17 +6,16 @@ import { numberOf, stepOf } from "./amounts.ts";
 import { isTime, valuesIn } from "./outcome.ts";
 import { changesIn, growsByOne, type RowUpdate } from "./updates.ts";
 
-/** What one operation was seen to do. */
+/** The observed storage accesses and effects of one operation. */
 export interface Usage {
-  /** A sign-in or a request that is refused. It may store nothing but an entry of a log. */
+  /** True for a login or a rejected request, which may store nothing but a log entry. */
   readonly isOnlyForRaces: boolean;
   readonly isRead: boolean;
-  /** It is also accepted a second time. */
   readonly isRepeatable: boolean;
   readonly effects: readonly Effect[];
-  /** Of its calls in their order, with the names of tables as `nameOf` gives them. */
+  /** The tables that each call reads and writes, in call order, named as by `nameOf`. */
   readonly accesses: readonly CallAccess[];
-  /** The tables of its effects that are at providers, and those of them whose answers it has not waited for. */
+  /** The provider routes that the operation calls. `unawaited` lists those whose responses it does not wait for. */
   readonly outside: readonly string[];
   readonly unawaited: readonly string[];
 }
@@ -33,14 +32,14 @@ export const LOG_REASONS = {
 export interface Log {
   readonly table: string;
   readonly reason: keyof typeof LOG_REASONS;
-  /** It is a ledger, or only one operation writes it. One entry more does no harm, but one that a fault has taken may be needed. */
+  /** Ignore the table only for races: it is a ledger or has one writer, so an extra entry is harmless but a lost one may matter. */
   readonly isOnlyForRaces: boolean;
 }
 
-/** With more writers than this, it is a log even if a read lists it. */
+/** A table with more writers than this counts as a log even if a read lists its rows. */
 const WRITERS_MAX = 3;
 
-/** @param nameOf gives what the accesses call a table */
+/** @param nameOf converts a table name to the form used in `accesses` */
 export function logsOf(usages: readonly Usage[], nameOf: (table: string) => string): Log[] {
   const writersOf = (table: string): Usage[] =>
     usages.filter(({ effects }) => effects.some((effect) => effect.table === table));
@@ -52,7 +51,7 @@ export function logsOf(usages: readonly Usage[], nameOf: (table: string) => stri
       effect.table !== table &&
       effect.isTemporary !== true &&
       !logs.some((log) => log.table === effect.table);
-    // What a request stores and nothing else is its purpose.
+    // If a request stores nothing else, this write is its purpose and not a side effect.
     const isBeside = (each: Usage): boolean => each.isRead || each.effects.some(isOther);
     const isByProduct =
       writers.some(isBeside) && writers.every((each) => each.isOnlyForRaces || isBeside(each));
@@ -60,14 +59,14 @@ export function logsOf(usages: readonly Usage[], nameOf: (table: string) => stri
     const own = writers.map(({ effects }) => effects.filter((effect) => effect.table === table));
     if (own.flat().every(asksForToken)) logs.push({ table, reason: "grant", isOnlyForRaces: false });
     else if (isByProduct && readers.every(({ isRead }) => isRead)) {
-      // No call shows who reads a file or SQLite.
+      // Accesses to files and SQLite do not appear as calls, so their readers are unknown.
       const isSeen = writers.some(({ accesses }) =>
         accesses.some(({ writes }) => writes.some(isNameOf(nameOf(table)))),
       );
       const isLedger = writers.filter((each) => recordsAmount(each, table)).length > writers.length / 2;
       const reason = reasonOf(table, writers, own, { isListed: readers.length > 0, isSeen });
       const isOnlyForRaces = writers.length === 1 || isLedger;
-      // What a request that works once leaves beside its mark may be the very thing that it grants.
+      // A single-use request's extra write may be the very thing that it grants, so keep comparing it.
       const mayBeGrant =
         (writers.length === 1 || reason === "counter") && !writers.every((each) => each.isRepeatable);
       if (reason !== null && !mayBeGrant) logs.push({ table, reason, isOnlyForRaces });
@@ -76,7 +75,6 @@ export function logsOf(usages: readonly Usage[], nameOf: (table: string) => stri
   return logs;
 }
 
-/** @param own the effects of each writer on the table */
 function reasonOf(
   table: string,
   writers: readonly Usage[],
@@ -117,31 +115,31 @@ function recordsAmount({ effects }: Usage, table: string): boolean {
     .some((value) => steps.some((step) => step === Math.abs(numberOf(value))));
 }
 
-/** Either may have its schema before it. */
+/** Matches table names, either of which may have a schema prefix. */
 const isNameOf =
   (name: string) =>
   (other: string): boolean =>
     name === other || name.endsWith(`.${other}`) || other.endsWith(`.${name}`);
 
-/** A client library may read a row back that it has just written. */
+/** Whether the first access to the table is a read. Later reads may just be a client library reading back a row that it wrote. */
 function readsFirst({ accesses }: Usage, name: string): boolean {
   const isIt = isNameOf(name);
   const first = accesses.find(({ reads, writes }) => reads.some(isIt) || writes.some(isIt));
   return first !== undefined && !first.writes.some(isIt);
 }
 
-/** RFC 6749, section 4. */
+/** Whether the call is an OAuth token request (RFC 6749, section 4). */
 const asksForToken = ({ row, keyFields }: Effect): boolean =>
   keyFields.length === 0 && /(?:^|["&{])grant_type["=]/.test(JSON.stringify(row["body"] ?? null));
 
-/** A text that has grown at its end, as a file of lines does. */
+/** Whether the update only appends lines to a text, as in a log file. */
 const isAppend = ({ fields }: RowUpdate): boolean =>
   fields.every(
     ({ from: [old], to: [now] }) =>
       typeof old === "string" && typeof now === "string" && now.startsWith(old) && now.endsWith("\n"),
   );
 
-/** The row of a user or a resource has an id or an address in its key. */
+/** Whether a key is global. The key of a user's or resource's row would contain an id or an email address. */
 const isOfNobody = (key: readonly unknown[]): boolean =>
   key.length > 0 &&
   key.every((part) => typeof part === "string" && !/[\d@]/.test(part.replace(/\d{4}-\d\d-\d\d/, "")));
@@ -166,6 +164,6 @@ function isFirstCount(effect: Effect): boolean {
 const wordsIn = (effect: Effect): unknown[] =>
   valuesOf(effect).filter((value) => typeof value === "string" && /^\D+$/.test(value));
 
-/** Ids are large numbers in trials. */
+/** Whether the row contains an amount. Large numbers do not count, because ids are large in the simulation. */
 const hasAmount = (effect: Effect): boolean =>
   valuesOf(effect).some((value) => /^-?[\d.]+$/.test(String(value)) && !isDistinctive(value));

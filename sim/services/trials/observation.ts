@@ -1,4 +1,4 @@
-/** What a trial is, and what is seen of it. */
+/** Types and helpers for the observed results of a trial, which is one test run of a few requests. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
@@ -8,18 +8,18 @@ import type { Effect } from "../effects/effect.ts";
 import type { WaitKind } from "../nodejs/net/wiretap.ts";
 import type { Aliases } from "./aliases.ts";
 
-/** A program has begun to wait for something that is no call. */
+/** Records that a program started waiting for something other than a network call, such as a timer or a file. */
 export interface Wait {
   readonly activity: string;
   readonly kind: WaitKind;
-  /** Since the trial began. */
+  /** The time since the trial began. */
   readonly afterMs: number;
 }
 
-/** Requests are named by their index in the pair. */
+/** How a pair of requests is scheduled: in sequence or overlapping. Requests are identified by their index in the pair. */
 export type Order = { readonly kind: "sequence"; readonly requests: readonly number[] } | Overlap;
 
-/** A client sends a script of Redis whole, or by its hash, depending on what it has sent before. Null for a hash that is refused. */
+/** The call's kind, with Redis EVALSHA mapped to EVAL, since a client's choice depends on history. Null for a NOSCRIPT error. */
 export const holdKindOf = ({ request, answer }: LiveCall): string | null =>
   request.protocol !== "redis"
     ? request.kind
@@ -31,41 +31,40 @@ export const inSequence = (...requests: number[]): Order => ({ kind: "sequence",
 
 export interface TrialResponse {
   readonly request: PlanOperation;
-  /** Its id in the history. */
+  /** The operation's id in the history. */
   readonly operation: string;
-  /** With the values of its references. */
+  /** The request's input, with references to earlier responses resolved. */
   readonly input: Data;
-  /** 0 without an answer, and 200 for a result that is no HTTP response. */
+  /** The HTTP status: 0 if there was no response, and 200 for a non-HTTP result. */
   readonly status: number;
   readonly isAccepted: boolean;
   readonly output: Data;
-  /** Of the response, or else the error. */
+  /** The response body, or the error if there was no response. */
   readonly body: Data;
   readonly tookMs: number;
-  /** No answer came before its deadline. */
   readonly isTimedOut?: boolean;
-  /** Of a read that was not sent again: the trial with the same stored state, whose answer this is. */
+  /** Set if the read was not sent, and its response was reused from this earlier trial with the same stored state. */
   readonly takenFrom?: Observation;
 }
 
 export interface Observation {
   readonly order: Order;
-  /** By the index of the request. Undefined for one that was not sent. */
+  /** The responses, by request index. Undefined for a request that was not sent. */
   readonly answers: readonly (TrialResponse | undefined)[];
   readonly effects: readonly Effect[];
   readonly reads: readonly TrialResponse[];
-  /** Those that the requests have caused, and the requests themselves. */
+  /** The client requests and all calls that they caused. */
   readonly calls: readonly LiveCall[];
   readonly waits?: readonly Wait[];
-  /** Writes to files and to SQLite. Only a race that traces source lines has them. */
+  /** Writes to files and to SQLite. Recorded only for races that trace source lines. */
   readonly diskWrites?: readonly LiveCall[];
-  /** The last words of a program that has ended. */
+  /** The last output of a program that crashed, or null if none did. */
   readonly crash: string | null;
-  /** What the programs have printed or answered of their own mistakes, until the requests had settled. */
+  /** The TypeErrors that the programs printed or returned before the requests settled. */
   readonly typeErrors?: readonly string[];
-  /** By the values of this start, those of the first, which the fields above have in their place. `calls` has the former. */
+  /** Maps this run's generated values to those of the first run. The fields above use the first run's values, except for `calls`. */
   readonly aliases: Aliases;
-  /** False if the request never came to the point of its order. */
+  /** False if the order could not be forced, because the request never reached the point at which to pause it. */
   readonly isAsOrdered: boolean;
 }
 
@@ -79,29 +78,27 @@ export const hasFailed = ({ status }: TrialResponse): boolean => status === 0 ||
 export const statusText = ({ status }: TrialResponse): string =>
   status === 0 ? "no answer" : String(status);
 
-/** The request of a client itself. */
 export const sentCallOf = (calls: readonly LiveCall[], operation: string | undefined): LiveCall | undefined =>
   calls.find(({ from, activity }) => from === CLIENTS && activity === operation);
 
-/** What clients have sent, without their handshakes. */
+/** The calls that clients sent, excluding handshakes. */
 export const sentCallsIn = ({ calls }: Observation): LiveCall[] =>
   calls.filter(({ from, request }) => from === CLIENTS && request.isHousekeeping !== true);
 
-/** Whether clients have sent nothing but reads. */
 export const onlyReads = ({ calls }: Observation): boolean =>
   calls.every(({ from, request }) => from !== CLIENTS || request.access?.writes.length === 0);
 
-/** Of its requests and its reads. */
+/** The statuses of all requests and reads, joined into one comparable string. */
 export const statusesOf = (seen: Observation): string =>
   [...answersOf(seen), ...seen.reads].map(({ status }) => status).join();
 
-/** The same, but the chosen keys that expire count as if they stayed. */
+/** Returns a copy in which the chosen expiring keys count as permanent state. */
 export const lasting = (seen: Observation, isChosen = (_effect: Effect): boolean => true): Observation => ({
   ...seen,
   effects: seen.effects.map((effect) => (isChosen(effect) ? { ...effect, isTemporary: false } : effect)),
 });
 
-/** The last call of each transaction that is open and has no statement under way. */
+/** The last call of each open transaction that has no statement running. */
 export function idleTransactionsIn({ calls }: Observation): LiveCall[] {
   const lastCalls = new Map(
     calls.flatMap((call) => (call.transaction === null ? [] : [[call.transaction, call] as const])),
@@ -111,12 +108,12 @@ export function idleTransactionsIn({ calls }: Observation): LiveCall[] {
   );
 }
 
-/** Such as a session that a restart has ended. */
+/** Whether the request was rejected by authentication or a rate limit, as when a restart has ended its session. */
 export const isTurnedAway = ({ status }: TrialResponse): boolean => [401, 403, 429].includes(status);
 
 /**
- * The calls of a rejected request to data that an accepted one has written. A 429 with such calls comes from a stored quota, which is
- * undone with the trial. A rate limiter in memory makes none.
+ * A rejected request's calls to data that an accepted request wrote. If there are any, a 429 comes from a stored quota, which a
+ * rollback resets. An in-memory rate limiter makes no calls.
  */
 export function quotaCallsOf({ operation }: TrialResponse, seen: Observation): LiveCall[] {
   if (seen.effects.length === 0) return [];

@@ -1,43 +1,43 @@
-/** Chooses where one request is held while the other runs: at a call that conflicts with the other, if a later call does too. */
+/** Chooses where to pause one request while the other runs: between two of its calls that conflict with the other request. */
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { HoldPoint, Overlap, TrialPair } from "../../campaign/trials/trials.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import { patternOf as keyPatternOf } from "../effects/store.ts";
 import { type TrialResponse, holdKindOf, type Observation, type Wait } from "./observation.ts";
 
-/** What a request does when it runs first. */
+/** The calls and data accesses of a request when it runs first. */
 export interface Profile {
   readonly answer: TrialResponse;
-  /** What programs ask of others for it. */
+  /** The backend calls that the programs make for the request. */
   readonly calls: readonly LiveCall[];
-  /** What they wait for besides, until it is answered. */
+  /** The request's other waits before its response, such as timers and file operations. */
   readonly waits: readonly Wait[];
-  /** Tables, collections, patterns of keys and paths. */
+  /** The tables, collections, key patterns and paths that the request reads. */
   readonly reads: ReadonlySet<string>;
   readonly writes: ReadonlySet<string>;
-  /** It changes a file or a SQLite database. That need be no call or wait, and may follow its last call. */
+  /** Whether the request changes a file or SQLite database. Such a write may be invisible, and may follow the last call. */
   readonly storesLocally: boolean;
-  /** It waits for nothing, so no other request can come between its steps. */
+  /** Whether the request never waits, so that no other request can interleave with it. */
   readonly isAtomic: boolean;
 }
 
-/** A request with few calls is held at each of them, since it may also share memory with another of its kind. */
+/** A request with at most this many calls is paused at each of them, since two requests to one route may also share memory. */
 const POINTS_MAX = 8;
 const OFFSETS_MAX = 16;
 const WAITS_MAX = 16;
-/** Both ways through the network, and a new connection. */
+/** A network round trip, plus the time to open a connection. */
 const ROUND_TRIP_MS = 2.5;
-/** More than the usual pools have connections. */
+/** The number of simultaneous requests in a burst. It exceeds the size of typical connection pools. */
 const BURST = 32;
 const BURST_MS_MAX = 15_000;
-/** Longer than most workers wait between two polls. */
+/** Longer than the polling interval of most workers. */
 const DELAY_MS = 1200;
 
 export const patternOf = (name: string): string => name.toLowerCase().replaceAll(/[\w-]*\d[\w-]*/g, "*");
 export const namesIn = (call: LiveCall, side: "reads" | "writes"): string[] =>
   (call.request.access?.[side] ?? []).map(patternOf);
 
-/** Whether a call names the table or key pattern of an effect. Either name may have its schema before it. */
+/** Whether a call reads or writes the given table or key pattern. Either name may have a schema prefix. */
 export function touches(call: LiveCall, side: "reads" | "writes", table: string): boolean {
   const own = table.toLowerCase();
   return (call.request.access?.[side] ?? [])
@@ -45,14 +45,14 @@ export function touches(call: LiveCall, side: "reads" | "writes", table: string)
     .some((name) => name === own || own.endsWith(`.${name}`) || name.endsWith(`.${own}`));
 }
 
-/** @param index of the request that ran first */
+/** @param index the index of the request that ran first */
 export function profileOf(
   { answers, calls: all, waits: allWaits = [], effects }: Observation,
   index: number,
   isIgnored: (table: string) => boolean,
 ): Profile {
   const answer = answers[index] as TrialResponse;
-  // A push to a client has no answer that could be held.
+  // Skip WebSocket pushes to clients, which have no response to hold back.
   const calls = all.filter(
     ({ activity, from, to, request }) =>
       activity === answer.operation &&
@@ -60,7 +60,8 @@ export function profileOf(
       !(to === CLIENTS && request.protocol === "websocket") &&
       request.isHousekeeping !== true,
   );
-  // The table of a file is its folder. Most services use files only for logs and templates.
+  // File waits matter only if the request changes files (a table ending in `/`). Most services use files just for logs and
+  // templates.
   const changesFiles = effects.some(({ table }) => table.endsWith("/") && !isIgnored(table));
   const waits = allWaits.filter(
     ({ activity, kind }) => activity === answer.operation && (changesFiles || !kind.startsWith("file")),
@@ -128,17 +129,17 @@ export function ordersOf(
   return pair.isTriedAlone === true ? [...overlaps, ...ordersAlone(a)] : overlaps;
 }
 
-/** When the second request starts. The first overlap may have to open a connection, which makes it late, so 0 comes again. */
+/** The start offsets to try for the second request. 0 may occur twice, since opening a connection may delay the first try. */
 function offsetsMs({ answer: { tookMs }, waits }: Profile, isThorough: boolean): number[] {
   const count = Math.min(OFFSETS_MAX, Math.ceil(tookMs));
   const spread = isThorough ? Array.from({ length: count }, (_, at) => (at * tookMs) / count) : [tookMs / 2];
   const timers = waits.flatMap(({ kind, afterMs }) => (kind === "timer" && afterMs < tookMs ? afterMs : []));
-  // What begins with the request is covered by 0.
+  // Timers that start together with the request are already covered by offset 0.
   const later = [...new Set(timers)].filter((ms) => ms > ROUND_TRIP_MS);
   return [0, ...spread, ...later.slice(-POINTS_MAX)];
 }
 
-/** Between two calls, a wait is the same as the answer to the first, unless the request also stores something on its own machine. */
+/** The waits at which to pause. If the request makes calls and stores nothing locally, pausing at those calls covers its waits. */
 function heldWaits({ calls, waits: all }: Profile, holdMs: number): HoldPoint[] {
   const waits = all.filter(({ kind }) => kind !== "timer");
   const isStoring = ({ kind }: Wait): boolean => kind === "file write" || kind === "sqlite";
@@ -163,7 +164,7 @@ function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, include
   if (sharesMemory && all.length <= POINTS_MAX) return all;
   const conflicting = calls.filter((call) => conflictsWith(call, other));
   const last = conflicting.at(-1);
-  // Until the commit, others do not see a write.
+  // Also pause at the last conflicting call if it is uncommitted, since other requests cannot see the write yet.
   const open = conflicting.filter(({ transaction: id }) => id !== null && id === last?.transaction);
   const isUncommitted = open.some((call) => namesIn(call, "writes").length > 0);
   const points = conflicting.slice(0, isUncommitted ? undefined : -1);
@@ -176,7 +177,7 @@ function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, include
   return points.slice(from, from + POINTS_MAX);
 }
 
-/** Work that is handed to another machine may overtake what follows, such as the commit. */
+/** Schedules that test a request alone: a burst, and delays that let a background worker overtake the commit. */
 function ordersAlone(profile: Profile): Overlap[] {
   const { calls, answer } = profile;
   const isWrite = ({ request }: LiveCall): boolean =>

@@ -1,4 +1,4 @@
-/** Makes trials comparable, by leaving out what differs anyway: times, new ids, and whatever differs between two runs of one order. */
+/** Makes runs comparable by masking timestamps, new ids, and any other value that differs between two runs of the same order. */
 import { memoized } from "../../engine/kernel/collections.ts";
 import { DAY_MS, trialClock } from "./trial-clock.ts";
 import type { Effect } from "../effects/effect.ts";
@@ -6,17 +6,17 @@ import { fieldsOf, plainName } from "../workloads/openapi/json.ts";
 import { isDistinctive, renamed } from "./aliases.ts";
 import { answersOf, lasting, type Observation } from "./observation.ts";
 
-/** All values of a row or a body, by their paths. Those of the items of an array share a path, and are sorted. */
+/** The values of a row or body, keyed by path. The items of an array share one path and are sorted. */
 export type Fields = ReadonlyMap<string, string>;
 
-/** Stands for the value of a field that is not there. */
+/** The placeholder for the value of an absent field. */
 export const MISSING = "missing";
 
 export interface RowChange {
   readonly table: string;
-  /** Empty in a table without a key. */
+  /** The row's key. Empty for a new row. */
   readonly key: string;
-  /** Null for a row that is new, or that is deleted. */
+  /** `before` is null for a new row, and `after` is null for a deleted one. */
   readonly before: Fields | null;
   readonly after: Fields | null;
 }
@@ -24,19 +24,19 @@ export interface RowChange {
 export interface Outcome {
   readonly observation: Observation;
   readonly rows: readonly RowChange[];
-  /** Equal for equal rows. */
+  /** A canonical string of `rows`, for comparing outcomes. */
   readonly state: string;
   readonly reads: readonly Fields[];
 }
 
-/** Whether a value is drawn at random. `key` is that of an existing row, the id of a read, or empty for a new row. */
+/** Whether a value is random. `key` is an existing row's key, a read's id, or empty for a new row. */
 export type IsRandom = (table: string, key: string, field: string, value: unknown) => boolean;
 
-/** Of a simulated machine. That of the clients changes when they meet a rate limit. */
+/** Matches the IP address of a simulated machine. Clients change theirs when they hit a rate limit. */
 const ADDRESS = /\b10(?:\.\d{1,3}){3}\b/g;
 const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
 
-/** A time of this run or soon after it, as a text, in seconds or in milliseconds. Dates that clients make up lie years later. */
+/** Whether the value is a date or Unix time (s or ms) near this run. Dates that clients invent are years later. */
 export function isTime(value: unknown): boolean {
   const isText = typeof value === "string" && TIME.test(value);
   const number = isText ? Date.parse(value.slice(0, 10)) : Number(value);
@@ -46,10 +46,10 @@ export function isTime(value: unknown): boolean {
   );
 }
 
-/** Runs share the ids of their setup, so no comparison reveals those. */
+/** Recognizes ids by their form. Runs share the setup's ids, so comparing runs would not reveal them. */
 const looksGenerated = (name: string): boolean => /\d.*\d/.test(name) && isDistinctive(name);
 
-/** The keys of an object may be generated values too. They become values. @param isRandom says so of further keys */
+/** Flattens data into paths and values. Generated object keys count as values. @param isRandom marks further keys as generated */
 export function leavesOf(
   value: unknown,
   path = "",
@@ -70,7 +70,7 @@ export function leavesOf(
 
 export const valuesIn = (data: unknown): unknown[] => leavesOf(data).map(([, value]) => value);
 
-/** A counter gives each run the same values, so no comparison reveals it either. */
+/** Matches sequential ids. They are the same in every run, so comparing runs would not reveal them. */
 const COUNTED = /^(?:[A-Za-z]+[_-]?)?\d+$/;
 
 const partsOf = ({ effects, reads }: Observation): (readonly [value: unknown, root: string])[] => [
@@ -92,7 +92,7 @@ export function insertsIn(effects: readonly Effect[]): Effect[] {
   return effects.filter((effect) => effect.count > 0 && !removed.has(rowOf(effect)));
 }
 
-/** Each row that is gone with what has taken its place, or undefined; and the second halves that are left over. */
+/** Pairs each removed row with its replacement, or undefined if it was deleted. `rest` has the replacements left unmatched. */
 export function updatesIn(effects: readonly Effect[], inserts: readonly Effect[]) {
   const rest = effects.filter((effect) => effect.count > 0 && !inserts.includes(effect));
   const take = (old: Effect): Effect | undefined =>
@@ -106,16 +106,16 @@ export const lastNameOf = (path: string): string => plainName(path.slice(path.la
 export class Variation {
   private readonly isState: (effect: Effect) => boolean;
   private readonly bookkeeping: ReadonlySet<string>;
-  /** The names under which reads may show it. */
+  /** The field names under which reads may return the bookkeeping fields. */
   private readonly shownBookkeeping: ReadonlySet<string>;
   private readonly volatile = new Set<string>();
-  /** Paths with a value that two runs have shared. */
+  /** The path and value pairs that were equal in two runs. */
   private readonly stable = new Set<string>();
-  /** The same for the keys of objects. */
+  /** The paths of objects whose keys differ between runs. */
   private readonly withRandomKeys = new Set<string>();
   private readonly stableKeys = new Set<string>();
 
-  /** @param isState false for keys that expire, audit logs and the like. @param bookkeeping paths that outcomes leave out */
+  /** @param isState false for expiring keys, audit logs and the like @param bookkeeping field paths to omit from outcomes */
   constructor(isState: (effect: Effect) => boolean, bookkeeping: readonly string[] = []) {
     this.isState = isState;
     this.bookkeeping = new Set(bookkeeping);
@@ -139,7 +139,7 @@ export class Variation {
     }
   }
 
-  /** @returns whether it has found another object with random keys, below which there may be more */
+  /** @returns whether it found a new object with random keys, in which case more may be nested below it */
   private learnKeys(first: Observation, second: Observation): boolean {
     const [a, b] = [first, second].map((run) => {
       const keys = new Set<string>();
@@ -168,7 +168,7 @@ export class Variation {
     return effects.filter(this.isState);
   }
 
-  /** Equal for trials that leave the same in the stores, with the keys that expire. */
+  /** A string that is equal for runs that leave the same stored data, including expiring keys. */
   storedIn(observation: Observation): string {
     return this.outcomeOf({ ...lasting(observation), reads: [] }).state;
   }
@@ -181,7 +181,7 @@ export class Variation {
         valuesIn,
       ),
     );
-    /** New ids are named after the content of their rows. */
+    /** Maps each new id to a placeholder derived from its row's content. */
     const names = new Map<string, string>();
     const fieldsIn = (value: unknown, root: string, key: string, own: readonly string[] = []): Fields => {
       const fields = new Map<string, string[]>();
@@ -210,7 +210,7 @@ export class Variation {
         .flatMap(({ table, row }) => leavesOf(row, table, this.isRandomKey))
         .map(([path, value]) => `${path}\n${JSON.stringify(value)}`),
     );
-    /** The key of a new row, if the database or the program has made it up. */
+    /** The key field of a new row, if the database or the program generated its value. */
     const idsOf = ({ table, row, keyFields }: Effect): string[] =>
       (keyFields.length === 1 ? keyFields : []).filter((name) => {
         const key = row[name];
@@ -255,7 +255,7 @@ export class Variation {
         const shown = fields.filter(([name]) => !this.shownBookkeeping.has(lastNameOf(name)));
         return new Map([["(status)", String(status)], ...shown]);
       }
-      // Its new ids are those of that trial.
+      // A reused response contains the ids of the run that it came from, so normalize it with that run.
       const { reads: known } = memoized(earlier, takenFrom, () => this.outcomeOf(takenFrom, isRandom));
       return known[takenFrom.reads.findIndex((each) => each.request === request)] as Fields;
     });
@@ -273,13 +273,12 @@ export function stateOf(rows: readonly RowChange[]): string {
 export const stateOfTable = (rows: readonly RowChange[], table: string): string =>
   stateOf(rows.filter((row) => row.table === table));
 
-/** The tables whose rows differ. */
 export function changedTables(before: readonly RowChange[], after: readonly RowChange[]): string[] {
   const tables = new Set([...before, ...after].map(({ table }) => table));
   return [...tables].filter((table) => stateOfTable(before, table) !== stateOfTable(after, table));
 }
 
-/** For a program that keeps its state in memory: what the reads show takes the place of rows. */
+/** Uses the read responses in place of stored rows, for a program that keeps its state in memory. */
 export function withReadsAsState(outcome: Outcome, untouched: Outcome): Outcome {
   const rows = outcome.reads.flatMap((after, at): RowChange[] => {
     const [before, read] = [untouched.reads[at], outcome.observation.reads[at]];

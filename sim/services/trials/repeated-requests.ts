@@ -20,18 +20,18 @@ import { wordsIn } from "./touched-rows.ts";
 import { storedMovementsIn } from "./trends.ts";
 import type { TrialRunner } from "./trial-runner.ts";
 
-/** The number of repeated requests that one survey examines. */
+/** The maximum number of repeated requests to examine. */
 export const REPEATED_MAX = 200;
-/** The request twice, and then with other values, as often as the search for a limit sends it. */
+/** The value sets to probe with: the same request twice, then as many variants as the limit search sends. */
 const PROBE_VALUES = [0, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
-/** The number of repeated reads that follow a trial, besides the first reads of their shapes. */
+/** How many reads of other rows to send after a trial, in addition to the first read of each kind. */
 const OTHER_ROWS_MAX = 4;
 
 export const isRepeat = ({ source, request }: Surveyed): boolean => source.repeats?.has(request.f) === true;
 
 const shapeOf = (source: RequestSource, f: string): string => source.repeats?.get(f)?.first ?? f;
 
-/** Divides the budget evenly between the shapes, so that a frequent request cannot displace a rare one. */
+/** Divides the budget evenly between the kinds of request, so that a frequent request cannot displace a rare one. */
 export function chooseRepeats(
   repeats: ReadonlyMap<string, Repeat>,
 ): Record<"reads" | "writes" | "leftOut", string[]> {
@@ -48,7 +48,7 @@ export function chooseRepeats(
   };
 }
 
-/** Equal for two series of requests with the same statuses, calls and source lines. Five tickets left count the same as four. */
+/** Fingerprints a request series by its statuses, calls and source lines. Data is ignored, so five tickets left equals four. */
 function behaviorOf({ answers, calls, waits = [], effects }: Observation): string {
   function stepsOf({ operation, status, isAccepted }: TrialResponse): string {
     const made = calls
@@ -67,7 +67,7 @@ function behaviorOf({ answers, calls, waits = [], effects }: Observation): strin
   return JSON.stringify([first, second, [...new Set([second, ...later])], [...tables].sort()]);
 }
 
-/** The members of a survey that send requests. */
+/** The subset of the `Survey` class that this file needs to send requests. */
 interface Survey {
   readonly afterEffects: AfterEffects;
   planned(request: TrialRequest): PlanOperation;
@@ -85,7 +85,7 @@ export class RepeatedWrites {
     this.survey = survey;
   }
 
-  /** Whether a surveyed write of the same shape behaves as `f` does at its checkpoint `before`. */
+  /** Whether an already probed write of the same kind behaves as `f` does in the state `before`. */
   async isCovered(source: RequestSource, f: string, before: readonly PlanOperation[]): Promise<boolean> {
     const repeat = source.repeats?.get(f);
     if (repeat === undefined || repeat.isRead || repeat.hasNewConflict === true) return false;
@@ -99,7 +99,7 @@ export class RepeatedWrites {
     return false;
   }
 
-  /** Larger amounts or more repeats may reach a limit for one account, and none for another. */
+  /** Estimates how close a request is to a limit. The same request may reach a limit for one account but not for another. */
   private async limitProximityOf(
     f: string,
     before: readonly PlanOperation[],
@@ -117,7 +117,7 @@ export class RepeatedWrites {
     return proximity;
   }
 
-  /** @param like a surveyed write of this shape, which tells how long its background work takes */
+  /** @param like an already probed write of the same kind, which shows how long to wait for background work */
   private async probe(f: string, before: readonly PlanOperation[], like: Surveyed): Promise<string> {
     const known = this.behaviors.get(f);
     if (known !== undefined) return known;
@@ -132,7 +132,7 @@ export class RepeatedWrites {
     runner.site.calls.traceSources(false);
     if (like.isRemembered || seen.answers.some((answer) => answer?.status === 429))
       runner.requireEmptyMemory();
-    // A request that is rejected at once has shown nothing, so it equals no other.
+    // A request that is rejected at once reveals nothing, so give it a unique fingerprint.
     const behavior = seen.answers[0]?.isAccepted === true ? behaviorOf(seen) : f;
     this.behaviors.set(f, behavior);
     return behavior;
@@ -140,9 +140,9 @@ export class RepeatedWrites {
 }
 
 /**
- * Adds reads of other rows to the reads that follow a trial, first those that name a row which the writes change.
+ * Adds reads of other rows to the reads sent after a trial, preferring those that name a row that the writes change.
  *
- * @param ranked all reads that may show the writes, the best first
+ * @param ranked all reads that may show the writes, most relevant first
  */
 export function withOtherRows(
   chosen: readonly Surveyed[],
@@ -160,7 +160,7 @@ export function withOtherRows(
     const countIn = (words: ReadonlySet<string>): number => sent.filter((word) => words.has(word)).length;
     return countIn(keys) + countIn(values) + 2 * Number(referencesOf(request).some((id) => named.has(id)));
   }
-  // Links are resolved for the state of the trial, where two reads may end up at the same resource.
+  // Deduplicate by target, since two reads may resolve to the same resource in the trial's state.
   const targetOf = ({ source, request }: Surveyed): string =>
     referencesOf(request).length === 0
       ? request.f

@@ -1,4 +1,4 @@
-/** Replays a recorded session in its order, which gives each request the checkpoint that it is searched from. */
+/** Replays a recorded session in order. The state before each request becomes the checkpoint from which that request is tested. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { RecordedSession, Replay, TrialRequest } from "../workloads/request-source.ts";
 import type { TrialRunner } from "./trial-runner.ts";
@@ -20,8 +20,8 @@ export function replayOn(runner: TrialRunner, plan: Planner): Replay {
 }
 
 /**
- * New rows usually get other ids than in the recording, so that trials can move between checkpoints without a restart. That relies on
- * the links. If a request fails, a second replay keeps the original ids and all reads, and the better of the two is used.
+ * Replays with new row ids, so that trials can move between checkpoints without a restart. That relies on the inferred references
+ * between requests. If a request fails, a second replay keeps the original ids and all reads, and the better replay is used.
  */
 export async function replaySession(
   runner: TrialRunner,

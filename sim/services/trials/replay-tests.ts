@@ -1,4 +1,4 @@
-/** Sends each request of a test suite to its own state, all in one boot, and compares the answer with that of its test. */
+/** Replays each request of a test suite in its recorded state, without restarts, and compares the response with the test's. */
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { hashOf } from "../../engine/files/disk-cache.ts";
 import {
@@ -15,7 +15,7 @@ import { patternOf } from "./orders.ts";
 import { alone } from "./send-in-order.ts";
 import { StateError, type TrialRunner } from "./trial-runner.ts";
 
-/** A restart costs as much as hundreds of replays, so after so many that have not helped, no more are tried. */
+/** Stop restarting after this many restarts have not helped, since one costs as much as hundreds of replays. */
 const VAIN_RESTARTS_MAX = 3;
 
 const answerText = ({ status, isAccepted }: Pick<TrialResponse, "status" | "isAccepted">): string =>
@@ -37,7 +37,7 @@ function judged(request: TestRequest, { answers, calls, effects, crash }: Observ
     .map((call) =>
       [patternOf(call.request.kind), ...call.origin.stack.map(({ file, line }) => `${file}:${line}`)].join(),
     );
-  // SQLite and files are used without a call.
+  // Also include the changed tables, since SQLite and file accesses do not appear as calls.
   const changed = effects.map(({ table, count }) => `${table} ${Math.sign(count)}`);
   const steps = [...new Set([...made, ...changed])].sort();
   return {
@@ -61,7 +61,7 @@ export async function replayTests(
     runner.site.calls.traceSources(true);
     const seen = await runner.observe(alone(planned(trialRequestOf(request.id), request.id)));
     runner.site.calls.traceSources(false);
-    // A call on a pooled connection may be attributed to an earlier request. No other is under way.
+    // Include all provider calls, since one on a pooled connection may be attributed to an earlier request.
     const toProviders = runner.requester
       .callsSince(seen.calls[0]?.sentAt.timeUs ?? Infinity)
       .filter(({ to }) => runner.site.roleOf(to) === "provider");
@@ -76,7 +76,7 @@ export async function replayTests(
   for (const request of chooseReplays(requests.filter(({ id }) => !replays.has(id)))) {
     let replayed = await replay(request);
     if (request.isAccepted && !request.isRead) {
-      // The programs may remember something of another state.
+      // Retry after a restart, since the programs may hold in-memory data from another test's state.
       if ("cause" in replayed && !settled.has(request.label) && vainCount < VAIN_RESTARTS_MAX) {
         runner.requireRestart();
         replayed = await replay(request);

@@ -1,4 +1,4 @@
-/** Sends the requests of trials, and waits for their answers and for the calls that they cause. */
+/** Sends the requests of trials, and waits for their responses and for the calls that they cause. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
@@ -18,19 +18,19 @@ export interface Open {
   readonly sent: SentOperation;
 }
 
-/** A request has settled when none of its calls was under way for so long. */
+/** A request has settled once none of its calls has been active for this long. */
 const QUIET_MS = 10;
-/** A call may wait for ever, as for the next job of a queue. */
+/** Limits the wait, since a call may block forever, such as one that waits for a queue's next job. */
 const QUIET_MS_MAX = 2000;
-/** Tokens expire, so only short windows of rate limits are waited for, and not without end. */
+/** Limits on waiting out a rate limit, per wait and in total, because auth tokens expire meanwhile. */
 const LIMIT_WAIT_MS = { max: 60_000, totalMax: 30 * 60_000 };
 
 const isLimited = ({ from, answer }: LiveCall): boolean => from === CLIENTS && answer?.status === "429";
 
 export class Requester {
-  /** What references stand for, by the id of the request. */
+  /** The output of each earlier request, by request id, for resolving references. */
   readonly outputs = new Map<string, Data>();
-  /** By operation, the status of a refusal that is its usual answer. That counts as accepted. */
+  /** The operations that are expected to be rejected, with their status. That status counts as accepted. */
   readonly refusals = new Map<string, number>();
   private readonly site: Site;
   private operationCount = 0;
@@ -56,7 +56,7 @@ export class Requester {
     return answerOf(open, this.refusals);
   }
 
-  /** Waits until they are answered, and until the work that they have caused has ended. @param answered called between the two */
+  /** Waits for the responses, and then for the work that the requests caused. @param answered called between the two waits */
   async answersTo(
     open: readonly (Open | undefined)[],
     settleMs: number,
@@ -80,7 +80,7 @@ export class Requester {
     return answer.status === 429 && (await this.waitForLimit(answer)) ? once() : answer;
   }
 
-  /** Lets the time pass that an answer with 429 asks for. @returns whether it has */
+  /** Waits for the `Retry-After` time of a 429 response. @returns whether it waited */
   async waitForLimit({ operation }: TrialResponse): Promise<boolean> {
     if (this.site.resendsAfterLimits !== true) return false;
     const refused = this.site.calls.all.findLast((call) => call.activity === operation && isLimited(call));
@@ -111,7 +111,7 @@ export class Requester {
     }
   }
 
-  /** Without a request that got a 429 and was sent again, and without the calls that it caused. */
+  /** The calls since a time, excluding any request that got a 429 and was resent, and the calls that it caused. */
   callsSince(fromUs: number): LiveCall[] {
     const { all } = this.site.calls;
     const calls = all.slice(all.findLastIndex(({ sentAt }) => sentAt.timeUs < fromUs) + 1);

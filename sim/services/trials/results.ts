@@ -1,4 +1,4 @@
-/** How the trial of a pair ends, and the words that the findings of all searches share. */
+/** The result types of trials, and wording shared by the findings of all searches. */
 import type { SourceLine } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { isCauseText, isCoveredBy } from "../../campaign/trials/trial-cause.ts";
@@ -13,54 +13,53 @@ import type { Data } from "../../engine/contract/history.ts";
 import { ruleNotes } from "./rule-reference.ts";
 
 export interface PairResult {
-  /** The overlapping orders, or the faults, that were judged. */
+  /** The number of interleavings or faults that were checked. */
   readonly orderCount: number;
-  /** The sequential orders were refused, or did not repeat. */
+  /** Set if nothing was tested, because the control runs were rejected or not repeatable. */
   readonly isUntested?: boolean;
   readonly isSuspect: boolean;
-  /** It would be a suspect, but the machine file accepts it. */
+  /** Set if a failure was suspected, but the machine file lists it under `accept`. */
   readonly isAccepted?: boolean;
-  /** The call that its fault aims at, if the request no longer makes it. */
+  /** The call that the fault targets, if the request no longer makes it. */
   readonly goneCall?: string;
   readonly warning?: string;
-  /** Equal for warnings that are one. Default: the text. */
+  /** The key by which duplicate warnings are merged. Default: the warning's text. */
   readonly warningCause?: string;
-  /** Of what a search suspects: the warning, in case that its own plan does not show it. */
+  /** The warning to show if the confirmation run does not reproduce the suspected failure. */
   readonly suspicion?: string;
-  /** What that plan tries first. */
+  /** The interleaving or fault that the confirmation run tries first. */
   readonly suspectTrial?: SuspectTrial;
-  /** Its warning is a suspect that the run from boot has not shown. */
+  /** Set if the warning is about a suspected failure that a fresh system did not reproduce. */
   readonly isUnconfirmed?: boolean;
-  /** A suspect was seen from boot too, and its damage was gone after a while. */
+  /** Set if a fresh system reproduced the suspected failure, but the damage disappeared after a while. */
   readonly hasHealed?: boolean;
-  /** Equal for suspects that would be one finding. */
+  /** The key by which suspected failures are merged into one finding. */
   readonly cause?: string;
   readonly faults?: readonly FaultCount[];
-  /** Of a race or a sequence: once for each different request of the pair. */
+  /** The result counts for a race or a sequence, with one entry per distinct request of the pair. */
   readonly races?: readonly RaceCount[];
-  /** How long jobs were waited for. */
+  /** How long the run waited for scheduled jobs. */
   readonly watchedMs?: number;
-  /** Of a pair that has a finding. */
   readonly evidence?: Evidence;
 }
 
-/** What the page of a run shows of the trial that has failed. It may hold secrets. */
+/** The calls and rows of a failed trial, for the run's report page. They may contain secrets. */
 export interface Evidence {
-  /** By their `sentAt.order`. A mark is the fault that has hit the call, or `again` for a call of the retry. */
+  /** The calls, identified by `sentAt.order`. `mark` names the fault that hit the call, or is `again` for a call of the retry. */
   readonly calls: readonly { readonly order: number; readonly mark: string }[];
   readonly rows: readonly ChangedRow[];
 }
 
-/** As the store has it before and after a whole trial. */
+/** A stored row before and after a whole trial. */
 export interface ChangedRow {
   readonly table: string;
   readonly keyFields: readonly string[];
-  /** Null for a new row, and for a deleted one. */
+  /** `before` is null for a new row, and `after` is null for a deleted one. */
   readonly before: Readonly<Record<string, Data>> | null;
   readonly after: Readonly<Record<string, Data>> | null;
 }
 
-/** With the ids of its operations. */
+/** A violation that refers to its operations by id. */
 export type TrialFinding = Omit<Violation, "operations" | "key"> & {
   readonly operations: readonly string[];
   readonly evidence?: Evidence;
@@ -70,13 +69,13 @@ export interface TriedPair extends Omit<
   PairResult,
   "isSuspect" | "isAccepted" | "warning" | "races" | "evidence"
 > {
-  /** The first failure, or else the first warning. Its `invariant` is the check that it belongs to. */
+  /** The first failure, or else the first warning. The finding's `invariant` names the check that it belongs to. */
   readonly suspect: { readonly warning: string | undefined; describe(): TrialFinding } | null;
   /** Further failures of the pair, with other causes. */
   readonly others?: () => TrialFinding[];
 }
 
-/** @param confirms false in a search, which only nominates */
+/** Tests one pair. @param confirms false during a search, which reports suspects without confirming them */
 export type TryPair = (pair: TrialPair, confirms: boolean) => Promise<TriedPair>;
 
 export const UNTESTED: TriedPair = { orderCount: 0, isUntested: true, suspect: null };
@@ -105,7 +104,7 @@ export function withoutAccepted(
 interface FindingParts extends Omit<TrialFinding, "source"> {
   readonly source: Pick<SourceLine, "file" | "line"> | null | undefined;
   readonly repairs: string;
-  /** The setting that accepts it. */
+  /** The machine file setting that suppresses this finding. */
   readonly accept: string;
 }
 
@@ -122,11 +121,11 @@ export function trialFinding({ source, notes, repairs, accept, ...rest }: Findin
   };
 }
 
-/** Such as `races: { accept: ["lost-update: posts.likes"] }`. */
+/** Formats a machine file setting, such as `races: { accept: ["lost-update: posts.likes"] }`. */
 export const settingText = (field: string, name: string, list = "accept"): string =>
   `${field}: { ${list}: [${JSON.stringify(name)}] }`;
 
-/** @param subject names it in case that a run of its own does not fail */
+/** @param subject names the trial in the warning shown if the confirmation run does not fail */
 export function reported(finding: TrialFinding, isFailure: boolean, subject?: string): TriedPair {
   const { cause = "", rule, summary } = finding;
   const suspicion = `${subject} broke the rule ${rule} in a search, but not in a run of its own.`;
@@ -141,7 +140,7 @@ export function reported(finding: TrialFinding, isFailure: boolean, subject?: st
 export const unconfirmedText = (name: string, rule: string): string =>
   `A trial of ${name} broke the rule ${rule}, but the run from boot did not. So it is neither a finding nor clean.`;
 
-/** Of one trial. @param verdict null if it has held */
+/** Builds the counts for a single trial. @param verdict null if the trial passed */
 export function faultCount(
   request: string,
   fault: TrialFault,

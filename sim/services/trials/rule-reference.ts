@@ -1,10 +1,10 @@
 /** Links a finding to its rule in the manual. The manual has no web address, so the link names the copy in the installed package. */
 import { TRIAL_SCENARIOS, trialChecksOf } from "../../campaign/trials/trials.ts";
 
-/** The same on every computer, so that reports can be shared and merged. */
+/** A relative path, so that reports are the same on every computer and can be shared and merged. */
 const PREFIX = "About this rule: node_modules/cache-sim/";
 
-/** @param check decides the page, since several searches have rules with the same name, such as `crash` */
+/** @param check selects the manual page, since several searches have rules with the same name, such as `crash` */
 export function ruleNotes(check: string, rule: string | undefined): string[] {
   const scenario = Object.keys(TRIAL_SCENARIOS).find((name) => trialChecksOf(name).includes(check));
   return scenario === undefined || rule === undefined
@@ -12,7 +12,7 @@ export function ruleNotes(check: string, rule: string | undefined): string[] {
     : [`${PREFIX}docs/reference/${scenario}.md#${rule}`];
 }
 
-/** The page of the package and the rule that a note links to. Null for any other note. */
+/** Parses the manual page and rule from a note made by `ruleNotes`. Returns null for any other note. */
 export function linkedRule(note: string): { readonly page: string; readonly rule: string } | null {
   const [address, rule] = note.split("#");
   const page = Object.keys(TRIAL_SCENARIOS)

@@ -1,4 +1,4 @@
-/** Runs the trials of a plan. Only such plans load this folder. */
+/** Runs a plan's trials (race, partial-failure and scale-out tests). This folder is loaded only for plans that have trials. */
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Extras } from "../../engine/contract/host.ts";
 import type { History } from "../../engine/contract/history.ts";
@@ -105,7 +105,7 @@ export async function runTrials(
     const isReported = suspect !== null && !isAccepted;
     pairs.push({
       ...result,
-      // A finding lists all of its routes, so each route gets its own confirmation.
+      // Prefix the cause with the route, so that each route is confirmed separately: a finding lists all affected routes.
       ...(isReported && { cause: `${name} ${result.cause ?? ""}` }),
       ...(pair.fault === undefined && { races: raceCounts(labels, { ...result, suspect }, isAccepted) }),
       isSuspect: isReported && warning === undefined,

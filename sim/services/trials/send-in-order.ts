@@ -1,4 +1,4 @@
-/** Sends the requests of a trial in its order: one after the other, in a burst, or with one held at a call. */
+/** Sends a trial's requests as scheduled: in sequence, in a burst, or with one paused at a call. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { HoldPoint } from "../../campaign/trials/trials.ts";
 import { holdKindOf, inSequence, type Order } from "./observation.ts";
@@ -10,19 +10,19 @@ export interface Trial {
   readonly order: Order;
   readonly reads: readonly PlanOperation[];
   readonly settleMs: number;
-  /** Between the requests of a sequence. Default: `settleMs`. */
+  /** The pause between the requests of a sequence. Default: `settleMs`. */
   readonly pauseMs?: number;
-  /** It begins in a later second of the clock than this. Tokens that are signed within one second may be equal. */
+  /** Start in a later clock second than the setup or than now, since tokens signed within the same second may be identical. */
   readonly inSecondAfter?: "setup" | "now";
   /** Sends the second request to another machine, if there is one. */
   readonly isApart?: boolean;
-  /** Opens two connections first, by sending this read twice at once, so that neither request is late for want of one. */
+  /** A read to send twice at once beforehand. This opens two connections, so that neither request is delayed by connecting. */
   readonly warmsUpWith?: PlanOperation | undefined;
-  /** A sequence ends with the first request that is refused. */
+  /** Whether to stop a sequence at the first rejected request. */
   readonly endsAtRefusal?: boolean;
-  /** The rows that the requests have written to this table are deleted before the reads. */
+  /** A table from which to delete the rows that the requests wrote, before sending the reads. */
   readonly deletes?: string | undefined;
-  /** Runs when the requests have their responses. Its effects are undone with theirs. */
+  /** Runs after the requests have their responses. Its effects are rolled back with theirs. */
   readonly followUp?: () => Promise<void>;
 }
 
@@ -33,7 +33,7 @@ export const alone = (request: PlanOperation, settleMs = 0): Trial => ({
   settleMs,
 });
 
-/** @returns the requests by their indices, and what ends a hold that has not come about */
+/** @returns the sent requests by index, and `release`, which cancels a pause that was never reached */
 export async function sendInOrder(
   site: Site,
   requester: Requester,
@@ -88,7 +88,7 @@ export async function sendInOrder(
     const first = send(order.first);
     hold(first, order.at, () => send(1 - order.first));
     await requester.until(() => first.sent.ended !== null);
-    // Work that it does not wait for may come to the point just after the answer, as when a connection must be opened first.
+    // Unawaited work may reach the pause point just after the response, for example if it must first open a connection.
     if (!isAsOrdered) await requester.untilQuiet([first.operation], first.callUs);
   }
   if (followUp !== undefined) {

@@ -1,42 +1,51 @@
-/** What a machine file says about trials. */
+/** The machine file's settings for the race, partial-failure and scale-out searches. */
 import { PARTIAL_FAILURES, RACES, SCALE_OUT, type TrialPair } from "../../campaign/trials/trials.ts";
 import type { Effect } from "../effects/effect.ts";
 import type { CheckLevels } from "../calls/checks/check-levels.ts";
 
 export interface RaceSettings {
-  /** Known causes, as findings print them: `"lost-update: posts.likes"`. A pair such as `"POST /likes"` or `"DELETE /posts/{id} + POST /likes"` accepts all of its races. */
+  /**
+   * Known causes not to report, as findings print them: `"lost-update: posts.likes"`. A request pair such as `"POST /likes"` or
+   * `"DELETE /posts/{id} + POST /likes"` accepts all of its races.
+   */
   readonly accept?: readonly string[];
-  /** Tables, collections or patterns of keys whose content does not matter. */
+  /** Tables, collections or key patterns whose content is not compared. */
   readonly ignore?: readonly string[];
-  /** Tables or fields, such as `"notes.version"`, that the search would leave out by itself. */
+  /** Tables or fields, such as `"notes.version"`, to compare even though the search would ignore them by default. */
   readonly compare?: readonly string[];
-  /** Hand-written operations that run once before all trials, in this order, as to log in and to create what the others use. */
+  /** Hand-written operations that run once, in this order, before all trials, for example to log in and create test data. */
   readonly setup?: readonly string[];
-  /** 2 if hand-written operations act as the `user` that they are given. Default: 1. */
+  /** Set to 2 if the hand-written operations act as the `user` that they are given. Default: 1. */
   readonly users?: 1 | 2;
 }
 
 export interface PartialFailureSettings {
-  /** Known causes, as findings print them. An operation such as `"POST /imports"` accepts all of its findings. `"start"` is the start of replicas. */
+  /**
+   * Known causes not to report, as findings print them. An operation such as `"POST /imports"` accepts all of its findings, and
+   * `"start"` those of replica startup.
+   */
   readonly accept?: readonly string[];
-  /** Tables, collections, patterns of keys or routes of providers whose content does not matter. */
+  /** Tables, collections, key patterns or provider routes whose content is not compared. */
   readonly ignore?: readonly string[];
-  /** Tables or fields, such as `"notes.version"`, that the search would leave out by itself. */
+  /** Tables or fields, such as `"notes.version"`, to compare even though the search would ignore them by default. */
   readonly compare?: readonly string[];
-  /** Operations that their sender delivers at least once. Default: those with the id or the headers of an event. */
+  /** Operations that their sender delivers at least once. Default: those with an event id or webhook headers. */
   readonly webhooks?: readonly string[];
-  /** Effects at providers that must be exact, such as `"POST /sms"` or `"mails"`. Those that order a quantity are, unless the service does without them. */
+  /**
+   * Provider calls that must happen exactly once, such as `"POST /sms"` or `"mails"`. Calls that order a quantity are included
+   * automatically, unless the service treats them as optional.
+   */
   readonly critical?: readonly string[];
-  /** How long the system gets to finish or undo a request. Default: 6 minutes, and a day more for work that is stuck. */
+  /** How long the system may take to finish or undo a request. Default: 6 minutes, plus a day for work that is stuck. */
   readonly settleMs?: number;
 }
 
 export interface ScaleOutSettings {
-  /** Operations whose findings are known, such as `"POST /drafts"`. `"jobs"` is all that runs on a schedule. */
+  /** Operations whose findings are known and not reported, such as `"POST /drafts"`. `"jobs"` covers all scheduled work. */
   readonly accept?: readonly string[];
-  /** Tables, routes of providers, kinds of pushes, or reads such as `"GET /metrics"`, which may differ. */
+  /** Tables, provider routes, push types, or reads such as `"GET /metrics"`, that may differ between instances. */
   readonly ignore?: readonly string[];
-  /** A difference that ends within this time is only a warning. Default: 31 minutes. */
+  /** A difference between instances that ends within this time is only a warning. Default: 31 minutes. */
   readonly settleMs?: number;
 }
 
@@ -47,17 +56,17 @@ export interface TrialSettings {
   readonly scaleOut?: ScaleOutSettings;
 }
 
-/** Where each scenario has its settings. */
+/** The machine file field that holds each scenario's settings. */
 export const SETTINGS_FIELD = {
   [RACES]: "races",
   [PARTIAL_FAILURES]: "partialFailures",
   [SCALE_OUT]: "scaleOut",
 } as const;
 
-/** The bookkeeping of job queues. What the jobs do is what counts. */
+/** Matches the internal Redis keys of job queues. These are not compared; only the jobs' effects are. */
 export const QUEUE_KEY = /^(?:bull|bq):/;
 
-/** Whether an effect is a part of the stored state. Keys that expire count by what reads show. */
+/** Builds the filters that decide which effects count as stored state. Expiring keys matter only through what reads return. */
 export function stateFilter(ignored: readonly string[]): {
   isIgnored: (table: string) => boolean;
   isState: (effect: Effect) => boolean;
@@ -67,7 +76,7 @@ export function stateFilter(ignored: readonly string[]): {
   return { isIgnored, isState: ({ table, isTemporary }) => isTemporary !== true && !isIgnored(table) };
 }
 
-/** The effects that outlast a trial and are compared. */
+/** The effects that are compared: those that neither expire nor belong to an ignored table. */
 export const lastingIn = (effects: readonly Effect[], isIgnored: (table: string) => boolean): Effect[] =>
   effects.filter(({ table, isTemporary }) => isTemporary !== true && !isIgnored(table));
 
@@ -76,11 +85,10 @@ export function pairName(labels: readonly string[]): string {
   return [...new Set(labels)].sort().join(" + ");
 }
 
-/** @param labels of its requests */
 export const trialName = (pair: TrialPair, labels: readonly string[]): string =>
   ownNameOf(pair) ?? pairName([...labels, ...(pair.job ? [pair.job.name] : [])]);
 
-/** A parameter may be written as `{id}` or as `:id`, and either operation may come first. */
+/** Compares two pair names. A parameter may be written as `{id}` or `:id`, and either operation may come first. */
 export function isSamePair(a: string, b: string): boolean {
   const plain = (name: string): string =>
     pairName(
@@ -92,7 +100,7 @@ export function isSamePair(a: string, b: string): boolean {
   return plain(a) === plain(b);
 }
 
-/** How the machine file names a trial that is about no request. */
+/** The machine file's name for a trial that tests startup or a job rather than a request. Undefined for other trials. */
 export function ownNameOf({ fault, job, sequence }: TrialPair): string | undefined {
   if (sequence?.kind === "jobs") return sequence.kind;
   if (fault?.kind === "away") return `start without ${fault.store}`;

@@ -7,10 +7,10 @@ import type { StoredState } from "../effects/stored-state.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import type { Driver } from "./trial-driver.ts";
 
-/** A program runs the user's code. A provider is outside of the system, such as one for payments or mail. */
+/** A machine's role. A program runs the user's code. A provider is an external service, such as for payments or email. */
 export type Role = "clients" | "program" | "store" | "provider";
 
-/** The requests of a recorded test suite, by the inputs of their operations. */
+/** Looks up the requests of a recorded test suite. Each `id` is the input of the request's operation. */
 export interface RecordedTests {
   /** The wall time at the start of a run. */
   readonly startMs: number;
@@ -23,34 +23,34 @@ export interface RecordedTests {
 
 export type Size = "one" | "all";
 
-/** What a run of services offers to trials. */
+/** The interface through which trials control and observe the simulated system. */
 export interface Site {
   readonly driver: Driver;
   readonly calls: CallTap;
   readonly timers: PendingTimers;
-  /** Those that clients call. */
+  /** The machines that clients send requests to. */
   readonly machines: readonly string[];
-  /** The service of each machine. */
+  /** Maps each machine to the name of the service that it runs. */
   readonly services: ReadonlyMap<string, string>;
-  /** Whether clients ask again after a 429: see the rule `other-addresses`. */
+  /** Whether clients resend a request after a 429. See the plan rule `other-addresses`. */
   readonly resendsAfterLimits?: boolean;
   readonly tests?: RecordedTests | undefined;
   roleOf(machine: string): Role;
   nowUs(): number;
-  /** A measure of the work so far that is equal in each replay. */
+  /** The number of simulator events so far, as a deterministic measure of work. */
   eventCount(): number;
-  /** So far, in a run that counts it. */
+  /** The code coverage so far, if the run measures it. */
   coverage?(): readonly FileCoverage[];
-  /** Ends all instances of each program but its first, or starts them. */
+  /** Stops all but the first instance of each program (`one`), or starts them (`all`). */
   scale(size: Size): Promise<void>;
   isListening(): boolean;
   isUp(machine: string): boolean;
   endings(): readonly ProgramEnding[];
-  /** The workers of a cluster and the threads that have ended with an error, since the program started. */
+  /** The number of cluster workers and threads that have ended with an error since the program started. */
   crashedWorkersOn(machine: string): number;
-  /** Hands over what programs print, until the returned function is called. */
+  /** Passes the programs' output to `listener` until the returned function is called. */
   listenToOutput(listener: (text: string) => void): () => void;
-  /** Why programs may be down now, as the end of a sentence. */
+  /** Explains why programs may be down, as a suffix for an error message. */
   troubles(): string;
   watchEffects(): Promise<SystemEffects>;
 }

@@ -1,14 +1,14 @@
 /**
- * Lets hours pass at little cost. A virtual day of a worker that polls takes minutes of CPU time, and a jump of the wall clock fires
- * no timer. So all machines pause. That is a fault itself: connections time out, and jobs lose their locks.
+ * Skips hours of virtual time cheaply by pausing all machines. Simulating a polling worker for a day takes minutes of CPU time,
+ * and moving the wall clock would fire no timers. The pause has side effects: connections time out, and jobs lose their locks.
  */
 import type { PendingTimer } from "../calls/pending-timers.ts";
 import type { Site } from "./site.ts";
 import { DAY_MS, trialClock } from "./trial-clock.ts";
 
-/** Machines run so long before a pause, so that work can end, and after it, so that a timer finds them connected again. */
+/** How long machines run before a pause, so that work can finish, and after it, so that they reconnect before a timer fires. */
 const AWAKE_MS = 35_000;
-/** A day has 25 hours when the clocks go back. */
+/** The longest timer to wait for: a day, which has 25 hours when daylight saving time ends. */
 export const TIMER_MS_MAX = DAY_MS + 3_600_000;
 
 export async function skip(site: Site, ms: number): Promise<void> {
@@ -20,14 +20,14 @@ export async function skip(site: Site, ms: number): Promise<void> {
   await site.driver.wait(ms);
 }
 
-/** Until the wall clock shows the next multiple of a period. */
+/** The time until the wall clock reaches the next multiple of the period. */
 export const msUntilMultiple = (site: Site, periodMs: number): number =>
   periodMs - ((trialClock.startMs + site.nowUs() / 1000) % periodMs);
 
 /**
- * Lets each of these timers fire on time: cron libraries leave out a run that is late.
+ * Skips ahead so that each timer fires exactly on time, because cron libraries drop a late run.
  *
- * @returns yields a second after each
+ * @returns yields each timer one second after it fires
  */
 export async function* fireOnTime(site: Site, timers: readonly PendingTimer[]): AsyncGenerator<PendingTimer> {
   const limitUs = site.nowUs() + TIMER_MS_MAX * 1000;
@@ -43,10 +43,10 @@ export async function* fireOnTime(site: Site, timers: readonly PendingTimer[]): 
   }
 }
 
-/** Schedules that a store keeps, or that a library checks each second, have no timer of their own. */
+/** Run normally for this long after a skip, for schedules without their own timer: those kept in a store or checked every second. */
 const UNSKIPPED_MS = 11 * 60_000;
 
-/** Skips a day, and on to midnight, when most schedules are due. Then each timer fires once. @returns whether `isDone` came true */
+/** Skips a day and on to midnight, when most schedules are due, then fires each timer once. @returns whether `isDone` became true */
 export async function skipDay(site: Site, isDone: () => Promise<boolean>): Promise<boolean> {
   await skip(site, DAY_MS + msUntilMultiple(site, DAY_MS) - AWAKE_MS);
   for (let ms = 0; ms < UNSKIPPED_MS; ms += AWAKE_MS) {

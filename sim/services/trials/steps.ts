@@ -1,4 +1,4 @@
-/** The calls and the values of a trial as a finding shows them. */
+/** Formats a trial's calls and values for a finding. */
 import { counted } from "../../engine/check/wording.ts";
 import type { Call, CallMessage } from "../../engine/contract/call.ts";
 import { shortened } from "../../engine/text/shortened.ts";
@@ -11,7 +11,7 @@ const LENGTH_MAX = { request: 76, answer: 40 };
 export const placeOf = ({ source }: Call): string =>
   source === null ? "" : `${basename(source.file)}:${source.line}`;
 
-/** The summary of a query may end within the long list of columns that an ORM writes. */
+/** Returns the full text of a SELECT whose summary was truncated, as happens with an ORM's long column lists. */
 export const uncutSummaryOf = ({ summary, body }: CallMessage): string =>
   body !== undefined && /^select .*…$/i.test(summary) ? body.replaceAll(/\s+/g, " ").trim() : summary;
 
@@ -23,13 +23,12 @@ const statementOf = ({ request }: Call): string =>
     LENGTH_MAX.request,
   );
 
-/** In the order in which they were carried out. */
 export function inOrder(calls: readonly Call[]): Call[] {
   const orderOf = ({ answeredAt, sentAt }: Call): number => (answeredAt ?? sentAt).order;
   return calls.toSorted((a, b) => orderOf(a) - orderOf(b));
 }
 
-/** @param markOf says who made a call */
+/** @param markOf returns the label at the start of a call's line, such as who made the call */
 export function stepLines(calls: readonly Call[], markOf: (call: Call) => string): string[] {
   const [markWidth, placeWidth] = [markOf, placeOf].map((textOf) =>
     Math.max(0, ...calls.map((call) => textOf(call).length)),
@@ -45,7 +44,7 @@ export const withoutMiddle = (lines: readonly string[]): string[] =>
     ? [...lines]
     : [...lines.slice(0, STEPS_MAX / 2), "…", ...lines.slice(-STEPS_MAX / 2)];
 
-/** Of a long list, only the items that differ are shown. */
+/** Shortens long lists to the items that differ. */
 export function withoutSharedItems<T extends { readonly got: string; readonly expected: readonly string[] }>(
   difference: T,
 ): T {

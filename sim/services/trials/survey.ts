@@ -1,4 +1,4 @@
-/** Finds out which requests a service accepts, in which state, and what each of them touches. */
+/** Surveys a service: probes which requests it accepts, in which state, and what data each of them touches. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import {
@@ -28,26 +28,26 @@ import type { TrialRunner } from "./trial-runner.ts";
 import { type TrialResponse, sentCallsIn } from "./observation.ts";
 import { conflict, profileOf } from "./orders.ts";
 
-/** Of the reads that follow a trial. */
+/** The maximum number of reads sent after a trial to observe its result. */
 const READS_MAX = 4;
 
 export class Survey {
   readonly afterEffects: AfterEffects;
   readonly operations: readonly Surveyed[];
-  /** The operations that clients make of several requests. Those are not meant to be atomic. */
+  /** The operations that consist of several client requests. They are not expected to be atomic. */
   readonly composite: string[] = [];
-  /** Only if the requests are those of a recorded test suite. */
+  /** Set only if the requests come from a recorded test suite. */
   ofTests: RequestSource["ofTests"];
-  /** While this is true, the survey sends no further variants, and treats them as requests that do not exist. */
+  /** While this returns true, no more request variants are sent, and they are treated as unavailable. */
   isStopped = (): boolean => false;
-  /** The operations that have lost a variant in that way. */
+  /** The operations for which a variant was skipped because of `isStopped`. */
   readonly unfinished = new Set<string>();
   private readonly runner: TrialRunner;
   private readonly isIgnored: (table: string) => boolean;
   private readonly requests = new Map<string, PlanOperation>();
   private readonly counts = new Map<string, number>();
   private readonly candidates = new Map<string, Candidate | Rejection>();
-  /** By operation, the first refusal after which something was stored. */
+  /** For each operation, the first rejected request that still stored something. */
   private readonly storingRefusals = new Map<string, Candidate>();
   private readonly limitResults: { f: string; isReached: boolean; hasUntested: boolean }[] = [];
   private hasLeftReplay = false;
@@ -63,7 +63,7 @@ export class Survey {
     return [...this.requests.values()];
   }
 
-  /** Equal requests are one operation of the plan. @param isNew for the setup, which may send the same twice */
+  /** Returns the plan operation for a request, shared by equal requests. @param isNew create a new operation even for a duplicate */
   planned(request: TrialRequest, isNew = false): PlanOperation {
     const identity = JSON.stringify([request, isNew && this.requests.size]);
     if (!this.requests.has(identity)) {
@@ -76,7 +76,7 @@ export class Survey {
 
   private readonly plannedAnew = (request: TrialRequest): PlanOperation => this.planned(request, true);
 
-  /** Finds the checkpoints of a source that has a recorded session. */
+  /** Replays the source's recorded session, if any, to find the state (checkpoint) before each request. */
   async replay({ session, onlyForRaces }: RequestSource): Promise<void> {
     if (session === undefined) return;
     for (const [f, status] of onlyForRaces ?? [])
@@ -90,7 +90,7 @@ export class Survey {
     );
   }
 
-  /** @returns the operations that were never accepted, each with a refusal */
+  /** Probes each operation. @returns the operations that were never accepted, each with a rejection */
   async survey(
     all: Iterable<readonly [RequestSource, string]>,
     userCount: number,
@@ -119,7 +119,7 @@ export class Survey {
       const styles = Array.from({ length: source.styleCount }, (_, style) => ({ ...USUAL_CHOICE, style }));
       const answers = await this.addFirst(source, f, styles, []);
       if (answers === null) continue;
-      // A request that is well-formed is refused for the state that it meets.
+      // Prefer request styles that did not get a 400 or 422: they are well-formed, and may succeed in another state.
       const valid = styles.filter((_, at) => ![400, 422].includes(answers[at]?.status ?? 0));
       const choices = (valid.length > 0 ? valid : styles).slice(0, 2);
       const elsewhere = places
@@ -128,7 +128,7 @@ export class Survey {
       if ((await this.addFirst(source, f, elsewhere, [])) !== null)
         refused.set(f, { source, choices, answer: answers[choices[0]?.style ?? 0] ?? null });
     }
-    // An order is shipped after it is paid, and returned after it is shipped.
+    // Retry rejected operations after accepted ones, in rounds, since an order must be paid, then shipped, then returned.
     for (let enablers = [...this.operations]; enablers.length > 0;) {
       const known = this.operations.length;
       for (const [f, { source, choices }] of refused) {
@@ -143,7 +143,7 @@ export class Survey {
       enablers = this.operations.slice(known);
     }
     if (this.ofTests === undefined) await this.enableIdle();
-    // A wrong password is counted.
+    // Also test rejected requests that store something, such as a wrong password that is counted.
     for (const [f, { source }] of refused) {
       const found = this.storingRefusals.get(f);
       if (found === undefined || refusals.has(f) || !this.stores(found)) continue;
@@ -155,7 +155,7 @@ export class Survey {
   }
 
   /**
-   * Surveys a request of a recorded session or test at its checkpoint.
+   * Probes a request of a recorded session or test in its recorded state.
    *
    * @param places other resources and users, which are tried last
    * @returns the rejection, or undefined if the request is accepted
@@ -167,7 +167,7 @@ export class Survey {
   ): Promise<TrialResponse | null | undefined> {
     const { session } = source;
     this.ofTests = source.ofTests;
-    // It is not yet known which writes of the replay have changed the memory of a program.
+    // Restart once, since it is not yet known which replayed writes changed a program's memory.
     if (session?.isWrite(f) === true && !this.hasLeftReplay) {
       this.hasLeftReplay = true;
       this.runner.requireRestart();
@@ -176,7 +176,7 @@ export class Survey {
     const states = this.checkpointsOf(source, f);
     for (const before of states)
       if ((await this.addFirst(source, f, styles, before)) === null) return undefined;
-    // It has worked in a replay, so the programs may remember something of another state.
+    // The request worked during the replay, so stale in-memory data may be the cause. Clear it and retry.
     if (session?.hasWorked(f) !== false) {
       this.forget(f);
       this.runner.requireEmptyMemory();
@@ -190,7 +190,7 @@ export class Survey {
       if (each.request.f === f) this.candidates.delete(identity);
   }
 
-  /** An undo is accepted at any time, but does something only after the request that it undoes. It is then tried in both states. */
+  /** Retries writes that had no effect after related writes. An undo, for example, is always accepted but needs something to undo. */
   private async enableIdle(): Promise<void> {
     const storing = this.operations.filter((each) => this.stores(each));
     for (const of of this.operations.filter(
@@ -215,7 +215,7 @@ export class Survey {
     );
   }
 
-  /** Another request of an operation, or the same in another state. Null if it is rejected. Its `before` may be longer than the given one. */
+  /** Sends a variant of an operation, and returns null if it is rejected. The result's `before` may have extra requests. */
   async variant(of: Surveyed, change: Partial<RequestChoice>, before = of.before): Promise<Candidate | null> {
     const found = await this.tryVariant(of, change, before);
     return found !== null && "choice" in found ? found : null;
@@ -237,7 +237,7 @@ export class Survey {
     return isStopped;
   }
 
-  /** Two operations of a recorded session at the checkpoint of one of them: if possible the earlier, where neither has happened. */
+  /** Finds a recorded state in which both operations are accepted, preferring the earlier one, where neither has happened yet. */
   async atSharedCheckpoint(a: Surveyed, b: Surveyed): Promise<[Candidate | null, Candidate | null]> {
     const [early, late] = a.before.length >= b.before.length ? [b, a] : [a, b];
     let found: [Candidate | null, Candidate | null] = [null, null];
@@ -259,7 +259,7 @@ export class Survey {
     return reached;
   }
 
-  /** The routes that read and move an amount, if none of their requests has reached a limit. */
+  /** The routes that read and change an amount, but never reached a limit. */
   untestedLimits(labelOf: (f: string) => string): string[] {
     return [...groupBy(this.limitResults, ({ f }) => labelOf(f))].flatMap(([label, results]) =>
       results.some(({ hasUntested }) => hasUntested) && !results.some(({ isReached }) => isReached)
@@ -282,7 +282,7 @@ export class Survey {
     const later = writes.flatMap(({ request }) => this.ofTests?.readsAfter(request.input as string) ?? []);
     if (later.length > 0) return [...new Set(later.map((read) => this.planned(read)))];
     const named = new Set(writes.flatMap(({ request }) => referencesOf(request)));
-    // What makes no call but those of all requests, as for a session, may answer from memory.
+    // A read that makes only the calls common to all requests, such as a session lookup, may be served from memory.
     const kinds = new Set(writes.flatMap(({ calls }) => calls.map(({ request }) => request.kind)));
     const score = (read: Surveyed): number =>
       2 * Number(writes.some((write) => conflict(write, read))) +
@@ -300,7 +300,7 @@ export class Survey {
     return withOtherRows(firsts, ranked, writes).map(({ request }) => request);
   }
 
-  /** @returns the refusals, or null if one of the choices is accepted */
+  /** Adds the first accepted choice as an operation. @returns the rejections, or null if a choice was accepted */
   private async addFirst(
     source: RequestSource,
     f: string,
@@ -316,7 +316,7 @@ export class Survey {
     return refusals;
   }
 
-  /** A recording has one user and may have one resource of a kind. For other choices, more requests follow its checkpoint. */
+  /** A recording has one user and may have only one resource of a kind, so other choices first need extra requests to create them. */
   private async attempt(
     source: RequestSource,
     f: string,
@@ -365,7 +365,7 @@ export class Survey {
 
   private async add(source: RequestSource, first: Candidate): Promise<void> {
     const { request, before, seen } = first;
-    // A link in a mail signs in by a GET, and one on a page logs out.
+    // A GET is not always a read: an emailed link may sign in, and a link on a page may log out.
     const isRead =
       sentCallsIn(seen).every((call) => call.request.access?.writes.length === 0) &&
       source.onlyForRaces?.get(request.f) !== null;

@@ -1,4 +1,4 @@
-/** What a survey knows of an operation, and how operations relate. */
+/** Types and helpers for the operations that `Survey` has probed. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import {
   isReplayed,
@@ -18,7 +18,7 @@ export interface Candidate extends Profile {
   readonly choice: RequestChoice;
   readonly before: readonly PlanOperation[];
   readonly seen: Observation;
-  /** The rows and keys that it changes, by their names. */
+  /** The rows and keys that the request changes, by `TouchedRow.name`. */
   readonly rows: ReadonlyMap<string, TouchedRow>;
 }
 
@@ -29,27 +29,27 @@ export type Rejection = TrialResponse & Pick<Profile, "reads">;
 export interface Surveyed extends Candidate {
   readonly source: RequestSource;
   readonly isRead: boolean;
-  /** A step of the sign-in, a logout, or a request that is refused. It gets no faults, and follows no trial as a read. */
+  /** True for a sign-in step, a logout, or a rejected request. It gets no injected faults, and is not used as a read. */
   readonly isOnlyForRaces: boolean;
-  /** It leaves something in a program's memory that later requests show. */
+  /** Whether the request leaves state in a program's memory that later requests reveal. */
   readonly isRemembered: boolean;
   readonly settleMs: number;
 }
 
 export const referencesOf = ({ input }: PlanOperation): string[] => referencesIn(input);
 
-/** It changes something, and all searches may send it. */
+/** Whether the operation is a write that all searches may send, not just the race search. */
 export const isPlainWrite = (of: Pick<Surveyed, "isRead" | "isOnlyForRaces">): boolean =>
   !of.isRead && !of.isOnlyForRaces;
 
-/** It works right after the setup or at a checkpoint of a recorded session, and all searches may send it. */
+/** Whether the operation is a read that all searches may send, and that works right after the setup or in a recorded state. */
 export const isPlainRead = ({ isRead, isOnlyForRaces, before }: Surveyed): boolean =>
   isRead && !isOnlyForRaces && before.every(isReplayed);
 
 /**
- * The request of an operation for another state. In a recorded session, the resources that exist depend on the checkpoint.
+ * Builds an operation's request for another state. In a recorded session, the available resources depend on the state.
  *
- * @returns nothing if the state lacks a resource that the request needs
+ * @returns an empty array if the state lacks a resource that the request needs
  */
 export function requestIn(
   { source, request, choice }: Surveyed,
@@ -65,7 +65,7 @@ export function requestIn(
   return made === null ? [] : [plan(made)];
 }
 
-/** The ways to vary one recorded number alone, as far as they differ from the usual variants. Any of the others may be an id or a version. */
+/** Variants that change just one recorded number, since the others may be ids or versions. Omits duplicates of the usual variants. */
 export function singleNumberChanges({ source, request: { f }, choice }: Surveyed): Partial<RequestChoice>[] {
   const requestOf = (change: Partial<RequestChoice>): string =>
     JSON.stringify(source.request(f, { ...choice, values: 1, ...change }));
@@ -74,7 +74,7 @@ export function singleNumberChanges({ source, request: { f }, choice }: Surveyed
     .filter((change) => ![requestOf({}), requestOf({ offset: 0 })].includes(requestOf(change)));
 }
 
-/** The id of the resource that `read` refers to, if `write` creates such resources and the read needs nothing else that it lacks. */
+/** The id of the resource that `read` refers to, if `write` creates such resources and its state has all else that the read needs. */
 export function createdIdIn(
   read: Candidate,
   write: Candidate,
@@ -86,10 +86,10 @@ export function createdIdIn(
   return read.before.filter(({ id }) => named.includes(id)).every(isKnown) ? created?.id : undefined;
 }
 
-/** The requests that are tried before one that is refused. */
+/** The maximum number of writes to try as a prerequisite for a rejected request. */
 const ENABLERS_MAX = 8;
 
-/** The writes that are tried before a request, first those that name the same resources. */
+/** The writes to try as a prerequisite for a request, starting with those that refer to the same resources. */
 export function enablersFor<T extends Pick<Surveyed, "request" | "isRead" | "isOnlyForRaces">>(
   input: PlanOperation["input"],
   operations: readonly T[],
@@ -103,7 +103,7 @@ export function enablersFor<T extends Pick<Surveyed, "request" | "isRead" | "isO
     .slice(0, ENABLERS_MAX);
 }
 
-/** What reads store too, such as a session or a count of requests, says nothing of a request. */
+/** Whether the request writes to a table that reads leave alone. This excludes sessions and request counts. */
 export function storesMoreThan(
   reads: readonly Pick<Observation, "effects">[],
   { effects }: Pick<Observation, "effects">,
@@ -113,6 +113,6 @@ export function storesMoreThan(
   return lastingIn(effects, isIgnored).some(({ table }) => !usual.has(table));
 }
 
-/** A write that changes stored state or a program's memory. */
+/** Whether the operation is a write that changes stored state or a program's memory. */
 export const hasEffect = ({ isRead, writes, isRemembered }: Surveyed): boolean =>
   !isRead && (writes.size > 0 || isRemembered);

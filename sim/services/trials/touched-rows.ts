@@ -1,6 +1,6 @@
 /**
- * Names the rows that a request changes. A step creates other ids each time that it is sent, so a row is named after the
- * step that created it. Two requests touch the same row if the names are equal, even if they were sent in different states.
+ * Gives stable names to the rows that a request changes. Ids differ each time a request is resent, so a row is named after the
+ * request that created it. Two requests touch the same row if the names are equal, even if they were sent in different states.
  */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
@@ -21,7 +21,7 @@ export interface TouchedRow {
   readonly name: string;
   readonly effect: Effect;
   readonly isNew: boolean;
-  /** The step that created the named row, and the reads that returned its id. */
+  /** The request that created the named row, and the reads that returned its id. */
   readonly origins: readonly PlanOperation[];
 }
 
@@ -30,7 +30,7 @@ export const wordsIn = (value: unknown): string[] => JSON.stringify(value).match
 const keyValuesOf = ({ row, keyFields }: Effect): unknown[] => keyFields.map((name) => row[name]);
 const keyOf = (effect: Effect): string => JSON.stringify([effect.table, keyValuesOf(effect)]);
 
-/** The id in the key `product:17` is 17. */
+/** Extracts the id from a row's key, such as 17 from `product:17`. */
 function idWordsOf(effect: Effect): string[] {
   const ofTable = wordsIn(effect.table);
   return wordsIn(keyValuesOf(effect)).filter((word) => !ofTable.includes(word));
@@ -39,7 +39,7 @@ function idWordsOf(effect: Effect): string[] {
 const hasAll = (words: ReadonlySet<string>, id: readonly string[]): boolean =>
   id.length > 0 && id.every((word) => words.has(word));
 
-/** One effect for each row. An update has two. */
+/** Reduces the effects to one per row. An update consists of two: the old row's removal and the new row's addition. */
 function changesIn(effects: readonly Effect[]): Pick<TouchedRow, "effect" | "isNew">[] {
   return [...groupBy(effects, keyOf).values()].map((same) => ({
     effect: same[0],
@@ -77,7 +77,7 @@ export function touchedRows(
       return [{ name: own?.name ?? key, effect, isNew, origins }];
     }
     const words = new Set(wordsIn(Object.values(effect.row)));
-    // In a setup, every table has a row 1. The links of the request then tell which one is meant.
+    // Small ids are ambiguous, since every table has a row 1. Use the request's references to decide which row is meant.
     const named = created.filter(
       ({ id, request }) =>
         hasAll(words, id) && (id.some(isDistinctive) || links.length === 0 || links.includes(request.id)),

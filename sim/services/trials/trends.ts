@@ -1,4 +1,4 @@
-/** Finds the numbers that each repeat of a request reads and moves by the same step, and predicts where they meet a limit. */
+/** Finds the numbers that each repeat of a request reads and changes by the same step, and predicts when they reach a limit. */
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import { isDistinctive } from "./aliases.ts";
@@ -9,7 +9,7 @@ import { isTime, valuesIn } from "./outcome.ts";
 import { changesIn, type RowUpdate } from "./updates.ts";
 
 interface Movement {
-  /** The path of a stored field, or a query with the position of the number in its result. */
+  /** The path of a stored field, or a query plus the number's position in its result. */
   readonly id: string;
   /** The value before the first request. */
   readonly start: number;
@@ -42,15 +42,15 @@ export const storedMovementsIn = ({ effects }: Observation): StoredMovement[] =>
     )
     .filter(({ start, step }) => Math.abs(step) > 0 && !isTime(start + step));
 
-/** The queries that come before a write. Only a limit that is checked apart from the write can race. */
+/** The queries that precede a write. A limit can race only if it is checked separately from the write. */
 function checksAmong(calls: readonly LiveCall[]): LiveCall[] {
   const lastWrite = calls.findLastIndex(({ request }) => (request.access?.writes.length ?? 0) > 0);
   return calls.slice(0, lastWrite + 1).filter(isQuery);
 }
 
-/** Results such as a COUNT, a SUM or the number of rows. @param repeats the calls of each request */
+/** Finds query results that change steadily, such as a COUNT, a SUM or a row count. @param repeats the calls of each request */
 function queriedMovementsIn(repeats: readonly LiveCall[][], tables: readonly string[]) {
-  // The first results may have another form, such as "no rows".
+  // Use the last three repeats, since the first results may have another form, such as "no rows".
   const latest = repeats.slice(-3).map(checksAmong);
   const written = new Set((repeats.at(-1) ?? []).filter((call) => !isQuery(call)).flatMap(sentIn));
   return (latest.at(-1) ?? []).flatMap((query, index) => {
@@ -60,7 +60,7 @@ function queriedMovementsIn(repeats: readonly LiveCall[][], tables: readonly str
     return (isList ? c.slice(0, 1) : c).flatMap((value, at) => {
       const step = roundedAmount(value - (b[at] ?? NaN));
       if (step === 0 || step !== roundedAmount((b[at] ?? NaN) - (a[at] ?? NaN)) || isTime(value)) return [];
-      // A count that the request goes on to store is a position or a serial number.
+      // A count that the request then stores is a position or serial number, not a limit check.
       const isSerial = step === 1 && (written.has(value) || written.has(value + 1));
       const start = roundedAmount(value - step * (repeats.length - 1));
       return { id: `${query.request.kind} ${at}`, start, step, isAggregate: c.length === 1 && !isSerial };
@@ -68,7 +68,7 @@ function queriedMovementsIn(repeats: readonly LiveCall[][], tables: readonly str
   });
 }
 
-/** The numbers in the updated rows, query results and responses that stay the same, without ids and times. */
+/** Candidate limits: the numbers that stay constant in the updated rows, query results and responses, excluding ids and timestamps. */
 function ceilingsIn(series: Observation, repeats: readonly LiveCall[][]): number[] {
   const [first = [], last = []] = [0, -1].map((at) => [
     ...checksAmong(repeats.at(at) ?? []).flatMap(resultOf),
@@ -80,15 +80,15 @@ function ceilingsIn(series: Observation, repeats: readonly LiveCall[][]): number
   const keys = new Set(
     series.effects.flatMap(({ row, keyFields }) => keyFields.map((name) => numberOf(row[name]))),
   );
-  // Generated ids are large in trials, and rarely round.
+  // Generated ids are large in the simulation and rarely round, unlike limits.
   const isId = (value: number): boolean => keys.has(value) || (isDistinctive(value) && value % 1000 > 0);
   return [...new Set(first)].filter((value) => last.includes(value) && !isId(value) && !isTime(value));
 }
 
 /**
- * @param once the request alone
- * @param series its repeats from the same state, all accepted
- * @param isIgnored takes a table, or the path of a field
+ * @param once a run of the request alone
+ * @param series a run of its repeats from the same state, all accepted
+ * @param isIgnored called with a table name or a field path
  */
 export function trendsIn(
   once: Observation,
@@ -106,13 +106,13 @@ export function trendsIn(
   const stored = storedMovementsIn(once).filter(({ id, step }) =>
     totals.some((total) => total.id === id && Math.round(total.step / step) === repeats.length),
   );
-  // No call shows who reads a file or SQLite.
+  // File and SQLite reads do not appear as calls, so assume that such data may be checked.
   const mayBeChecked = (table: string): boolean =>
     checksAmong(repeats[0] ?? []).some((query) => touches(query, "reads", table)) ||
     !series.calls.some((call) => touches(call, "writes", table));
   const movements: (Movement & { readonly isAggregate?: boolean })[] = [
     ...stored.filter(({ id, table }) => tables.includes(table) && !isIgnored(id) && mayBeChecked(table)),
-    // Query results are compared without their signs.
+    // Skip query results that mirror a stored number. Compare ratios, because query results are parsed without their signs.
     ...queriedMovementsIn(repeats, tables).filter(
       ({ start, step }) => !stored.some((each) => each.start / each.step === start / step),
     ),

@@ -1,4 +1,4 @@
-/** What a survey of a system finds, before any trial. */
+/** Types for the catalog: the test cases (trials) found by probing a system, before any of them runs. */
 import type { Untested } from "../../engine/check/untested.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
 import type { SuspectTrial, TrialPair, Trials, TrialScenario } from "../../campaign/trials/trials.ts";
@@ -7,24 +7,24 @@ import type { Registry } from "../../engine/registry/registry.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import type { System } from "../../engine/contract/system.ts";
 
-/** All that a campaign needs from a system to search a scenario of trials. */
+/** The interface through which a campaign runs a system's race, partial-failure and scale-out searches. */
 export interface TrialSearch {
-  /** Why the system can run only trials, if so. */
+  /** Set if the system supports only these searches and no other scenarios, and gives the reason. */
   readonly onlyBecause?: string | undefined;
-  /** Finds the pairs of requests to try, in a run without faults. @returns a text if there is nothing to search */
+  /** Finds the request pairs to test, in a run without faults. @returns a message if there is nothing to search */
   findPairs(
     subject: string,
     scenario: TrialScenario,
     isAborted?: () => boolean,
     options?: SurveyOptions,
   ): Promise<TrialCatalog | FailedSurvey | string>;
-  /** Why the searches would try fewer writes than the machine file expects, if they would. Reuses the survey of `findPairs`. */
+  /** Explains why the searches would test fewer writes than the machine file expects, if so. Reuses the results of `findPairs`. */
   searchShortfall(subject: string, options?: SurveyOptions): Promise<string | undefined>;
   /** The job of a scenario, or why the system cannot be searched. */
   jobOf(registry: Registry, subject: string, scenario: TrialScenario): Promise<Job | string>;
-  /** Searches all pairs, and yields the seeds to confirm. After each run, `onSearched` gets why it tested nothing, or null. */
+  /** Searches all pairs, and yields the seeds to confirm. After each run, calls `onSearched` with why it tested nothing, or null. */
   suspects(registry: Registry, job: Job, onSearched: (why: Untested | null) => void): AsyncIterable<number>;
-  /** The small plan of one pair, which confirms a suspect. @throws RangeError for a seed that has no pair */
+  /** Builds a minimal plan for one pair, to confirm a suspected failure. @throws RangeError for a seed that has no pair */
   pairPlan(subject: TrialSubject, catalog: TrialCatalog, seed: number, suspect?: SuspectTrial): Plan;
 }
 
@@ -33,44 +33,44 @@ export interface TrialSubject {
   readonly policy: string;
 }
 
-/** All pairs that are worth trying in a system. Plain data. The pair at index 0 has seed 1. */
+/** All request pairs worth testing in a system, as plain data. The pair at index 0 has seed 1. */
 export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly scenario: TrialScenario;
-  /** Only if trials begin after the first start: when that one is over. */
+  /** When the system's first start is complete. Set only if trials begin after that first start. */
   readonly firstReadyMs?: number;
   readonly operations: readonly PlanOperation[];
   readonly pairs: readonly CatalogPair[];
-  /** What is left out, and why. One line each. */
+  /** One-line notes on what the search leaves out, and why. */
   readonly notes: readonly string[];
   readonly requests?: SurveyedRequests;
   readonly skipped?: readonly SkippedRequest[];
-  /** The statements that write, and that no request of the survey has reached: see `unreachedWrites`. */
+  /** The write statements in the code that no probed request reached. See `unreachedWrites`. */
   readonly unreached?: readonly string[];
   /** The data on database servers whose changes the trials cannot see. */
   readonly uncaptured?: readonly string[];
-  /** The routes that read and move a stored amount, and whose repeats never reached a limit. */
+  /** The routes that read and change a stored amount, but never reached a limit when repeated. */
   readonly untestedLimits?: readonly string[];
-  /** Only for the races of a recorded session. */
+  /** The read-then-write accesses that the search must cover. Set only for the race search of a recorded session. */
   readonly obligations?: readonly CatalogObligation[];
-  /** Why the search could not start. It has no pairs then, and its first seed is an error. */
+  /** Why the search could not start. If set, the catalog has no pairs, and its first seed reports an error. */
   readonly failure?: string;
-  /** Its survey has left out operations or pairs, for want of time. */
+  /** Set if operations or pairs were left out because the time budget ran out. */
   readonly isCut?: boolean;
-  /** The number of the likeliest races, which come first. */
+  /** How many pairs at the start of `pairs` are the likeliest races. */
   readonly firstCount?: number;
   /** The catalog has only the likeliest races, because of `onlyFirstPairs`. */
   readonly isFirstStage?: boolean;
-  /** With it, a search keeps the pairs that hold, each with the code that it ran. */
+  /** Fingerprints of the user's code. If set, a search records each passing pair with the code that it ran. */
   readonly code?: CatalogCode;
 }
 
-/** A route with a table in which it reads a row and then writes it. */
+/** A route and a table in which the route reads a row and then writes it. */
 export interface CatalogObligation {
   readonly request: string;
   readonly table: string;
-  /** The pairs in which both requests touch the row. */
+  /** The seeds of the pairs in which both requests touch the row. */
   readonly seeds: readonly number[];
-  /** Why a rival is missing, if one is. */
+  /** Why a competing request could not be found. Undefined if none is missing. */
   readonly why?: string | undefined;
 }
 
@@ -85,38 +85,38 @@ export interface SurveyedRequests {
   readonly effective?: readonly string[];
 }
 
-/** What a survey has seen of the user's code, as ids that change with it. */
+/** Fingerprints of the user code that ran during probing. They change when that code changes. */
 export interface CatalogCode {
   /** A hash of the machines, their databases and their variables. */
   readonly system: string;
-  /** Of the first start, the boot and the setup. */
+  /** The fingerprints of the code that ran during the first start, the boot and the setup. */
   readonly shared: readonly string[];
   readonly byOperation: ReadonlyMap<string, readonly string[]>;
-  /** The survey is from before an edit, and still holds. */
+  /** Set if the catalog predates a code edit but is still valid. */
   readonly isRenewed?: boolean | undefined;
 }
 
 export interface SurveyOptions {
-  /** Gives the catalogs their `code`. */
+  /** Whether to fill in each catalog's `code` field. */
   readonly tracksCode?: boolean | undefined;
-  /** The real time until the survey is given up. With it, the survey may leave out operations. */
+  /** Returns the real time left for probing. If set, operations may be left out to meet the deadline. */
   readonly leftMs?: (() => number) | undefined;
-  /** Allows a catalog with only the likeliest races, which have the same seeds as in a whole one. */
+  /** Allows a catalog with only the likeliest races, which have the same seeds as in a complete catalog. */
   readonly onlyFirstPairs?: boolean | undefined;
 }
 
-/** The system had something to search, but did not come up, or accepted no request. */
+/** The result if the system had something to search, but did not start or accepted no request. */
 export interface FailedSurvey {
   readonly failure: string;
 }
 
 export interface CatalogPair {
   readonly pair: TrialPair;
-  /** The part of the setup that it needs. */
+  /** The ids of the setup requests that the pair needs. */
   readonly setup: readonly string[];
   readonly orderCount: number;
-  /** The labels of the requests that it tests. Empty for a trial of a start or a job. */
+  /** The labels of the requests under test. Empty when testing startup or a job. */
   readonly routes?: readonly string[];
-  /** It has held with the same code, so searches skip it. */
+  /** Set if the pair already passed with the same code, so that searches skip it. */
   readonly isUnchanged?: boolean;
 }

@@ -1,11 +1,11 @@
-/** What the trials of one run share. */
+/** The context shared by all trials of one run. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
 import type { TrialRunner } from "./trial-runner.ts";
 import type { Variation } from "./outcome.ts";
 
 export interface Wording {
-  /** Such as `POST /coupons/{id}/redeem`. */
+  /** Returns an operation's display name, such as `POST /coupons/{id}/redeem`. */
   readonly labelOf: (f: string) => string;
   readonly secrets: Secrets;
 }
@@ -15,8 +15,8 @@ export interface TrialContext extends Wording {
   readonly variation: Variation;
   readonly isIgnored: (table: string) => boolean;
   readonly requestOf: (id: string) => PlanOperation;
-  /** Whether a read shows only what is stored, so that equal states give equal answers. Only a search relies on it. */
+  /** Whether a read depends only on stored data, so that equal states give equal responses. Not relied on when confirming. */
   readonly isStoredRead: (read: PlanOperation) => boolean;
-  /** Whether a warning with this cause is the first of its run. */
+  /** Whether no warning with this cause has been described yet in this run. */
   readonly isUndescribed: (cause: string) => boolean;
 }

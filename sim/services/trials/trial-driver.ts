@@ -9,15 +9,15 @@ import type { PairResult } from "./results.ts";
 
 /** Lets a search choose the operations of a run as it goes. */
 export interface Driver {
-  /** Calls the operation at this instant. Its id must be new. */
+  /** Starts the operation immediately. Its id must not have been used before. */
   send(operation: PlanOperation, machine: string): SentOperation;
-  /** Does to a step what an aimed fault does. Call it before the message leaves. @param target names the step in the trace */
+  /** Injects a fault into a call. Must be called before the message is sent. @param target the call's name in the trace */
   inject(effect: FaultEffect, target: string, injection: Injection): void;
   /** Lets virtual time pass. @throws AbortedError */
   wait(ms: number): Promise<void>;
 }
 
-/** Hands a run to a search of trials, which sends the requests, injects the faults, and says how long to wait. */
+/** Lets a search control the run: the search sends the requests, injects the faults, and decides how long to wait. */
 export const trialDriver =
   (search: (driver: Driver) => Promise<readonly PairResult[]>): RunDriver =>
   async (simulation, { isAborted }) => {

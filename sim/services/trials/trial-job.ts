@@ -1,4 +1,4 @@
-/** Scenarios of trials have no file: their plans come from the requests that a system accepts. */
+/** Builds the jobs for trial scenarios. These have no scenario file: their plans come from the requests that a system accepts. */
 import { TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
 import type { FailedSurvey, SurveyOptions, TrialCatalog, TrialSearch } from "./trial-catalog.ts";
 import { valueOf } from "../../engine/plan/load/load-problem.ts";
@@ -10,13 +10,13 @@ import { searchPlan } from "./trial-plan.ts";
 import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
 
 export interface SearchOptions extends Pick<SurveyOptions, "tracksCode" | "onlyFirstPairs"> {
-  /** Takes the place of the survey. */
+  /** An earlier probing failure, to use instead of probing again. */
   readonly failed?: FailedSurvey | undefined;
-  /** Other scenarios run too. If a check is set to fail and its search cannot start, that gives a job that reports it as an error. */
+  /** Set if other scenarios run too. Then, if a check is set to fail and its search cannot start, the job reports an error. */
   readonly isBesideOthers?: boolean;
 }
 
-/** Starts the system to find its pairs of requests. @returns why it cannot be searched, if so */
+/** Starts the system to find its request pairs. @returns the job, or why the system cannot be searched */
 export async function trialJobOf(
   registry: Registry,
   subject: string,
@@ -42,7 +42,7 @@ export async function trialJobOf(
   return jobOf({ ...nothing, scenario: name, failure });
 }
 
-/** Each pair in its own run would start the system again, so one run searches a block of pairs. */
+/** Searches a block of pairs per run, because a separate run for each pair would start the system every time. */
 export const suspects: TrialSearch["suspects"] = async function* (registry, job, onSearched) {
   const catalog = job.trials as TrialCatalog;
   const subject = { system: systemOf(registry, { system: job.system as string }), policy: job.policy };

@@ -1,4 +1,4 @@
-/** The plans of trials. Nothing in them is drawn: a seed is the number of a pair. */
+/** Builds the plans for trials. They contain no random choices: a seed is just the number of a request pair. */
 import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../engine/contract/plan.ts";
 import type { SystemMachines } from "../../engine/contract/system.ts";
 import {
@@ -11,14 +11,14 @@ import {
 } from "../../campaign/trials/trials.ts";
 import type { TrialCatalog, TrialSubject } from "./trial-catalog.ts";
 
-/** A request without an answer after this time hangs. */
+/** A request without a response after this time counts as hung. */
 const DEADLINE_MS = 30_000;
-/** Trials end when they are done. This only tells checks that no audit follows. */
+/** A nominal end time, since trials end when they are done. It only signals to checks that no audit phase follows. */
 const END_MS = 86_400_000;
 
 export const TRIAL_CLIENTS = ["setup", "A", "B", "reader"] as const;
 
-/** The small plan of one pair, which is the finding if the pair fails. @throws RangeError */
+/** Builds a minimal plan for one pair, which reproduces the finding if the pair fails. @throws RangeError */
 export function pairPlan(
   subject: TrialSubject,
   catalog: TrialCatalog,
@@ -35,11 +35,11 @@ export function pairPlan(
   return trialPlan(subject, catalog, seed, { setup: [...found.setup], pairs: [pair] });
 }
 
-/** Tries the pairs of several seeds in one run. */
+/** Builds a plan that tests the pairs of several seeds in one run. */
 export function searchPlan(subject: TrialSubject, catalog: TrialCatalog, first: number, last: number): Plan {
   const listed = catalog.pairs.slice(first - 1, last).filter(({ isUnchanged }) => isUnchanged !== true);
   const all = listed.map(({ pair }) => pair);
-  // The others do not need the first start.
+  // A test of the first start runs alone, since the other pairs can skip that start.
   const pairs = catalog.firstReadyMs !== undefined && triesFirstStart(all) ? all.slice(0, 1) : all;
   const setup = catalog.setup.filter((id) => listed.some((each) => each.setup.includes(id)));
   const { storedReads } = catalog;
@@ -70,7 +70,7 @@ export function trialPlan(
   trials: Pick<Trials, "setup" | "pairs" | "storedReads" | "isSearch"> = { setup: [], pairs: [] },
 ): Plan {
   const { services, outside = [], clients, addedInstance } = system.machines as SystemMachines;
-  // Other invariants cannot judge a history in which state is put back.
+  // Keep only this scenario's checks. Other invariants cannot evaluate a history in which state is rolled back.
   const invariants = checkedIn(scenario, system.invariants?.map(({ name }) => name) ?? []);
   const used = new Set([...trials.setup, ...trials.pairs.flatMap(requestsOfPair)]);
   const added = scenario === SCALE_OUT && addedInstance !== undefined ? [addedInstance] : [];
@@ -118,7 +118,7 @@ export function trialPlan(
   };
 }
 
-/** The ids of all that a pair sends after the setup. */
+/** The ids of all requests that a pair sends after the setup. */
 export const requestsOfPair = ({ before, requests, reads, sequence }: TrialPair): string[] => [
   ...before,
   ...requests,

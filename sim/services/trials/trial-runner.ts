@@ -1,4 +1,4 @@
-/** Keeps a system in a known state, sends it requests in a given order, and puts it back afterwards. */
+/** Keeps a system in a known state, sends it requests in a given order, and rolls it back afterwards. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { Trials } from "../../campaign/trials/trials.ts";
@@ -15,21 +15,21 @@ import { typeErrorsIn } from "./type-errors.ts";
 import { isReplayed, LOAD_STATE, LOG_IN } from "../workloads/request-source.ts";
 import { trialClock } from "./trial-clock.ts";
 
-/** The system does not come up, or not again. Trials cannot go on. */
+/** Thrown if the system fails to start or restart, so that trials cannot continue. */
 export class NotReadyError extends Error {
   override readonly name = "NotReadyError";
 }
 
-/** A store refuses the rows of a test. */
+/** Thrown if a database rejects the rows of a recorded test's state. */
 export class StateError extends NotReadyError {}
 
-/** For connections that a program opens after it listens. */
+/** Extra time for the connections that a program opens after it starts listening. */
 const WARM_UP_MS = 500;
 /** Tokens and reservations expire, so a setup that is older than this is sent again. */
 export const SETUP_AGE_MS = 60_000;
 const STILL_STARTING = /\bECONNREFUSED\b|^HTTP 50[23]\b/;
 
-/** A request of `before` that has been sent. Undoing its effects leads back to the state before it. */
+/** A request of `before` that has been sent. Undoing its effects restores the previous state. */
 interface Entry {
   readonly request: PlanOperation;
   readonly answer?: TrialResponse;
@@ -38,33 +38,33 @@ interface Entry {
 
 export class TrialRunner {
   readonly setup: PlanOperation[] = [];
-  /** What has followed the setup. See `enter`. */
+  /** The requests sent after the setup to reach the current state. See `enter`. */
   before: readonly PlanOperation[] = [];
-  /** How long the work of the setup may go on. */
+  /** How long to wait for the setup's background work. */
   setupSettleMs = 0;
-  /** When the latest start was over. */
+  /** When the latest system start finished. */
   upUs: number;
-  /** Whether all that the setup leaves is stored. */
+  /** Whether all of the setup's state is in databases, so that it survives a restart of the programs. */
   keepsSetup = false;
-  /** Only if the requests are those of a recorded session. */
+  /** Set only if the requests come from a recorded session. */
   recording: Trials["recording"];
-  /** No trial can have left anything in memory since the latest start. */
+  /** True while no trial can have left state in memory since the latest start. */
   isFresh = true;
   readonly site: Site;
   readonly effects: SystemEffects;
   readonly requester: Requester;
   private readonly setupSteps: EarlierStep[] = [];
   private entries: Entry[] = [];
-  /** One for each request of `before`: see `stateId`. */
+  /** The `stateId` after each request of `before`. */
   private stateIds: number[] = [];
-  /** What each request of the setup and of `before` gave: at first, and since the last restart. */
+  /** The result of each setup and `before` request when it was first sent. `results` has those since the last restart. */
   private readonly firstResults = new Map<PlanOperation, unknown>();
   private readonly results = new Map<PlanOperation, unknown>();
   private aliases: Aliases = new Map();
-  /** When the latest request of the setup or of `before` was answered. */
+  /** When the latest setup or `before` request got its response. */
   private preparedUs = -Infinity;
   private setupUs = 0;
-  /** When the state of a test was loaded, if `before` has one. */
+  /** When a recorded test's state was loaded, or Infinity if none is loaded. */
   private loadedUs = Infinity;
   private entryCount = 0;
   private needsRestart = false;
@@ -102,12 +102,12 @@ export class TrialRunner {
     return { answer, effects };
   }
 
-  /** The names under which a request of the setup has logged in. */
+  /** The account names with which a setup request logged in. */
   accountOf({ id }: PlanOperation): unknown {
     return fieldsOf(this.requester.outputs.get(id))["account"];
   }
 
-  /** What the system stores by itself during this time. It stays. */
+  /** Waits, and returns what the system stored meanwhile. These effects are not rolled back. */
   async idle(ms: number): Promise<Effect[]> {
     await this.site.driver.wait(ms);
     return this.effects.take();
@@ -121,7 +121,7 @@ export class TrialRunner {
     return effects;
   }
 
-  /** Meanwhile the setup gets this time for its work. Trials that begin at another age of it need another start. */
+  /** Runs `work` with a different `setupSettleMs`. Forces a restart before and after, since the setup's age must match. */
   async withSetupSettled<T>(ms: number, work: () => Promise<T>): Promise<T> {
     const usualMs = this.setupSettleMs;
     this.setupSettleMs = ms;
@@ -132,12 +132,12 @@ export class TrialRunner {
     return result;
   }
 
-  /** Before the next trial, all begins again: the stores, the programs and the setup. */
+  /** Schedules a full reset before the next trial: the stores, the programs and the setup. */
   requireRestart(): void {
     this.needsRestart = true;
   }
 
-  /** Programs remember something that their stored state no longer has. They restart before the next trial. */
+  /** Schedules a restart of the programs before the next trial, because their memory no longer matches the stored state. */
   requireEmptyMemory(): void {
     this.needsEmptyMemory = true;
   }
@@ -146,17 +146,16 @@ export class TrialRunner {
     return this.needsRestart || this.needsEmptyMemory;
   }
 
-  /** The next trial is the first of its start. */
   requireFresh(): void {
     if (!this.isFresh) this.requireRestart();
   }
 
-  /** Equal for trials that begin with the same rows. A request of `before` creates other ids each time that it is sent. */
+  /** Equal for trials that begin with the same rows. Resending a `before` request creates new row ids, and so a new state id. */
   get stateId(): number {
     return this.stateIds.at(-1) ?? 0;
   }
 
-  /** Restarts only the programs, on the stored state of the setup. False if their start changes that. */
+  /** Restarts only the programs, on the setup's stored state. Returns false if that state cannot be restored or startup changes it. */
   async restartPrograms(): Promise<boolean> {
     if (!(await this.rewind(0))) return false;
     await this.effects.restartPrograms();
@@ -166,11 +165,11 @@ export class TrialRunner {
     return (await this.effects.take()).every(({ isTemporary }) => isTemporary);
   }
 
-  /** Brings the system to the state after the setup and these requests. Trials return to it. */
+  /** Brings the system to the state after the setup and these requests. Each trial then rolls back to this state. */
   async enter(before: readonly PlanOperation[]): Promise<void> {
     const sent = await this.moveTo(before);
     if (sent === null) return;
-    // These requests have worked before, so the programs may remember something of another state.
+    // These requests were accepted before, so stale in-memory data may be the cause. Restart and retry.
     if (!this.isFresh && sent.some(isRejectedReplay)) {
       this.requireRestart();
       await this.moveTo(before);
@@ -192,7 +191,7 @@ export class TrialRunner {
     return !this.entries.some(isRejectedReplay);
   }
 
-  /** The requests that have led to the current state, without the logins. They have the values that observations report. */
+  /** The requests that led to the current state, excluding logins. Generated values are renamed as in observations. */
   get earlierSteps(): EarlierStep[] {
     const known = <T extends Data>(data: T): T =>
       this.aliases.size === 0 ? data : renamed(data, this.aliases);
@@ -204,7 +203,7 @@ export class TrialRunner {
     return [...this.setupSteps, ...later].filter(({ request }) => ![LOG_IN, LOAD_STATE].includes(request.f));
   }
 
-  /** Whether moving to this checkpoint restarts the programs, or changes what they remember. */
+  /** Whether moving to the state `before` restarts the programs or changes their in-memory state. */
   changesMemory(before: readonly PlanOperation[]): boolean {
     const count = this.sharedCount(before);
     const added = before.slice(count);
@@ -219,13 +218,13 @@ export class TrialRunner {
   private readonly needsOriginalIds = ({ id }: PlanOperation): boolean =>
     this.recording?.withOriginalIds.includes(id) === true;
 
-  /** The number of requests up to the last checkpoint that this state shares with the current one. */
+  /** The number of leading recorded requests that `before` shares with the current state. */
   private sharedCount(before: readonly PlanOperation[]): number {
     const at = before.findIndex((each, index) => !isReplayed(each) || each !== this.before[index]);
     return at < 0 ? before.length : at;
   }
 
-  /** Goes back to the last shared checkpoint, and sends the rest. @returns what it has sent, or null if the system was there already */
+  /** Rolls back to the last shared state, and sends the remaining requests. @returns those requests, or null if already there */
   private async moveTo(before: readonly PlanOperation[]): Promise<Entry[] | null> {
     const isThere =
       before.length === this.before.length && before.every((each, at) => each === this.before[at]);
@@ -240,7 +239,7 @@ export class TrialRunner {
       this.before = before;
       this.stateIds = [...this.stateIds.slice(0, count), ...before.slice(count).map(() => ++this.entryCount)];
     }
-    // Only a restart resets the sequences.
+    // Restoring the original ids needs a restart, since nothing else resets the database's id sequences.
     const unsent = before.slice(forgets ? 0 : Math.min(count, this.entries.length));
     if (this.hasSeparateIds && unsent.some(this.needsOriginalIds)) this.requireRestart();
     if (!this.needsRestart && forgets) {
@@ -277,7 +276,7 @@ export class TrialRunner {
     const undone = this.entries.splice(count);
     const restores = undone[0]?.answer?.operation;
     if (this.recording !== undefined && restores !== undefined) {
-      // Cookies and tokens belong to a checkpoint too.
+      // Also restore the client's cookies and tokens, which are part of the recorded state.
       const request = { id: LOG_IN, client: "setup", atMs: 0, f: LOG_IN, key: "k1", input: { restores } };
       await this.requester.answerTo(this.requester.send(request, "setup", 0));
       this.isFresh = false;
@@ -290,14 +289,14 @@ export class TrialRunner {
     this.hasSeparateIds = true;
   }
 
-  /** As `enter`, from a new start. @param whileStarting begins with the programs, and the setup follows it */
+  /** Like `enter`, but restarts the system first. @param whileStarting runs while the programs start, before the setup */
   async enterAfterStart(before: readonly PlanOperation[], whileStarting: () => Promise<void>): Promise<void> {
     this.needsEmptyMemory = false;
     await this.restart(undefined, whileStarting);
     await this.enter(before);
   }
 
-  /** As `enter`, for trials that restart. All of them must begin alike, so where the setup is kept, none finds what it has cached. */
+  /** Like `enter`, for trials that restart. If the setup is reused, clears what it has cached, so that all trials begin alike. */
   async enterAfterRestart(before: readonly PlanOperation[]): Promise<void> {
     await this.enter(before);
     if (!this.keepsSetup || !this.remembersSetup) return;
@@ -305,7 +304,7 @@ export class TrialRunner {
     await this.enter(before);
   }
 
-  /** A trial that meets a rate limit shows nothing, so it is repeated once that has passed. */
+  /** Runs a trial and rolls it back. A trial that hits a rate limit is repeated once the limit has passed. */
   async observe(trial: Trial): Promise<Observation> {
     const wasFresh = this.isFresh;
     const seen = await this.observeOnce(trial);
@@ -373,7 +372,7 @@ export class TrialRunner {
     });
   }
 
-  /** Values that differ after a restart, such as the UUIDs of the setup, are reported as they were at first. */
+  /** Replaces values that change with a restart, such as the setup's UUIDs, with their values from the first start. */
   asAtFirst(seen: Omit<Observation, "aliases">): Observation {
     const { aliases } = this;
     if (aliases.size === 0) return { ...seen, aliases };
@@ -391,13 +390,13 @@ export class TrialRunner {
     };
   }
 
-  /** The last words of the first program that has ended, after so many others. */
+  /** Describes the first program exit after the first `endingCount` exits, with its last output. Null if there is none. */
   crashSince(endingCount: number): string | null {
     const ending = this.site.endings()[endingCount];
     return ending === undefined ? null : `${ending.machine} ended ${ending.how}: ${ending.lastWords}`;
   }
 
-  /** After a fault. @throws NotReadyError */
+  /** Waits until the service listens again after a fault. @throws NotReadyError */
   untilUp(hasGivenUp: () => boolean): Promise<void> {
     return untilListening(this.site, hasGivenUp);
   }
@@ -407,10 +406,10 @@ export class TrialRunner {
     if (waitMs > 0) await this.settle(waitMs);
   }
 
-  /** A request whose effects stay, and whose output others may refer to. */
+  /** Sends a request whose effects are kept, and whose output later requests may refer to. */
   private async prepare(request: PlanOperation): Promise<{ answer: TrialResponse; effects: Effect[] }> {
     let answer = await this.requester.ask(request, "setup");
-    // Only what has worked before is waited for.
+    // Retry while the service is still starting, but only if this request has succeeded before.
     const limitUs = this.firstResults.has(request) ? this.site.nowUs() + STARTUP_MS * 1000 : 0;
     while (
       typeof answer.body === "string" &&
@@ -429,7 +428,7 @@ export class TrialRunner {
     return { answer, effects };
   }
 
-  /** Clocks move by whole seconds, so that theirs begin with those of the run. @throws StateError */
+  /** Loads a recorded test's state. Clocks shift by whole seconds, so that they stay aligned with the run's. @throws StateError */
   private async load(tests: RecordedTests, { input }: PlanOperation): Promise<Effect[]> {
     const { atMs, clockMs, ...state } = tests.stateBefore(input);
     const nowUs = this.site.nowUs();
@@ -444,7 +443,7 @@ export class TrialRunner {
     return this.effects.take();
   }
 
-  /** Call `enter` afterwards. @param atUs the programs stay down until then */
+  /** Restarts the system and repeats the setup. Call `enter` afterwards. @param atUs the programs stay down until then */
   async restart(atUs?: number, whileStarting?: () => Promise<void>): Promise<void> {
     await this.effects.reboot(atUs);
     this.entries = [];

@@ -2,6 +2,5 @@
 const MESSAGE =
   /Cannot (?:read|set) properties of (?:undefined|null)(?: \((?:reading|setting) '[^'\n]*'\))?|Cannot destructure property '[^'\n]*'|Cannot convert undefined or null to object|[\w$.]{1,80} is not (?:a function|iterable)/;
 
-/** Those that programs have printed, or sent in a response. */
 export const typeErrorsIn = (texts: readonly unknown[]): string[] =>
   texts.flatMap((text) => (typeof text === "string" ? (MESSAGE.exec(text)?.[0] ?? []) : []));

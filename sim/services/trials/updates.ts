@@ -1,10 +1,10 @@
-/** What a request does to stored rows, field by field. */
+/** Breaks a request's effects on stored rows down into per-field changes. */
 import type { Effect } from "../effects/effect.ts";
 import { insertsIn, leavesOf, updatesIn } from "./outcome.ts";
 
-/** The values that a path has lost and gained. The items of an array share a path. */
+/** The old and new values of a field. The items of an array share one path, so there may be several. */
 export interface FieldUpdate {
-  /** Such as `notes.version`. */
+  /** The table and field, such as `notes.version`. */
   readonly path: string;
   readonly from: readonly unknown[];
   readonly to: readonly unknown[];
@@ -52,7 +52,7 @@ function fieldUpdates(old: Effect, now: Effect): FieldUpdate[] {
   });
 }
 
-/** Stores give large integers as texts. */
+/** Also parses strings, because databases return large integers as strings. */
 const integerOf = ([value, ...others]: readonly unknown[]): number =>
   others.length === 0 && /^\d+$/.test(String(value)) ? Number(value) : NaN;
 

@@ -1,4 +1,4 @@
-/** Verifies the finding of a trial: its plan, then all pairs and all places for faults that its operations have now, then the other routes. */
+/** Verifies that a finding is fixed: reruns its plan, then all current pairs and fault points of its operations, then other routes. */
 import { counted } from "../../engine/check/wording.ts";
 import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -29,7 +29,7 @@ const ACCEPTED: Conclusion = {
     "the machine file accepts a failure of these requests, which is still there: remove it from `accept`",
 };
 
-/** What a scenario calls its trials, and its pairs. */
+/** The words that each scenario uses for its trials and pairs in the output. */
 const UNITS = {
   [RACES]: { trial: "order", within: "in", pair: "pair", scope: "of requests with the finding's operations" },
   [PARTIAL_FAILURES]: {
@@ -48,7 +48,7 @@ const UNITS = {
 
 interface Search {
   readonly end: Conclusion | null;
-  /** Has all pairs that were tested. Null if there is none. */
+  /** A plan with all tested pairs, or null if none was tested. */
   readonly plan: Plan | null;
 }
 
@@ -76,17 +76,17 @@ export async function verifyTrials(runs: VerificationRuns): Promise<Conclusion> 
 
   const same = await search(runs, own);
   if (same.end !== null) return same.end;
-  // The places of a request are found anew, so they stand in for the saved one. Nothing stands in for a pair or a repeat.
+  // Newly found fault points can replace a saved one that no longer exists. A saved race pair or redelivery has no replacement.
   const hasCall = saved.trials?.pairs.every(({ fault }) => fault !== undefined && "at" in fault) === true;
   if (gaps.isUntested && (!hasCall || same.plan === null))
     return { verdict: "not-tested", reason: gaps.phrases.join("; ") };
-  // A lock against a race may stay after a fault, and a check against a repeat may race.
+  // Also run the other search: a lock added to fix a race may leak after a fault, and a duplicate check may itself race.
   const other = await search(runs, own === RACES ? PARTIAL_FAILURES : RACES);
   if (other.end !== null) return other.end;
   return { verdict: "repaired", plan: gaps.phrases.length === 0 ? saved : (same.plan ?? saved) };
 }
 
-/** The kinds of operations of a pair, sorted. A start, or the kill of a job, belongs to none of them. */
+/** The sorted operation names of a pair. A startup or job-kill trial has no operation, and uses its own name. */
 function kindsOf(pair: TrialPair, { operations }: Pick<TrialCatalog, "operations">): string[] {
   const own = ownNameOf(pair);
   if (own !== undefined) return [`(${own})`];
@@ -97,7 +97,7 @@ const kindsIn = (plan: Plan): string[] => [
   ...new Set(plan.trials?.pairs.flatMap((pair) => kindsOf(pair, plan))),
 ];
 
-/** The seeds of the pairs in which an operation of the finding takes part. */
+/** The seeds of the pairs that involve one of the finding's operations. */
 function seedsOf({ saved, options, notes }: VerificationRuns, catalog: TrialCatalog): number[] {
   const own = kindsIn(saved);
   return catalog.pairs.flatMap(({ pair }, index) => {
@@ -123,14 +123,14 @@ function thorough(catalog: TrialCatalog, seeds: readonly number[]): TrialCatalog
   return { ...catalog, pairs };
 }
 
-/** Whether a violation damages one of the finding's places, by the same rule. */
+/** Whether a violation damages one of the same tables or columns as the finding, by the same rule. */
 function sharesCause({ regression }: Plan, { cause = "" }: Violation): boolean {
   return splitCause(cause).some((part) => isCoveredBy(regression?.shape ?? [], part));
 }
 
 /**
- * As in a campaign, one run nominates a suspect among many pairs, and its own plan confirms it. Any failure of the finding's operations
- * counts. The other pairs of its scenario come last, and count only if they fail with the finding's cause.
+ * Searches many pairs per run, and confirms each suspect with its own plan. Any failure of the finding's operations counts. The
+ * scenario's other pairs come last, and count only if they fail with the finding's cause.
  */
 async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<Search> {
   const { saved, options, notes, tried } = runs;

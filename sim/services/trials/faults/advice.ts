@@ -1,4 +1,4 @@
-/** The usual repairs of each kind of partial failure, in the terms of the stores that the request uses. */
+/** Suggests the usual fix for each kind of partial failure, worded for the databases that the request uses. */
 import type { CallProtocol } from "../../../engine/contract/call.ts";
 import type { Kind } from "./rules.ts";
 
@@ -8,7 +8,7 @@ const OUTBOX =
 export const PROVIDER_REPAIR =
   "store the intent first, call the provider with an idempotency key, and let a worker finish or undo what stays pending";
 
-/** @param protocols of the calls of the trial */
+/** @param protocols the protocols of the backend calls that the request made */
 export function repairOf(kind: Kind, protocols: readonly CallProtocol[]): string {
   const isSql = protocols.includes("postgres") || protocols.includes("mysql");
   const store = isSql ? "sql" : (["mongodb", "redis"] as const).find((each) => protocols.includes(each));

@@ -1,4 +1,4 @@
-/** Finds the call of a point again in a trial, and hits it with a fault. */
+/** Injects a fault into a chosen backend call when a request makes that call again. */
 import type { CallPoint } from "../../../campaign/trials/trials.ts";
 import type { CallListener } from "../../calls/connection.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -11,7 +11,7 @@ export interface ArmedFault {
   readonly disarm: () => void;
 }
 
-/** Waits for the call, and hits it once. */
+/** Waits for the `nth` call with the given name, and injects the fault into it once. */
 export function arm(
   site: Site,
   operation: string,

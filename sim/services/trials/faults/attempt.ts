@@ -1,4 +1,4 @@
-/** What is known of a request that has met a fault. The rules read nothing else. */
+/** The observations of a request that ran with an injected fault. They are the only input of the partial-failure rules. */
 import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import { OTHER_ROUTE_HEADER } from "../../backends/store-access.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -6,38 +6,37 @@ import { type TrialResponse, answersOf, type Observation } from "../observation.
 import type { EffectDiff } from "./effect-diff.ts";
 import type { Fault } from "./points.ts";
 
-/** A trial at one moment, compared with its controls. */
+/** The state observed at one moment, and how it differs from the fault-free control runs. */
 export interface Stage {
   readonly seen: Observation;
   readonly diff: EffectDiff;
 }
 
 export interface Attempt {
-  /** Null for a request that comes twice, or too early, without any fault. */
+  /** Null if no fault is injected, and the request is instead delivered twice or too early. */
   readonly fault: Fault | null;
   readonly hit: LiveCall | null;
   readonly hitsProvider: boolean;
   readonly identity: TrialPair["identity"];
-  /** A later event has come before an earlier one. */
   readonly isReordered: boolean;
   readonly isAcknowledged: boolean;
   /** Whether a read that works without the fault fails. */
   readonly isUnreadable: boolean;
-  /** Whether any read shows the whole effect. */
+  /** Whether the request's complete effect is visible through any read. */
   readonly isObservable: boolean;
   readonly first: Stage;
   readonly retry: Stage | null;
   /** How long the system had to settle. */
   readonly waitedMs: number;
-  /** The programs were restarted before the reads, since their memory hid what was stored. */
+  /** Whether the programs were restarted before the reads, because in-memory state hid the stored data. */
   readonly isReadAfterRestart?: boolean;
-  /** Its stuck values are still there after a skipped day. */
+  /** Whether the stuck values remain after the clock skips ahead by a day. */
   readonly outlastsDay?: boolean;
-  /** The service itself does without the next step after the fault. Unknown until a rule asks for it. */
+  /** Whether the service treats the step after the fault as optional. Undefined until a rule needs it. */
   readonly isRestOptional?: boolean;
   /** The fields whose writes can fail while the service still reports success. Unknown until a rule needs them. */
   readonly bestEffortFields?: readonly string[];
-  /** The tables that the request writes as it would write a ledger. */
+  /** The tables that the request appends to like a ledger. */
   readonly appendedTables?: readonly string[];
 }
 
@@ -46,7 +45,7 @@ export const lastAnswerOf = ({ seen }: Stage): TrialResponse => answersOf(seen).
 export const hasAllTables = ({ missing, extra }: EffectDiff): boolean =>
   missing.every((row) => extra.some(({ table }) => table === row.table));
 
-/** A request that only a fault brings about, and that a stand-in has refused, or has answered without knowing. */
+/** Describes the first call to a route that a provider stub does not implement. Error handling after a fault may make such calls. */
 export function missingRouteIn({ calls }: Observation): string | undefined {
   const isUnknown = ({ request, answer }: LiveCall): boolean =>
     answer?.status === "404"

@@ -1,4 +1,4 @@
-/** A store is away while the programs start, and comes back. They may exit or wait, but not stay up and broken. */
+/** Tests startup during a database outage. A program may exit or wait, but must not stay broken once the database is back. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { ALL_OR_NONE, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
@@ -15,20 +15,20 @@ import { ownNameOf } from "../settings.ts";
 
 export const AWAY_RULE = "stays-broken";
 
-/** MongoDB's driver gives up after 30 s. */
+/** The outage outlasts the MongoDB driver's 30 s connection timeout. */
 const AWAY_MS = 45_000;
-/** Each exit costs a start, and more of them show nothing new. */
+/** Stop restarting a program after this many exits: each restart is slow, and more would show nothing new. */
 const EXITS_MAX = 2;
-/** A cluster may replace each dead worker at once, thousands of times. One that gives up is likely to do so before this many. */
+/** A cluster may respawn crashed workers thousands of times. A cluster with a retry limit probably reaches it before this count. */
 const WORKER_CRASHES_MAX = 20;
-/** Most programs are back by then, and the others get another trial. */
+/** Most programs recover within this time. The rest are tested again with a longer wait. */
 const FIRST_LOOK_MS = 15_000;
 const REQUESTS_MAX = 12;
 
 const machinesWhere = (site: Site, test: (machine: string) => boolean): string[] =>
   [...site.services.keys()].filter(test);
 
-/** A store that no program calls before the first request is not missed. */
+/** Lists one outage test for each store that a program calls during startup, before the first client request. */
 export function listAway(site: Site, { operations }: Survey): ListedPair[] {
   const { all } = site.calls;
   const early = all.slice(
@@ -39,7 +39,8 @@ export function listAway(site: Site, { operations }: Survey): ListedPair[] {
     ({ from, to }) => site.roleOf(from) === "program" && site.roleOf(to) === "store",
   );
   const usable = operations.filter(({ isOnlyForRaces }) => !isOnlyForRaces);
-  // Each request of a recorded test has a state of its own. A recorded session has the most resources near its end.
+  // Choose the state to test in. Each request of a recorded test has its own, and a recorded session has the most data near its
+  // end.
   const { before = [] } =
     usable.find(({ source }) => !source.session) ?? usable.findLast(({ isRead }) => !isRead) ?? {};
   return [...new Set(called.map(({ to }) => site.services.get(to) as string))].sort().flatMap((store) => {
@@ -58,7 +59,6 @@ export function listAway(site: Site, { operations }: Survey): ListedPair[] {
 }
 
 class AwayTrials {
-  /** Those to the store while it was last away. */
   failedCalls: LiveCall[] = [];
   private readonly context: TrialContext;
   private readonly pair: TrialPair;
@@ -74,16 +74,16 @@ class AwayTrials {
     return sendProbes(this.context, requests, this.pair.settleMs);
   }
 
-  /** Null if the service does not listen. @param isControl the store restarts too, but the programs begin only when it is back */
+  /** Probes after the outage. Null if the service is not listening. @param isControl start the programs only once the store is back */
   async afterStart(recoveryMs: number, isControl = false): Promise<Probe[] | null> {
     const { runner, requestOf } = this.context;
     try {
       await runner.enterAfterStart(this.pair.before.map(requestOf), async () => {
         await this.takeAway(isControl);
         await runner.site.driver.wait(recoveryMs);
-        // What it has stored while it started must not be undone.
+        // Keep the data that the service stored during startup out of the next rollback.
         await runner.effects.take();
-        // A program may notice only by a request that it has to connect again, or exit.
+        // Send warm-up requests, since a program may need a request to notice that it must reconnect or exit.
         if (runner.site.isListening())
           await this.probe([...runner.setup.slice(0, 1), ...this.pair.reads.map(requestOf)]);
       });
@@ -123,12 +123,12 @@ class AwayTrials {
     this.failedCalls = requester
       .callsSince(backUs - AWAY_MS * 1000)
       .filter(({ from, to }) => programs.includes(from) && site.services.get(to) === this.store);
-    // Somebody starts a program that has exited, also where the machine file says that nothing does.
+    // Restart programs that have exited, as an operator would, even if the machine file has no supervisor.
     for (const machine of programs) if (!site.isUp(machine)) stopUntil(machine, site.nowUs() + 1000);
   }
 }
 
-/** @param longMs how long the programs get once the store is back, before they are blamed */
+/** @param longMs how long the programs may take to recover once the store is back */
 export async function tryAway(
   context: TrialContext,
   pair: TrialPair,
@@ -146,7 +146,7 @@ export async function tryAway(
   let usual: Probe[] | null = await trials.probe();
   let harm = works(usual) ? harmOf(await trials.afterStart(Math.min(FIRST_LOOK_MS, longMs)), usual) : null;
   if (harm !== null) {
-    // The store may have lost data in its restart, and periodic jobs run at other moments.
+    // Compare with a control that also restarts the store, since a restart may lose data and shifts periodic jobs.
     usual = await trials.afterStart(longMs, true);
     runner.site.calls.traceSources(works(usual));
     harm = works(usual) ? harmOf(await trials.afterStart(longMs), usual) : null;

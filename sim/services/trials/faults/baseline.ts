@@ -1,4 +1,4 @@
-/** What a request does without a fault, and what its service does without. Trials are compared with it. */
+/** Records how a request behaves without faults, and which of its steps are optional, for comparison with faulty runs. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -30,10 +30,10 @@ import { callsTo, placesOrder } from "./provider-calls.ts";
 import { appendedTablesIn } from "./ledger-tables.ts";
 import { omittedFieldsIn } from "./split-amounts.ts";
 
-/** A restart, a new connection and a first retry are over by then. */
+/** Enough time for a restart, a reconnect and a first retry. */
 const RECOVERY_MS = 3000;
 
-/** A trial without faults, after a short wait and after a long one. */
+/** A fault-free run, observed after a short wait and after a long one. */
 interface Control {
   readonly soon: Observation;
   readonly late: Observation;
@@ -48,11 +48,11 @@ interface Moment {
   readonly long?: LongControls | undefined;
   readonly fault?: Fault | null;
   readonly isRetry?: boolean;
-  /** The same reads at once after a request without the fault. */
+  /** The results of the same reads, sent immediately after a fault-free request. */
   readonly calm?: Observation | null;
 }
 
-/** What the reads of a run show without any request, by the state and the read. */
+/** The responses of reads when no write precedes them, keyed by state id and read id. */
 export type IdleReads = Map<string, TrialResponse>;
 
 export class Baseline {
@@ -63,17 +63,17 @@ export class Baseline {
   points: readonly Point[] = [];
   appendedTables: readonly string[] = [];
   private readonly context: TrialContext;
-  /** Of the machine file, and those that are seen to be. */
+  /** The provider routes whose calls must be exact: those listed in the machine file, plus those found by `learnCritical`. */
   private readonly critical: string[];
   private all!: Observation;
   private none!: Observation;
   private answers: readonly TrialResponse[] = [];
   private steps: readonly Observation[] | null = null;
   private isDurable: boolean | undefined;
-  /** By the length of the long wait, and whether they had a start of their own. */
+  /** Keyed by the length of the long wait, and by whether the controls ran on a freshly started system. */
   private readonly controls = new Map<string, LongControls>();
   private readonly idleReads: IdleReads;
-  /** Earlier trials that have left a part, and sent all reads. */
+  /** Earlier runs that left a partial effect and sent all reads. Their responses can be reused. */
   private readonly parts: Observation[] = [];
   private knownBestEffortFields: string[] | undefined;
 
@@ -92,7 +92,7 @@ export class Baseline {
     this.soonMs = (pair.workMs ?? pair.settleMs) + RECOVERY_MS;
   }
 
-  /** Runs the request without a fault, twice, to learn what differs anyway. False if it is refused, or does not repeat. */
+  /** Runs the request twice without faults, to learn which values vary anyway. Returns false if it is rejected or not repeatable. */
   async prepare(): Promise<boolean> {
     const { variation, runner, isIgnored, requestOf } = this.context;
     await runner.enter(this.pair.before.map(requestOf));
@@ -114,13 +114,13 @@ export class Baseline {
     );
     this.appendedTables = appendedTablesIn(all.soon);
     this.answers = [all, again].map(({ soon }) => soon.answers[0] as TrialResponse);
-    // The second control was like the first, so they have left nothing in memory.
+    // Both control runs behaved alike, so they left no state in memory.
     runner.isFresh = wasFresh && this.pair.restarts !== true;
     await this.learnCritical();
     return true;
   }
 
-  /** After a skipped day, the request may store or show another date. */
+  /** Refreshes the baseline after the clock skips a day, since the request may now store or return a different date. */
   async renew(): Promise<void> {
     const { soon } = await this.control(true);
     const { extent, unlikeAll } = this.stageOf(soon).diff;
@@ -156,9 +156,11 @@ export class Baseline {
   }
 
   /**
-   * What a trial has left. Where an earlier one has left the same, a read that shows only what is stored keeps its answer.
+   * Observes the state after a trial. If an earlier trial stored the same data, reads that depend only on that data reuse its
+   * responses.
    *
-   * @param fault the one that has just happened. Then the first read is sent in any case, and the others if it is not as usual
+   * @param fault the fault just injected, if any. The first read is then always sent, and the others too if its response is
+   * unusual
    */
   async look(trial: OpenTrial, fault: Fault | null): Promise<Observation> {
     const { variation } = this.context;
@@ -166,7 +168,7 @@ export class Baseline {
     const bare = await trial.look([]);
     const stored = variation.storedIn(bare);
     const control = [this.all, this.none, ...this.parts].find((each) => variation.storedIn(each) === stored);
-    // A connection may have gone back to its pool within a transaction.
+    // Send all reads if a connection may have returned to its pool with an open transaction.
     const keepsConnection = fault !== null && !endsProcess(fault) && FAULTS[fault].effect !== "lose";
     if (bare.crash !== null || (keepsConnection && idleTransactionsIn(bare).length > 0))
       return trial.look(this.reads);
@@ -191,7 +193,7 @@ export class Baseline {
     return { ...seen, reads: this.inOrder([...seen.reads, ...rest]) };
   }
 
-  /** After a failure: the programs restart, unless the request without a fault does what it did before. */
+  /** Call after a failure. Restarts the programs unless a fault-free request still behaves as before. */
   async restartUnlessUsual(): Promise<void> {
     const { runner } = this.context;
     if (runner.willRestart) return;
@@ -203,7 +205,7 @@ export class Baseline {
     if (!isUsual) runner.requireRestart();
   }
 
-  /** Whether reads answer from memory, and a restart without a fault changes nothing that they show. */
+  /** Whether reads are served from memory, and return the same data after a fault-free restart. */
   async reloadsMemory(): Promise<boolean> {
     if (this.pair.restarts !== true || this.reads.length === 0) return false;
     return (this.isDurable ??= await this.during(false, async (trial) => {
@@ -215,7 +217,7 @@ export class Baseline {
     }));
   }
 
-  /** Whether any read shows the whole effect. */
+  /** Whether the request's complete effect is visible through any read. */
   get isObservable(): boolean {
     return this.stageOf(this.all).diff.unlikeNone !== null;
   }
@@ -229,7 +231,7 @@ export class Baseline {
     return reads.some((read) => hasFailed(read) && !usual.some(({ request }) => request === read.request));
   }
 
-  /** A call that places an order must be exact, unless the request ends as usual while the provider refuses that call. */
+  /** Marks provider calls that place an order as critical, unless the request still succeeds when the call is rejected. */
   private async learnCritical(): Promise<void> {
     const { site } = this.context.runner;
     const rows = this.stageOf(this.all).diff.rows.filter(
@@ -250,13 +252,13 @@ export class Baseline {
           this.isAcknowledged(answer) && unlikeAll === null && missing.every(({ isOutside }) => isOutside)
         );
       });
-      // It may still be retrying, or have opened a circuit breaker.
+      // The service may still be retrying, or may have opened a circuit breaker.
       this.context.runner.requireRestart();
       if (!isOptional) this.critical.push(table);
     }
   }
 
-  /** `pending` is no mark of a failure, if the request passes through it anyway. @returns false if they were known */
+  /** Records the normal intermediate states, so that `pending` is not taken for damage. @returns false if already recorded */
   async learnSteps(): Promise<boolean> {
     if (this.steps !== null) return false;
     const stepThrough = (isFresh: boolean): Promise<Observation[]> =>
@@ -266,7 +268,7 @@ export class Baseline {
     return true;
   }
 
-  /** In a long time, periodic jobs change things too. */
+  /** Runs fault-free controls with the same long wait, because periodic jobs also change data during that time. */
   async longControls(longMs: number, isFresh: boolean): Promise<LongControls> {
     const key = `${longMs} ${isFresh}`;
     if (!this.controls.has(key)) {
@@ -280,7 +282,7 @@ export class Baseline {
     return this.controls.get(key) as LongControls;
   }
 
-  /** Whether the service itself does without the rest: it does not wait for the next step, or answers with success if that fails. */
+  /** Whether the step after the fault is optional: the service does not wait for it, or reports success even if it fails. */
   async isRestOptional(point: Point, fault: Fault): Promise<boolean> {
     const from = this.points.indexOf(point) + Number(FAULTS[fault].hitsAnswer);
     const next = this.points.slice(from).find(({ isDurable }) => isDurable);
@@ -326,7 +328,7 @@ export class Baseline {
       hasFault: breaksSomething(fault),
       isControlInDoubt: fault === "slow-worker" && long !== undefined,
     });
-    // A write that a calm run does not show at once is not meant to be seen at once.
+    // If even a fault-free write is not visible immediately, the delay is by design.
     const isMeant = calm === null || readDifference(variation.outcomeOf(calm), controls.all) === null;
     return { seen, diff: isMeant ? diff : { ...diff, unlikeAll: null } };
   }
@@ -342,7 +344,7 @@ export class Baseline {
       return { soon, late: await trial.look(this.reads) };
     });
     if (longMs === 0 || isFresh) return control;
-    // A token of the setup may have expired during the long waits, or a fault may have left something in memory.
+    // Repeat an unusual control on a fresh system: an auth token may have expired, or a fault may have left state in memory.
     const usual = sends ? this.all : this.none;
     const isUsual =
       [control.soon, control.late].every((each) => statusesOf(each) === statusesOf(usual)) &&

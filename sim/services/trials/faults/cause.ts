@@ -6,7 +6,7 @@ import { breaksSomething, endsProcess, type Fault, FAULTS } from "./points.ts";
 import { LENGTH_MAX, tablesOf } from "./summary.ts";
 import type { Suspect, Verdict } from "./verdict.ts";
 
-/** @param name of the request or the job. It identifies only a finding that damages no table */
+/** @param name the name of the request or job, used only if no table is damaged */
 export function causeOf(suspect: Suspect, name: string): string {
   const { attempt, verdict } = suspect;
   if (!verdict.isFailure || verdict.stage.seen.crash !== null) return routeCauseOf(suspect, name);
@@ -14,11 +14,11 @@ export function causeOf(suspect: Suspect, name: string): string {
   return causeText(`${verdict.rule} after ${classOf(attempt.fault)}`, places.length > 0 ? places : [name]);
 }
 
-/** The request and the kind of damage, or the message of a crash. It identifies warnings and crashes, and all findings of older reports. */
+/** Identifies a finding by its request and kind of damage, or by its crash message. Used for warnings, crashes and older reports. */
 export function routeCauseOf({ verdict }: Suspect, name: string): string {
   const { crash } = verdict.stage.seen;
   if (crash !== null) return `crash: ${namelessText(crash.slice(-LENGTH_MAX.row)).slice(-LENGTH_MAX.value)}`;
-  // A part that can get lost does so in several ways, by the fault that meets it.
+  // Different faults lose the same data in different ways, so treat these kinds as one cause.
   const isLoss = ["lost", "incomplete", "half-done", "repaired"].includes(verdict.kind);
   if (!verdict.isFailure && isLoss) return `${name}: without ${tablesOf(verdict.stage.diff.missing)}`;
   return `${name}: ${["lost", "unfinished"].includes(verdict.kind) ? "incomplete" : verdict.kind}`;

@@ -1,6 +1,6 @@
 /**
- * Chooses the amount of the request that gets the faults. A balance that grows by 1 looks like a counter, and a log entry of user 2
- * looks like the ledger row of an amount of 2.
+ * Chooses an unambiguous amount for the request under test. A balance that grows by 1 looks like a counter, and a log entry for
+ * user 2 looks like a ledger row with an amount of 2.
  */
 import { numberOf, stepOf } from "../amounts.ts";
 import { valuesIn } from "../outcome.ts";
@@ -9,7 +9,7 @@ import type { Candidate, Surveyed } from "../surveyed.ts";
 import { changesIn } from "../updates.ts";
 import { isWrite } from "./points.ts";
 
-/** Small enough for most balances. One of them may equal an id too. */
+/** Small enough for most balances. There are two because one of them may also equal an id. */
 const OTHER_AMOUNTS = [2, 7];
 
 const stepsOf = ({ seen }: Candidate): number[] =>
@@ -17,7 +17,7 @@ const stepsOf = ({ seen }: Candidate): number[] =>
     .updates.flatMap(({ fields }) => fields.map(stepOf))
     .filter((step) => Math.abs(step) > 0);
 
-/** Counts the steps of 1, and the new values that equal a step. Only a coincidence goes away with another amount. */
+/** Scores how ambiguous an amount is: counts the fields that change by 1, and the inserted values that equal a field's change. */
 function ambiguityOf(candidate: Candidate): number {
   const steps = stepsOf(candidate);
   const { inserts, updates } = changesIn(candidate.seen.effects);

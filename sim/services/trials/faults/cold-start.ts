@@ -15,18 +15,18 @@ import { ownNameOf } from "../settings.ts";
 
 interface Target {
   readonly backend: string;
-  /** The kind of the call. Without it, the first call to the backend is hit. */
+  /** The kind of call to fail. Default: the first call to the backend. */
   readonly call?: string;
 }
 
-/** Each place costs a start of the programs. */
+/** Limited because each tested call requires a restart of the programs. */
 const PLACES_MAX = 8;
-/** The survey restarts the programs too, so the very next request to a route may also be a first one. */
+/** How many later requests to compare with. One is not enough, since it may also have been the first after a restart. */
 const REPEATS_MAX = 6;
 /** Most services have recovered by then. The others get a second trial with the full wait. */
 const FIRST_LOOK_MS = 3000;
 
-/** Finds the calls that were new when a request made them, and that a later request to its route did not make. It sends nothing. */
+/** Finds lazy initialization in the call log: calls that the first request to a route made, but a later one did not. */
 export function listColdStarts(site: Site, { operations }: Survey): ListedPair[] {
   const backendOf = ({ to }: LiveCall): string => site.services.get(to) ?? to;
   const nameOf = (call: LiveCall): string => `${backendOf(call)} ${call.request.kind}`;
@@ -67,10 +67,10 @@ export function listColdStarts(site: Site, { operations }: Survey): ListedPair[]
       .map((each) => new Set(byActivity.get(each.activity)?.map(nameOf)));
     const once = group.filter((call) => next.length === 0 || next.some((names) => !names.has(nameOf(call))));
     const ofRoute = operations.find(({ seen }) => sentCallsIn(seen)[0]?.request.kind === sent.request.kind);
-    // The setup may have been first, with a route that trials do not send.
+    // If a setup-only route triggered the initialization, use any operation that calls the same backend.
     const of = ofRoute ?? operations.find((each) => each.calls.some((call) => call.to === to));
     if (of === undefined || once.length === 0 || (next.length === 0 && isHousekeeping !== true)) return [];
-    // One call stands for a handshake, and the two ends for a series of statements.
+    // Test only the first call of a handshake, but the first and last of a series of statements.
     const chosen = new Set([...once.slice(0, 1), ...(isHousekeeping === true ? [] : once.slice(-1))]);
     return [...chosen].map((call) => {
       const fault = { kind: "cold", backend: backendOf(call), call: call.request.kind } as const;
@@ -133,7 +133,7 @@ async function afterColdStart(
   return { hit, probes };
 }
 
-/** @param longMs how long the service gets to recover before it is blamed */
+/** @param longMs how long the service may take to recover before a failure is reported */
 export async function tryColdStart(
   context: TrialContext,
   pair: TrialPair,
@@ -151,13 +151,13 @@ export async function tryColdStart(
   let target = planned;
   let tried = await afterColdStart(context, pair, target, shortMs);
   if (tried.hit === undefined) {
-    // A repair may have moved the call into the start.
+    // A fix may have moved the planned call into startup, so fail the first call to the backend instead.
     target = { backend: planned.backend };
     tried = await afterColdStart(context, pair, target, shortMs);
   }
   let harm = tried.hit === undefined ? null : harmIn(tried.probes, warm, labelOf);
   if (harm !== null) {
-    // The restart or the wait alone may end a session.
+    // Compare with a fault-free control, since the restart or the wait alone may end a login session.
     const control = await afterColdStart(context, pair, null, longMs);
     if (!works(control.probes)) return UNTESTED;
     tried = await afterColdStart(context, pair, target, longMs);

@@ -1,4 +1,4 @@
-/** Compares what a request has left with its whole effect, and with none. */
+/** Compares the state after a faulty run with two controls: the request's complete effect, and no effect at all. */
 import type { Effect } from "../../effects/effect.ts";
 import { type TrialResponse, isTurnedAway } from "../observation.ts";
 import { type Fields, lastNameOf, MISSING, type Outcome, type RowChange, textOf } from "../outcome.ts";
@@ -8,40 +8,39 @@ import { callsTo, refersToAnswer } from "./provider-calls.ts";
 import { credentialTables, isTimestamp, ownerTables } from "./row-roles.ts";
 import { type StuckValue, stuckValuesIn } from "./stuck-values.ts";
 
-/** The request without a fault, and no request. Both have waited as long as the trial. */
+/** The control runs: `all` sends the request without a fault, and `none` sends nothing. Both wait as long as the faulty run. */
 export interface Controls {
   readonly all: Outcome;
   readonly none: Outcome;
-  /** No request, as long as `all` has waited. It differs from `none` for a retry, which is younger than its trial. */
+  /** A run without the request that waited as long as `all`. Differs from `none` for a retry, which has had less time to settle. */
   readonly beside: Outcome;
-  /** The request without a fault, after each of its calls. */
+  /** The state after each backend call of the fault-free request. */
   readonly steps: readonly Outcome[];
 }
 
 export interface Left extends RowChange {
-  /** A call to a provider, or a mail. */
+  /** Whether this is a call to an external provider or an email, rather than a stored row. */
   readonly isOutside: boolean;
-  /** It orders a quantity that the service does not do without, or the machine file says that it must be exact. */
+  /** Whether the call must happen exactly once: it places a required order, or the machine file lists it as critical. */
   readonly isCritical: boolean;
-  /** A session or a token. */
   readonly isCredential: boolean;
-  /** Other rows that the request deletes are its parts. */
+  /** Whether this is the parent of other rows that the request deletes. */
   readonly isOwner: boolean;
-  /** It only notes a time, as "last seen" does. */
+  /** Whether the change only records a time, like a "last seen" column. */
   readonly isTimestamp: boolean;
 }
 
 export interface EffectDiff {
-  /** `recorded`: the service has noted that the request failed. `more`: something was done twice. */
+  /** How much of the effect was applied. `recorded`: the service stored that the request failed. `more`: something was done twice. */
   readonly extent: "all" | "none" | "recorded" | "partial" | "more";
-  /** What is there. */
+  /** The changes that this run made. */
   readonly rows: readonly Left[];
-  /** What the whole effect has and this lacks, and the other way round. */
+  /** The changes of the complete effect that this run lacks. `extra` has the changes that only this run made. */
   readonly missing: readonly Left[];
   readonly extra: readonly Left[];
   readonly doubled: readonly Left[];
   readonly stuck: readonly StuckValue[];
-  /** A read that does not show the whole effect, and one that shows something of it. */
+  /** The first read that differs from the `all` control. `unlikeNone` is the same for the `none` control. */
   readonly unlikeAll: ReadDifference | null;
   readonly unlikeNone: ReadDifference | null;
 }
@@ -56,13 +55,13 @@ export interface ReadDifference {
 export interface Judging {
   readonly isProvider: (machine: string) => boolean;
   readonly isCritical: (table: string) => boolean;
-  /** A call has failed, or a process has ended. Only then has a service a failure to note or to make up for. */
+  /** Whether a call failed or a process ended. Only then may a service record a failure or compensate for one. */
   readonly hasFault: boolean;
-  /** The control is the run that may lose work, so it does not tell which tables belong to the request. */
+  /** Set if the control run may itself lose work, so it cannot show which tables belong to the request. */
   readonly isControlInDoubt?: boolean;
 }
 
-/** New ids are named after the content of their rows, which would spread each difference to all rows that refer to them. */
+/** Reduces id placeholders to `new`. They contain a row hash, which would spread one difference to all referencing rows. */
 const withoutNames = (text: string): string => text.replaceAll(/"?new [^\s"]+ \d+"?/g, "new");
 
 function contentOf(fields: Fields | null): Fields | null {
@@ -116,8 +115,8 @@ export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): 
   );
   const notes = new Set<string>();
   /**
-   * The row of the whole effect takes the place of one that differs only in the notes of a worker. The fault may also have hit a job of
-   * the setup, whose row is none of the request's.
+   * Replaces a row with the expected row if they differ only in a worker's retry metadata. Drops the row if it belongs to a setup
+   * job, which the fault may also have hit.
    */
   function withoutNotes(row: Left): Left[] {
     for (const other of [...whole, ...none.rows]) {
@@ -137,7 +136,7 @@ export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): 
   const unlike = judging.hasFault ? without(own, whole).filter(({ isOutside }) => !isOutside) : [];
   const rows = own.flatMap((row) => (unlike.includes(row) ? withoutNotes(row) : row));
   const others = judging.hasFault ? found.filter((row) => !isOfRequest(row)) : [];
-  // A call to a route that the request else does not use takes back an earlier one to that provider, as a refund does.
+  // Treat a call to a provider route that the request normally never uses as undoing an earlier call, like a refund.
   for (const undoing of others.filter(({ isOutside }) => isOutside)) {
     const calls = rows.filter((row) => row.isOutside && effectOf(row).machine === effectOf(undoing).machine);
     const undone = calls.findLast(({ isCritical }) => isCritical) ?? calls.at(-1);
@@ -182,7 +181,7 @@ export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): 
   return { extent, rows, missing, extra, doubled, stuck, unlikeAll, unlikeNone };
 }
 
-/** Such as a balance that has grown by twice the amount. */
+/** Whether a number changed by a multiple of its usual change, such as a balance that grew by twice the amount. */
 function isMultipleOf({ before, after }: RowChange, once: RowChange): boolean {
   const numberIn = (fields: Fields | null, name: string): number =>
     Number(fields?.get(name)?.replaceAll('"', ""));
@@ -194,7 +193,6 @@ function isMultipleOf({ before, after }: RowChange, once: RowChange): boolean {
   });
 }
 
-/** Such as a stock or a balance. */
 export function changesNumber({ before, after }: RowChange): boolean {
   return [...(contentOf(after) ?? [])].some(
     ([name, value]) =>
@@ -202,14 +200,14 @@ export function changesNumber({ before, after }: RowChange): boolean {
   );
 }
 
-/** BullMQ keeps the jobs that it has given up in a set of this name. */
+/** BullMQ keeps permanently failed jobs in a set whose key ends in `:failed`. */
 const hasFailedJob = ({ observation }: Outcome): boolean =>
   observation.effects.some(
     ({ table, count, row }) =>
       count > 0 && QUEUE_KEY.test(table) && JSON.stringify(row["key"]).endsWith(':failed"'),
   );
 
-/** A read that was not let in says nothing: a restart may have ended a session. @param ignored the last names of fields */
+/** Skips reads rejected as unauthorized, since a restart may end a session. @param ignored field names, without their paths */
 export function readDifference(
   outcome: Outcome,
   control: Outcome,

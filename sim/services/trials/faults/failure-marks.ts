@@ -1,4 +1,4 @@
-/** A service has noted a failure if it stores or answers a value that it never has without a fault, whatever that value is called. */
+/** Detects that a service recorded a failure: it stores or returns a value that never occurs without a fault. */
 import { fieldsOf } from "../../workloads/openapi/json.ts";
 import type { TrialResponse } from "../observation.ts";
 import { type Fields, isTime, type RowChange } from "../outcome.ts";
@@ -8,24 +8,24 @@ const isEmpty = (item: string): boolean => item === "null" || item === '""';
 const isNumber = (item: string): boolean => /^"?-?[\d.]+"?$/.test(item);
 const hasDigit = (item: unknown): boolean => /\d/.test(String(item));
 
-/** The values that the rows of a request have at any moment of a run without a fault. */
+/** All values that a request's rows take on during a fault-free run. */
 export class UsualValues {
   private readonly whole: readonly RowChange[];
   private readonly passing: readonly RowChange[];
 
-  /** @param passing the rows between its steps, and those that change without it */
+  /** @param passing the intermediate rows between the request's steps, and the rows that change without the request */
   constructor(whole: readonly RowChange[], passing: readonly RowChange[]) {
     this.whole = whole;
     this.passing = passing;
   }
 
-  /** Such as the status `failed`, a text in a column that else stays empty, or an entry that reverses another. */
+  /** Whether the row records a failure: a status like `failed`, text in a normally empty column, or an entry that reverses another. */
   hasMark(row: RowChange): boolean {
     const isOfRequest = this.whole.some(({ table }) => table === row.table) || this.refersToRequest(row);
     return isOfRequest && [...(row.after?.keys() ?? [])].some((name) => this.isMark(row, name));
   }
 
-  /** The row is as it should be, but for what a worker notes about its attempts: their count, or the last error. */
+  /** Whether the field differs only because a worker records its retries there, as an attempt count or the last error. */
   isNote(row: RowChange, usual: RowChange, name: string): boolean {
     const [got, expected] = [row, usual].map(({ after }) => after?.get(name) ?? "null") as [string, string];
     if (isEmpty(expected)) return this.isMark(row, name);
@@ -45,7 +45,7 @@ export class UsualValues {
       if (isEmpty(item) || usual.includes(item)) return false;
       if (usual.length === 0) return true;
       if (isNumber(item)) return usual.includes(item.includes("-") ? item.replace("-", "") : `-${item}`);
-      // `INV-2` is another value of the kind of `INV-1`, and so is a new id.
+      // `INV-2` instead of `INV-1` does not indicate a failure, and neither does a new id.
       return item !== "new" && item !== "a time" && !(hasDigit(item) && usual.some(hasDigit));
     });
   }
@@ -56,7 +56,7 @@ export class UsualValues {
       .flatMap(({ before, after }) => [...itemsOf(before?.get(name)), ...itemsOf(after?.get(name))]);
   }
 
-  /** Another field of the row moves on too, as a status does. A mere counter, such as of likes, is the effect itself. */
+  /** Whether another field, such as a status, changes along with the counter. A lone counter, such as likes, is a real effect. */
   private hasStages({ table, before, after }: RowChange, counter: string): boolean {
     const earlier = [before, ...this.passing.filter((row) => row.table === table).map((row) => row.after)];
     const isOther = (fields: Fields | null): boolean =>
@@ -64,7 +64,7 @@ export class UsualValues {
     return earlier.some(isOther);
   }
 
-  /** A dead letter has a value of the request. The row that a program adds when it starts again has none. */
+  /** Whether the row shares a value with the request's rows, as a dead letter does. A row that a program adds at restart does not. */
   private refersToRequest({ after }: RowChange): boolean {
     const items = [...(after?.values() ?? [])].flatMap((value) => itemsOf(value));
     const isShared = (own: string): boolean =>
@@ -80,10 +80,10 @@ export class UsualValues {
 }
 
 /**
- * Whether the service has answered as if nothing had gone wrong. A form reports an error with a redirect, and some APIs with a flag or
- * a status in the body.
+ * Whether the response reports success. A 2xx or 3xx status is not enough: forms report errors with a redirect, and some APIs
+ * with a flag or status in the body.
  *
- * @param usual the answers of runs without a fault
+ * @param usual the responses of fault-free runs
  */
 export function isAcknowledged(answer: TrialResponse, usual: readonly TrialResponse[]): boolean {
   const headOf = ({ output, status }: TrialResponse): string =>
@@ -92,7 +92,7 @@ export function isAcknowledged(answer: TrialResponse, usual: readonly TrialRespo
     const values = new Set(usual.map(({ body }) => fieldsOf(body)[name] ?? null));
     const [expected] = values;
     if (values.size > 1 || value === expected) return false;
-    // A `true` in a field that is else absent tells of a repeat.
+    // A `true` in a normally absent field marks a duplicate request, not an error.
     if (typeof value === "boolean") return !value || expected === false;
     return (
       typeof value === "string" && value !== "" && !isTime(value) && !(hasDigit(value) && hasDigit(expected))

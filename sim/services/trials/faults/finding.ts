@@ -1,4 +1,4 @@
-/** Says what a partial failure is in the user's terms: the request, the call with its line, the rows that were left, and the usual repairs. */
+/** Builds the report of a partial failure: the request, the call and its source line, the rows left behind, and the usual fixes. */
 import type { Call } from "../../../engine/contract/call.ts";
 import type { Damage } from "../../../campaign/trials/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
@@ -17,7 +17,7 @@ import { blamedLine, chosenCalls } from "./story.ts";
 import { jobSummary, requestSummary } from "./summary.ts";
 import { checkOf, kindOf, type Suspect, type Verdict } from "./verdict.ts";
 
-/** Stands beside the call that the fault has hit. */
+/** The label printed next to the call that the fault hit. */
 const MARKS: Readonly<Record<Fault, string>> = {
   error: "fails",
   deadlock: "fails",
@@ -50,7 +50,6 @@ const DAMAGES: Readonly<Record<Verdict["kind"], Damage>> = {
   "wrong-order": "lost data",
 };
 
-/** @param name of the request or the job */
 function sharedParts(suspect: Suspect, name: string, calls: readonly Call[], wording: Wording) {
   const { verdict } = suspect;
   const cause = causeOf(suspect, name);
@@ -81,7 +80,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
   const { fault, hit, retry, first } = attempt;
   const { seen } = retry ?? first;
   const answers = answersOf(seen);
-  // What a program does when it starts again is no part of its crash.
+  // When reporting a crash, omit the calls that the program makes after it restarts.
   const endedUs =
     seen.crash === null
       ? Infinity
@@ -89,7 +88,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
   const live = seen.calls
     .filter(({ sentAt }) => sentAt.timeUs <= (endedUs ?? Infinity))
     .toSorted((a, b) => a.sentAt.order - b.sentAt.order);
-  // The lines of a provider are the simulator's.
+  // Hide the source lines of provider stubs, which are simulator code.
   const calls = finishCalls(live, wording.secrets).map((call) =>
     wording.runner.site.roleOf(call.from) === "program" ? call : { ...call, source: null },
   );
@@ -117,7 +116,6 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
   });
 }
 
-/** Of a scheduled job that was killed. */
 export function jobFindingOf(suspect: Suspect, name: string, context: TrialContext): TrialFinding {
   const { attempt, verdict } = suspect;
   const { seen } = verdict.stage;

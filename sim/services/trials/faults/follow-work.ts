@@ -1,21 +1,20 @@
-/** Follows the work of a trial for as long as it goes on. */
 import type { Observation } from "../observation.ts";
 import { lastingIn, QUEUE_KEY } from "../settings.ts";
 import type { Site } from "../site.ts";
 import type { OpenTrial } from "./open-trial.ts";
 
-/** A worker that polls has looked within this time. */
+/** A polling worker is assumed to poll at least once in this time. */
 export const QUIET_MS = 35_000;
-/** Each fault costs several times as much virtual time. */
+/** The longest background work to wait for. Testing each fault takes several times this much virtual time. */
 export const WORK_MS_MAX = 16 * 60_000;
 
 export interface Followed {
   readonly whole: Observation;
-  /** Work is left that comes too late to be followed. */
+  /** Whether some work was still pending when `WORK_MS_MAX` ran out. */
   readonly isCut: boolean;
 }
 
-/** Bull and BullMQ keep the ids of jobs that are yet to end under these keys. A repeatable job always has one there. */
+/** Bull and BullMQ keep unfinished job ids under `:delayed` and `:active`. Repeatable jobs are always there, so they are ignored. */
 function hasQueuedJob({ effects }: Observation): boolean {
   const idsWith = (sign: number): string[] =>
     effects.flatMap(({ table, count, row: { key, value } }) =>
@@ -28,10 +27,10 @@ function hasQueuedJob({ effects }: Observation): boolean {
 }
 
 /**
- * Work goes on while a job is queued, or the user's code waits for a timer. Each line is waited for again only if more has been stored
- * meanwhile, since a loop that polls never ends. Call it while the callers of timers are traced.
+ * Keeps waiting while a job is queued or user code has a pending timer. A timer from the same source line is awaited again only
+ * if more data was stored, since a polling loop never ends. Requires `timers.traceCallers(true)`.
  *
- * @param first what the trial has seen so far
+ * @param first the observation so far
  */
 export async function followWork(
   site: Site,

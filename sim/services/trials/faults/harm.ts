@@ -1,4 +1,4 @@
-/** Shows the harm of a partial failure: the rows that are left or missing, and what a read shows. */
+/** Describes the damage of a partial failure: leftover or missing rows, and wrong read results. */
 import { shortened } from "../../../engine/text/shortened.ts";
 import { asSent } from "../aliases.ts";
 import { textOf } from "../outcome.ts";
@@ -61,13 +61,13 @@ export function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { label
   return [...state, ...(isVisible ? [readText(unlikeAll)] : [])];
 }
 
-/** Outcomes have placeholders for times, and for values that differ between runs. */
+/** Spells out the placeholders that replace timestamps and values that differ between runs. */
 function fieldText(name: string, value: string): string {
   if (value === "new") return `a new value in ${name}`;
   return value === "a time" ? `a timestamp in ${name}` : `${name} ${value}`;
 }
 
-/** @param counterpart the same row with other values. What both have is left out */
+/** @param counterpart another version of the same row. Fields that are equal in both are omitted */
 function rowText({ table, key, before, after, isOutside }: Left, counterpart: Left | undefined): string {
   // Without a primary key, a row is identified by its earlier values.
   const earlier =

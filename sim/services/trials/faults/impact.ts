@@ -1,4 +1,4 @@
-/** Says how harmful a partial failure was seen to be. Reports rank findings by it. */
+/** Classifies how harmful a partial failure is. Reports rank findings by this impact. */
 import type { Impact } from "../../../campaign/trials/trials.ts";
 import { differByAmount } from "../amounts.ts";
 import type { Left } from "./effect-diff.ts";
@@ -15,7 +15,7 @@ export function impactOf({ kind, stage: { diff, seen } }: Verdict): Impact | und
   };
   const rows = wrongRows[kind] ?? [];
   if (rows.some(({ isCritical }) => isCritical)) return "wrong provider call";
-  // A counter that was raised twice has moved by two.
+  // A counter incremented twice changes by 2, which must not be mistaken for an amount.
   const changesAmount = ({ before, after }: Left): boolean =>
     [...(after ?? [])].some(([field, value]) =>
       differByAmount(before?.get(field), value, seen, kind === "twice" ? 2 : 1),

@@ -1,4 +1,4 @@
-/** Tells work that never ends from work that a sweep ends late. Nothing that is pending shows the difference, so a day has to pass. */
+/** Distinguishes work that is stuck forever from work that a late cleanup job finishes, by skipping a day ahead. */
 import type { Observation } from "../observation.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 import { skipDay } from "../skip-time.ts";
@@ -8,14 +8,14 @@ import type { OpenTrial } from "./open-trial.ts";
 import { isSameValue } from "./stuck-values.ts";
 import type { Verdict } from "./verdict.ts";
 
-/** A failure that would be none if its work went on. */
+/** Whether the failure consists only of unfinished work, which could still complete later. */
 export const isStuck = ({ first: { diff } }: Attempt, verdict: Verdict | null): boolean =>
   verdict?.isFailure === true &&
   ["unfinished", "incomplete", "half-done", "repaired"].includes(verdict.kind) &&
   diff.extent === "partial" &&
   diff.stuck.length > 0;
 
-/** Only the stuck values are judged, since the skipped day is a fault of its own. But giving up makes no charge right. */
+/** Checks only the stuck values, since skipping a day has side effects of its own. Giving up while a charge remains is no recovery. */
 export function hasRecovered(before: EffectDiff, after: EffectDiff): boolean {
   const kept = before.stuck.filter((each) => after.stuck.some((other) => isSameValue(each, other)));
   const hasMoved =

@@ -1,4 +1,4 @@
-/** Makes an event that follows another, so that a trial can deliver the two in the wrong order. */
+/** Generates a follow-up to a webhook event, so that the two can be delivered in the wrong order. */
 import type { Data } from "../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { fieldsOf, listOf } from "../../workloads/openapi/json.ts";
@@ -7,7 +7,7 @@ import { leavesOf } from "../outcome.ts";
 import type { Survey } from "../survey.ts";
 import type { Surveyed } from "../surveyed.ts";
 
-/** The fields by which an event tells its place among others. */
+/** Matches the names of fields that order events: timestamps, sequence numbers and versions. */
 const SEQUENCE =
   /^(?:created|timestamp|time|sequence|seq|version|revision)$|(?:created|occurred|updated|sent|event|changed)_?(?:at|on|time)$/i;
 
@@ -15,7 +15,7 @@ const SEQUENCE =
 const kindsIn = (input: Data | undefined): string =>
   JSON.stringify(leavesOf(input).filter(([path]) => /(?:type|status|state|event|action|kind)$/i.test(path)));
 
-/** `input`, with its times and sequence numbers after those of `earlier`. */
+/** Returns a copy of `input` whose timestamps and sequence numbers come after those of `earlier`. */
 function madeLater(input: Data | undefined, earlier: Data | undefined, name = ""): Data {
   if (Array.isArray(input))
     return input.map((each: Data, at) => madeLater(each, listOf(earlier)[at] as Data));
@@ -32,7 +32,7 @@ function madeLater(input: Data | undefined, earlier: Data | undefined, name = ""
   return isTime ? new Date(Date.parse(earlier) + 60_000).toISOString() : (input ?? null);
 }
 
-/** A later event about the same thing, which leaves another state. */
+/** Finds a later event about the same resource that results in a different state. Returns null if there is none. */
 export async function laterEvent(
   survey: Survey,
   of: Surveyed,

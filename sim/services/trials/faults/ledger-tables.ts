@@ -1,4 +1,4 @@
-/** Tells the tables that could be a ledger from statistics and logs, by how a request writes to them. */
+/** Distinguishes possible ledger tables from statistics and logs by how a request writes to them. */
 import { onlyAdds } from "../../calls/actions.ts";
 import { type Observation, sentCallOf } from "../observation.ts";
 import { touches } from "../orders.ts";
@@ -15,7 +15,7 @@ export function appendedTablesIn({ calls, answers, effects }: Observation): stri
   const own = calls.filter(({ activity }) => activity === operation);
   const appended = effects.filter(({ machine, table }) => {
     const writes = own.filter((call) => touches(call, "writes", table));
-    // An ORM's upsert looks for the row first.
+    // Include the first read of the table, because an ORM's upsert looks the row up before inserting it.
     const first = own.find((call) => writes.includes(call) || touches(call, "reads", table));
     return (
       first !== undefined &&

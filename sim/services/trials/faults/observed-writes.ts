@@ -19,9 +19,10 @@ export function mayHideWrite(call: LiveCall): boolean {
 }
 
 /**
- * Sends the request, and holds each such statement and its response while it reads the stored state. Call `enter` of the runner first.
+ * Sends the request, and compares the stored state before and after each statement that may hide a write. Call `runner.enter`
+ * first.
  *
- * @returns the kinds of the statements across which that state changed
+ * @returns the kinds of the statements that changed the state
  */
 export function observeWrites(
   runner: TrialRunner,

@@ -1,4 +1,4 @@
-/** A trial whose next step depends on what it has seen: it sends, waits and looks in any order, and is undone at its end. */
+/** A test run that the caller drives step by step, by sending, waiting and observing. Its effects are undone at the end. */
 import type { Data } from "../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { CallPoint } from "../../../campaign/trials/trials.ts";
@@ -11,10 +11,10 @@ import { type TrialResponse, hasHung, inSequence, type Observation } from "../ob
 import { arm } from "./arm.ts";
 import { type Fault, isOfJournal, isWrite, writesTo } from "./points.ts";
 
-/** In references: the latest accepted request of the trial. So a read can ask for what that has created. */
+/** A reference id for the trial's latest accepted request, so that a read can fetch the resource that it created. */
 export const LATEST = "trial";
 
-/** The input of a read of what a request of the setup has created, aimed at what the trial creates. */
+/** Rewrites a read's input to refer to the resource that the trial creates, instead of the one from setup request `id`. */
 export const aimedAtLatest = ({ input }: PlanOperation, id: string): Data =>
   JSON.parse(JSON.stringify(input).replaceAll(`{{${id}/`, `{{${LATEST}/`)) as Data;
 
@@ -32,7 +32,7 @@ export class OpenTrial {
   private readonly stopListening: () => void;
   private hasEnded = false;
 
-  /** Call `enter` of the runner first. */
+  /** Call `runner.enter` first. */
   constructor(runner: TrialRunner) {
     this.runner = runner;
     runner.isFresh = false;
@@ -45,7 +45,7 @@ export class OpenTrial {
     });
   }
 
-  /** Asks and settles. @param aim a fault that waits for its call meanwhile */
+  /** Sends a request and waits for its work to finish. @param aim a fault to inject, and the call to inject it at */
   async perform(
     request: PlanOperation,
     settleMs: number,
@@ -74,9 +74,9 @@ export class OpenTrial {
   }
 
   /**
-   * Sends a request, and holds each write of a program for a moment, in which it looks at what is stored.
+   * Sends a request, and pauses at each write to take a snapshot of the stored state.
    *
-   * @param ms how long its work goes on after the answer
+   * @param ms how long to keep watching after the response
    */
   async stepThrough(request: PlanOperation, ms: number): Promise<Observation[]> {
     const { site, requester } = this.runner;
@@ -103,7 +103,7 @@ export class OpenTrial {
     return steps.map((step) => ({ ...step, answers: [answer] }));
   }
 
-  /** Waits until the calls of its requests have ended, then so long, and then until the service listens. */
+  /** Waits for the requests' backend calls to end, then for `ms`, and then until the service is listening. */
   async settle(ms: number): Promise<void> {
     const { site, requester } = this.runner;
     await requester.untilQuiet(
@@ -114,7 +114,7 @@ export class OpenTrial {
     if (!site.isListening()) await this.runner.untilUp(() => this.crash !== null);
   }
 
-  /** Empties the memory of the programs, and keeps what is stored. */
+  /** Restarts the programs, which clears their memory but keeps stored data. */
   async restartPrograms(settleMs: number): Promise<void> {
     await this.runner.effects.restartPrograms();
     await this.settle(settleMs);
@@ -124,12 +124,12 @@ export class OpenTrial {
     return this.runner.crashSince(this.endingCount);
   }
 
-  /** False for a read of what nobody was told of. */
+  /** False if the read refers to a newly created resource, but no request was accepted, so its id is unknown. */
   canSend({ input }: PlanOperation): boolean {
     return this.runner.requester.outputs.has(LATEST) || !referencesIn(input).includes(LATEST);
   }
 
-  /** All that has happened since the trial began. */
+  /** Sends the reads, and returns everything observed since the trial began. */
   async look(reads: readonly PlanOperation[]): Promise<Observation> {
     const { runner, answers, crash } = this;
     const calls = runner.requester.callsSince(this.fromUs);
@@ -156,7 +156,7 @@ export class OpenTrial {
     });
   }
 
-  /** Reads may fill a table of sessions or count views. But a worker may also finish while they run. */
+  /** Whether the reads caused this effect, such as a view count, rather than a worker that finished while they ran. */
   private isOfReads({ machine, table }: Effect): boolean {
     const { site, requester } = this.runner;
     const isOfRead = (call: LiveCall): boolean =>
@@ -173,7 +173,7 @@ export class OpenTrial {
     const { runner } = this;
     const effects = [...this.effects, ...this.effectsOfReads, ...(await runner.effects.take())];
     const { site } = runner;
-    // A program that has crashed and is back is like one that was killed.
+    // A program that crashed and came back up needs no further restart, just as after a kill.
     const ended = site.endings().slice(this.endingCount);
     const isBack =
       ended.every(({ machine }) => site.isUp(machine)) && (ended.length === 0 || site.isListening());
@@ -182,7 +182,7 @@ export class OpenTrial {
   }
 }
 
-/** Undoes the trial afterwards. Call `enter` of the runner first. */
+/** Runs `work` in a new trial, and then undoes its effects. Call `runner.enter` first. */
 export async function inTrial<T>(runner: TrialRunner, work: (trial: OpenTrial) => Promise<T>): Promise<T> {
   const trial = new OpenTrial(runner);
   const result = await work(trial);

@@ -1,4 +1,4 @@
-/** Lists the places for faults: each call of each request that changes something, each request that may come twice, and the start. */
+/** Lists the fault injection points: each call of each write request, each request that may be delivered twice, and startup. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { TrialPair } from "../../../campaign/trials/trials.ts";
@@ -31,11 +31,11 @@ export interface PlaceOptions {
 
 interface Work {
   readonly points: readonly Point[];
-  /** When its last call after the response is made. */
+  /** The time from the request to its last background call. */
   readonly lateMs: number;
 }
 
-/** Middleware makes the same read for each request. */
+/** Test the same read at most this often, since middleware repeats it for every request. */
 const SAME_READS_MAX = 2;
 
 export async function listPlaces(
@@ -64,7 +64,7 @@ export async function listPlaces(
     { mayRestart = true, waitsFirst = true, follows = false } = {},
   ): Promise<Observation & Partial<Followed>> {
     await runner.enter(of.before);
-    // The work of an earlier request may still be under way.
+    // Background work of an earlier request may still be running.
     if (waitsFirst) await runner.idle(of.settleMs + 1000);
     const trial = new OpenTrial(runner);
     site.timers.traceCallers(follows);
@@ -73,7 +73,7 @@ export async function listPlaces(
     const followed = follows && (await followWork(site, trial, seen, { isIgnored }));
     site.timers.traceCallers(false);
     await trial.end();
-    // The survey has seen it accepted. A token of the setup may have expired since.
+    // The request was accepted earlier, so a rejection now suggests that an auth token has expired.
     const hasExpired = mayRestart && seen.answers[0]?.isAccepted === false;
     if (of.isRemembered) runner.requireEmptyMemory();
     if (hasExpired) runner.requireRestart();
@@ -82,7 +82,7 @@ export async function listPlaces(
       : { ...seen, ...followed };
   }
 
-  /** Work of the setup that ends meanwhile would be taken for that of the request. */
+  /** Observes a request's background work. Retries if a setup timer fired meanwhile, since its work would be misattributed. */
   async function follow(of: Surveyed, request: PlanOperation): ReturnType<typeof observe> {
     await runner.enter(of.before);
     const earlier = site.timers.pending().filter(({ caller }) => caller !== "");
@@ -94,7 +94,7 @@ export async function listPlaces(
     }
   }
 
-  /** The points of work that outlasts the usual wait. What was seen first may have been that of the setup, or of an earlier trial. */
+  /** Finds the fault points of long-running work. Runs the request again, since `first` may include unrelated earlier work. */
   async function longWorkOf(of: Surveyed, request: PlanOperation, first: Observation): Promise<Work | null> {
     const { lateMs } = workIn(first);
     if (lateMs <= QUIET_MS) return null;
@@ -115,7 +115,7 @@ export async function listPlaces(
 
   const countOf = ({ effects }: Observation): number => lastingIn(effects, isIgnored).length;
 
-  /** How the service treats a request that it has just served: its status, and whether it takes effect again. */
+  /** Sends a request twice, and returns the second status and whether the repeat took effect again. */
   async function repeatOf(
     of: Surveyed,
     request: PlanOperation,
@@ -134,14 +134,14 @@ export async function listPlaces(
     return { status, hasEffect: states[0] !== states[1] };
   }
 
-  /** Sends the request with a key, if it has none of its own. */
+  /** Adds an idempotency key to a request that has none, and records how the service uses the key. */
   async function watchKey(of: Surveyed): Promise<void> {
     const mayTakeKey = keyIn(of.seen) === undefined && sentIn(of.seen)?.kind.startsWith("P") === true;
     const keyed = mayTakeKey ? await survey.variant(of, { hasKey: true }) : null;
     const key = keyed === null ? undefined : keyIn(keyed.seen);
     if (keyed === null || key === undefined) return;
     const { request } = keyed;
-    // The setup may send keys to other routes.
+    // Run the setup before watching the header, since setup requests may send keys too.
     await runner.enter(of.before);
     let printed = "";
     const stopListening = site.listenToOutput((text) => (printed += text));
@@ -150,7 +150,7 @@ export async function listPlaces(
       () => site.roleOf(runningInstance()?.machine.id ?? CLIENTS) === "program",
     );
     let isRead = false;
-    // The late work of the variant is undone with this trial. During a wait before it, it would stay.
+    // Do not wait first: the variant's background work would finish outside the trial and never be undone.
     const seen = await observe(of, [request], of.settleMs, { waitsFirst: false }).finally(
       () => (isRead = stop()),
     );
@@ -165,13 +165,13 @@ export async function listPlaces(
     if (own !== undefined) return keyIn(await observe(of, [of.request], 0)) === own ? of.request : null;
     const keyed = keyUses.get(of);
     if (keyed === undefined) return null;
-    // Keys in memory outlast the undoing of a trial. Then no trial with this one has an effect.
+    // Keys held in memory survive a rollback. Every later request with this key would then have no effect.
     if (countOf(keyed.seen) === 0) return null;
     // A dispatcher may read the header for all routes, of which only some take a key.
     const isReadForAll = keyUses.size > 1 && [...keyUses.values()].every(({ isRead }) => isRead);
     if (usesKey(keyed.key, { ...keyed, isRead: keyed.isRead && !isReadForAll }, isIgnored))
       return keyed.request;
-    // It may read the key from a copy of the headers, and store its hash. Then a repeat ends otherwise than one without a key.
+    // The service may use the key invisibly, as by storing its hash, so compare repeats with and without a key.
     const repeat = await repeatOf(of, keyed.request);
     if (repeat.hasEffect) return null;
     const plain = await repeatOf(of, of.request);
@@ -188,7 +188,7 @@ export async function listPlaces(
     return isRedelivered(of.seen, others, hasOwnId);
   }
 
-  /** The usual reads, and those of what the request creates. */
+  /** The usual reads, plus up to two reads of the resource that the request creates. */
   function readsAfter(of: Surveyed, request: PlanOperation): PlanOperation[] {
     const ofNew = survey.operations.filter(isPlainRead).flatMap((each) => {
       const [read, id] = [each.request, createdIdIn(each, of, runner.setup)];
@@ -233,7 +233,7 @@ export async function listPlaces(
     ];
     const place = (fault: TrialPair["fault"], orderCount: number, second = request): ListedPair => {
       const rest: Parameters<typeof listedPair>[1] = {
-        // A worker that polls may just have done so.
+        // Double the observed delay, since a polling worker may have just polled.
         settleMs: Math.max(of.settleMs, Math.ceil(2 * lateMs)),
         fault,
         ...(observedWrites.length > 0 && { observedWrites: [...new Set(observedWrites)] }),
@@ -259,7 +259,7 @@ export async function listPlaces(
     for (const route of routesWithoutOrder(seen))
       if (!isIgnored(route) && !options.critical.some((each) => isSamePair(each, route)))
         untried.calls.add(route);
-    /** A restart costs the most, so it comes last. */
+    /** Faults that end the process come last, because restarts are the most expensive. */
     const placesAt = (chosen: readonly Point[]): ListedPair[] =>
       (["call", "process"] as const).flatMap((kind) =>
         chosen.flatMap(({ at, faults }) => {
@@ -267,7 +267,7 @@ export async function listPlaces(
           return length === 0 ? [] : place({ kind, at }, length);
         }),
       );
-    // Long work may undo the request, as when a reservation expires. So the request's own calls are also judged before that.
+    // Long-running work may undo the request, as when a reservation expires, so also test its own calls with a short wait.
     const early = points.filter(({ at }) => long === null || (!at.isLate && countOf(seen) > 0));
     const places = [...deliveries, ...placesAt(early.filter(isWorthTrying))];
     if (long !== null) {
@@ -296,7 +296,7 @@ export async function listPlaces(
           ),
         ];
   return {
-    // The places of one request share its controls.
+    // Keep each request's fault points together, since they share control runs.
     places: [...starts, ...byRequest.toSorted((a, b) => b.rank - a.rank).flatMap(({ places }) => places)],
     notes: [
       ...noteOf(

@@ -1,4 +1,4 @@
-/** The calls of a request at which faults are tried, and which faults suit each. */
+/** Selects the calls of a request at which to inject faults, and the faults that apply to each call. */
 import type { CallPoint, TrialFault } from "../../../campaign/trials/trials.ts";
 import type { FaultEffect } from "../../../engine/world/faults/aimed.ts";
 import { isCommit, matchedNothing } from "../../calls/actions.ts";
@@ -27,9 +27,9 @@ export const FAULTS = {
   "slow-commit": { column: "read", effect: "delay", hitsAnswer: false, lastsMs: 1200 },
   "slow-worker": { column: "slow", effect: "delay", hitsAnswer: false, lastsMs: 1200 },
   kill: { column: "kill", effect: "crash", hitsAnswer: true, lastsMs: 100 },
-  /** Nothing answers a write to the disk, so the kill after it comes at the next step. */
+  /** A disk write has no response to intercept, so a kill after it is injected just before the next call. */
   "kill-before": { column: "kill", effect: "crash", hitsAnswer: false, lastsMs: 100 },
-  /** Docker kills after 10 s. */
+  /** Docker sends SIGKILL 10 s after SIGTERM. */
   sigterm: { column: "SIGTERM", effect: "terminate", hitsAnswer: true, lastsMs: 10_000 },
   "webhook-twice": { column: "redelivery", effect: "repeat", hitsAnswer: false, lastsMs: 3000 },
   "webhook-late": { column: "redelivery", effect: "delay", hitsAnswer: false, lastsMs: 4000 },
@@ -39,41 +39,40 @@ export type Fault = keyof typeof FAULTS;
 
 export const endsProcess = (fault: Fault): boolean => ["kill", "kill-before", "sigterm"].includes(fault);
 
-/** The others only change the order or the number of deliveries. */
+/** False for faults that only change the order or number of deliveries. */
 export const breaksSomething = (fault: Fault | null): boolean =>
   fault !== null && !["slow-commit", "slow-worker", "webhook-twice", "webhook-late"].includes(fault);
 
 export interface Point {
   readonly at: CallPoint;
   readonly call: LiveCall;
-  /** Others can see its effect once it is answered: a write outside of a transaction, a commit, a call to a provider. */
+  /** Whether the call's effect is visible once it returns: a write outside a transaction, a commit, or a provider call. */
   readonly isDurable: boolean;
   readonly faults: readonly Fault[];
 }
 
-/** The answer to the client. */
+/** The name of the fault point at the response to the client. */
 export const RESPONSE = "response";
 const NAME_LENGTH_MAX = 200;
-/** A loop makes the same call many times. */
+/** Test only the first repeats of a call, since a loop makes the same call many times. */
 const REPEATS_MAX = 2;
-/** Writes to one folder or one SQLite database have one name. */
+/** Higher for disks, because all writes to one folder or SQLite database share a name. */
 const DISK_REPEATS_MAX = 8;
 
-/** Whether it asks to commit a transaction that an earlier call has begun. */
 export const commitsTransaction = ({ request, transaction }: LiveCall): boolean =>
   transaction !== null && isCommit(request);
-/** SMTP has no decoder. This command stands for the mail, and the 250 after the 354 for its acceptance. */
+/** SMTP is not decoded, so `MAIL FROM` represents the whole email. The 250 reply after the 354 means that it was accepted. */
 export const isMail = ({ request }: { readonly request: { readonly body?: string | undefined } }): boolean =>
   request.body?.startsWith("MAIL FROM:") === true;
 
 export const isOnDisk = ({ request }: LiveCall): boolean => request.protocol === "disk";
 const isOfSqlite = (call: LiveCall): boolean =>
   isOnDisk(call) && call.request.kind.startsWith("transaction ");
-/** SQLite's own use of its files. */
+/** Whether the call accesses SQLite's internal journal, WAL or shared-memory file. */
 export const isOfJournal = (call: LiveCall): boolean =>
   isOnDisk(call) && /-(?:journal|wal|shm)$/.test(call.request.summary);
 
-/** The table of an effect may have its schema or database before it, and a route its method. */
+/** Whether the call writes to `table`, which may be prefixed with a schema or database, or with an HTTP method if it is a route. */
 export function writesTo({ access }: Pick<LiveCall["request"], "access">, table: string): boolean {
   const own = table.toLowerCase();
   return (access?.writes ?? [])
@@ -84,12 +83,12 @@ export function writesTo({ access }: Pick<LiveCall["request"], "access">, table:
 export function isWrite(call: LiveCall): boolean {
   const { access, kind, protocol } = call.request;
   if (protocol === "tcp") return isMail(call);
-  // A stored procedure names no table.
+  // A stored procedure call names no table, so assume that it writes.
   const isProcedure = access?.reads.length === 0 && /^(?:call |select [\w."]+\(|EVAL|FCALL)/i.test(kind);
   return !isEdge(call) && ((access?.writes.length ?? 0) > 0 || isProcedure);
 }
 
-/** Whether it has made an effect in one of these tables, or at a provider. */
+/** Whether the call successfully changed one of these tables, or wrote to a provider. */
 export const changes = (call: LiveCall, tables: readonly string[], site: Site): boolean =>
   isWrite(call) &&
   call.answer?.isError !== true &&
@@ -101,7 +100,7 @@ export const changes = (call: LiveCall, tables: readonly string[], site: Site): 
       namesIn(call, "writes").includes(table),
   );
 
-/** @param earlier the calls of the trial so far */
+/** A name that identifies the call across runs, or null if it is never faulted. @param earlier the preceding calls */
 export function nameOf(
   site: Pick<Site, "roleOf" | "services">,
   call: LiveCall,
@@ -112,7 +111,7 @@ export function nameOf(
   const other = site.services.get(site.roleOf(from) === "program" ? to : from) ?? to;
   if (request.protocol === "tcp") return isMail(call) ? `${other} mail` : null;
   if (request.isHousekeeping === true || isBlocking(call)) return null;
-  // A worker that polls commits all the time.
+  // Name a commit after its last write, because a polling worker commits empty transactions all the time.
   const write =
     request.action?.isControl === true && commitsTransaction(call)
       ? earlier.findLast((each) => each.transaction === transaction && isWrite(each))
@@ -121,7 +120,7 @@ export function nameOf(
   return isEdge(call) ? null : `${other} ${request.kind}`.slice(0, NAME_LENGTH_MAX);
 }
 
-/** @param seen a trial of the request alone, with all calls of its time */
+/** @param seen a run of the request alone, including all background calls made meanwhile */
 export function pointsOf(
   site: Site,
   seen: Observation,
@@ -134,8 +133,8 @@ export function pointsOf(
   const answeredAt = response?.answeredAt ?? { order: Infinity, timeUs: Infinity };
   const tables = effects.map(({ table }) => table).filter((table) => !isIgnored(table));
   /**
-   * It looks at a table that the request writes in a transaction, and may come before the commit: it does so now, or another machine
-   * has been told by then. A poll does so by chance.
+   * Whether the call accesses a table that the request writes in a transaction, and could run before the commit: it did so in
+   * this run, or another machine was notified before the commit. Polls are excluded, since their timing is coincidental.
    */
   function mayBeEarly(call: LiveCall): boolean {
     const { reads = [], writes = [] } = call.request.access ?? {};
@@ -168,7 +167,7 @@ export function pointsOf(
     calls.filter((call) => isLate(call) && matchedNothing(call.answer)).map(({ request }) => request.kind),
   );
 
-  /** The table of a file is its folder. */
+  /** Whether a disk call changed stored data. For a file, the effect's `table` is its folder. */
   function changesStored(call: LiveCall): boolean {
     const paths = renamed(call.request.access?.writes ?? [], seen.aliases);
     const isWritten = (name: string): boolean =>
@@ -181,7 +180,7 @@ export function pointsOf(
     );
   }
   const isRename = ({ request }: LiveCall): boolean => request.kind.startsWith("rename in ");
-  /** It writes a file that a rename then puts in place. */
+  /** Whether the call writes a temporary file that is later renamed into place. */
   const isDraft = (call: LiveCall): boolean =>
     calls.some(
       (each) =>
@@ -190,7 +189,7 @@ export function pointsOf(
         changesStored(each),
     );
 
-  /** Later work belongs to the request if it makes one of its effects. */
+  /** A background call belongs to the request if it produces one of the request's effects. */
   function isOfRequest(call: LiveCall): boolean {
     const { writes = [] } = call.request.access ?? {};
     if (isOnDisk(call)) return changesStored(call) || isDraft(call);
@@ -226,7 +225,7 @@ export function pointsOf(
       : [];
   });
 
-  /** The client is answered without waiting for it. */
+  /** Whether the service responds to the client without waiting for this call. */
   function isNotAwaited({ sentAt, end, transaction }: LiveCall): boolean {
     const began =
       calls.find((each) => transaction !== null && each.transaction === transaction)?.sentAt ?? sentAt;
@@ -245,7 +244,7 @@ export function pointsOf(
       isOnDisk(previous.call) &&
       (isDurable || later.some((each) => each.isDurable));
     const kills: Fault[] = isBetweenWrites ? ["kill-before"] : [];
-    // A rename needs no room on the disk.
+    // A rename needs no disk space, so it gets no disk error.
     if (isOnDisk(call)) return isRename(call) ? kills : ["error", ...kills];
     const isOfTransaction = (each: (typeof found)[number]): boolean =>
       call.transaction !== null && each.call.transaction === call.transaction && isWrite(each.call);

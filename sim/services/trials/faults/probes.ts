@@ -1,4 +1,4 @@
-/** Sends requests after a disturbed start, to see whether the service does all that it does after a usual one. */
+/** Sends probe requests after a faulty startup, to check that the service works as it does after a normal one. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { type TrialResponse, onlyReads } from "../observation.ts";
 import type { TrialContext } from "../trial-context.ts";
@@ -7,12 +7,12 @@ import { changes } from "./points.ts";
 
 export interface Probe {
   readonly answer: TrialResponse;
-  /** What it has changed, and the services that have done so. */
+  /** The tables that the request changed. `writers` lists the services that changed them. */
   readonly tables: readonly string[];
   readonly writers: readonly string[];
 }
 
-/** How a request does less than it does after a usual start. Null if none does. */
+/** Describes the first request that does less than after a normal startup. Returns null if there is none. */
 export function harmIn(
   seen: readonly Probe[],
   usual: readonly Probe[],
@@ -44,7 +44,7 @@ export async function sendProbes(
     const answer = await trial.perform(request, settleMs);
     const seen = await trial.look([]);
     await trial.end();
-    // What a read stores is optional.
+    // Ignore the writes of a read request, which are optional.
     const tables = onlyReads(seen) ? [] : variation.stateIn(seen).map(({ table }) => table);
     const writes = seen.calls.filter(
       (call) => runner.site.roleOf(call.from) === "program" && changes(call, tables, runner.site),

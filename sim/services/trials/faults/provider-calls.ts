@@ -1,4 +1,4 @@
-/** What a call to a provider does, as far as its values show. A stand-in does not know whether a POST charges a card or checks a captcha. */
+/** Infers from its values what a provider call does. A stub cannot know whether a POST charges a card or checks a captcha. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import type { Effect } from "../../effects/effect.ts";
@@ -9,12 +9,12 @@ import { answersOf, type Observation } from "../observation.ts";
 import { isTime, leavesOf, type RowChange, Variation } from "../outcome.ts";
 
 /**
- * By their documentation these move nothing, though they carry numbers: Stripe's sessions, calculations and unconfirmed intents,
- * PayPal's orders before their capture, and the models of OpenAI and Anthropic.
+ * Routes that take numbers but, according to their documentation, place no order: Stripe's sessions, calculations and unconfirmed
+ * intents, PayPal's uncaptured orders, and the OpenAI and Anthropic model APIs.
  */
 const ONLY_PREPARES =
   /\/v1\/(?:checkout\/sessions|payment_intents|tax\/calculations|chat\/completions|embeddings|messages|responses)$|\/v2\/checkout\/orders$/;
-/** A shipment or a capture has no quantity, and nothing but its route tells it from a notification. */
+/** Routes that place an order. A shipment or capture has no quantity, so only its route distinguishes it from a notification. */
 const ORDER_ROUTE =
   /\b(?:charge|pay|payment|payout|refund|transfer|capture|debit|withdraw|withdrawal|invoice|subscription|purchase|order|shipment|booking)s?\b/;
 const QUESTION_ROUTE =
@@ -25,7 +25,7 @@ const pathOf = ({ row }: Effect): string =>
   typeof row["path"] === "string" ? (row["path"].split("?")[0] as string) : "";
 const answerValuesOf = ({ answer }: LiveCall) => leavesOf(jsonOrText(answer?.body ?? ""));
 
-/** The calls that have made the effects of this route. */
+/** The HTTP calls to a provider route. `table` is the route's name in the effects. */
 export function callsTo(table: string, { calls, effects, aliases }: Observation): LiveCall[] {
   const paths = new Set(effects.filter((effect) => effect.table === table).map(pathOf));
   return calls.filter(
@@ -37,8 +37,8 @@ export function callsTo(table: string, { calls, effects, aliases }: Observation)
 }
 
 /**
- * It tells the provider a quantity, such as an amount or a count, and does not merely ask for one. Ids and times are none. Without
- * a quantity, its route decides.
+ * Whether a provider call places an order: it sends a quantity, such as an amount or count, and is not just a query. Ids and
+ * timestamps are not quantities. If there is no quantity, the route name decides.
  */
 export function placesOrder({ table, after }: RowChange, seen: Observation): boolean {
   const [call] = callsTo(table, seen);
@@ -46,17 +46,17 @@ export function placesOrder({ table, after }: RowChange, seen: Observation): boo
   const { headers, access, body = "" } = call.request;
   if (ONLY_PREPARES.test(access?.writes[0] ?? "") && !/^"?true"?$/.test(after?.get("body.confirm") ?? ""))
     return false;
-  // In a form all values are texts. In JSON a text of digits is a code, unless it has a decimal point.
+  // In a form, all values are strings. In JSON, a string of digits is a code and not a quantity, unless it has a decimal point.
   const isForm = headers?.["content-type"]?.includes("x-www-form-urlencoded") === true;
   const quantity = isForm ? /^"-?[1-9]\d{0,7}(?:\.\d+)?"$|^"0\.\d+"$/ : /^-?[1-9]\d*$|^"?-?\d+\.\d+"?$/;
-  // A stand-in keeps JSON as a text if its content type does not announce it.
+  // A stub stores a JSON body as a plain string if the content type is not JSON, so parse it here.
   const unparsed = (after?.has("body") === true ? leavesOf(jsonOrText(body)) : [])
     .filter(([, value]) => !isTime(value))
     .map(([path, value]) => [path, JSON.stringify(value)] as const);
   const hasQuantity = [...(after ?? []), ...unparsed].some(
     ([name, value]) => !ID.test(name) && value.split(", ").some((item) => quantity.test(item)),
   );
-  // It learns a price or a score, or gets a link or a secret with which its client goes on.
+  // The call is only a query if it returns a new number, such as a price, or a link or secret that is passed on to the client.
   const told = JSON.stringify(answersOf(seen).map(({ output }) => output));
   const isNews = ([path, value]: [string, unknown]): boolean =>
     !ID.test(path) &&
@@ -71,7 +71,7 @@ export function placesOrder({ table, after }: RowChange, seen: Observation): boo
     : ORDER_ROUTE.test(route) && !QUESTION_ROUTE.test(route);
 }
 
-/** The routes of providers whose calls place no order, so that one more or less only warns. */
+/** The provider routes whose calls place no order. A missing or duplicate call to them is only a warning. */
 export function routesWithoutOrder(seen: Observation): string[] {
   const { rows } = new Variation(() => true).outcomeOf(seen);
   const tables = rows.filter((row) => callsTo(row.table, seen).length > 0 && !placesOrder(row, seen));

@@ -1,4 +1,4 @@
-/** Finds the requests that may come twice and must take effect once: those with an idempotency key, and events. */
+/** Finds the requests that may arrive twice but must take effect once: webhook events, and requests with an idempotency key. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { Request } from "../../calls/decoder.ts";
@@ -8,13 +8,13 @@ import { fieldsOf, plainName } from "../../workloads/openapi/json.ts";
 import { referencesIn } from "../../workloads/request-source.ts";
 import { type Observation, sentCallsIn } from "../observation.ts";
 
-/** Of Standard Webhooks, Svix, CloudEvents, Stripe, GitHub, GitLab, Shopify, Slack and PayPal. */
+/** The webhook headers of Standard Webhooks, Svix, CloudEvents, Stripe, GitHub, GitLab, Shopify, Slack and PayPal. */
 const DELIVERY_HEADER =
   /^(?:webhook-id|svix-id|ce-id|stripe-signature|x-github-delivery|x-hub-signature(?:-256)?|x-gitlab-event|x-shopify-webhook-id|x-slack-signature|paypal-transmission-id)$/;
-/** For a webhook that shows nothing else of its sender. */
+/** Recognizes a webhook by its path, if it has no known header or event id. */
 const WEBHOOK_PATH = /(?:^|[\W_])(?:web-?hooks?|hooks?|callbacks?|ipn)(?:$|[\W_])/i;
 const SUBSCRIPTION_PATH = /(?:test|ping|retry|redeliver\w*|replay|subscri\w+|endpoints?|rotate\w*|secret)$/i;
-/** As the header's draft and the APIs of Stripe and Square name it. */
+/** Matches the idempotency key's name in the header's draft standard, and in the Stripe and Square APIs. */
 const KEY_NAME = /idempoten/i;
 
 export const sentIn = (seen: Observation): Request | undefined => sentCallsIn(seen)[0]?.request;
@@ -27,7 +27,7 @@ export function keyIn(seen: Observation): string | undefined {
   );
 }
 
-/** The service stores the key, looks it up, or sends it on as a key. To write it into a log is no use of it. */
+/** Whether the service stores the idempotency key, looks it up, or forwards it as a key. Logging it does not count. */
 export function passesOn(key: string, seen: Observation, isIgnored: (table: string) => boolean): boolean {
   return (
     seen.effects.some(({ table, row }) => !isIgnored(table) && JSON.stringify(row).includes(key)) ||
@@ -40,15 +40,15 @@ export function passesOn(key: string, seen: Observation, isIgnored: (table: stri
   );
 }
 
-/** A request with a key, as the programs have treated it. */
+/** How the programs handled a request's idempotency key. */
 export interface KeyUse {
   readonly seen: Observation;
-  /** One has asked for the header by its name. */
+  /** Whether a program read the header by name. */
   readonly isRead: boolean;
   readonly printed: string;
 }
 
-/** What happens to all headers alike is no use of the key. Nor is a read that only ends in a log. */
+/** Whether the service really uses the key. Handling all headers alike, or only logging the key, does not count. */
 export function usesKey(
   key: string,
   { seen, isRead, printed }: KeyUse,
@@ -59,7 +59,7 @@ export function usesKey(
   return isRead && logs.split(key).length <= logs.split(CONTROL_VALUE).length;
 }
 
-/** The id that its sender has given to an event, as in the envelopes of CloudEvents and Stripe. An id from a response is none. */
+/** The sender-assigned id of an event, as in CloudEvents and Stripe. An id copied from an earlier response does not count. */
 export function eventIdIn(request: PlanOperation, seen: Observation): unknown {
   const [name = "", id] =
     Object.entries(fieldsOf(jsonOrText(sentIn(seen)?.body ?? ""))).find(([each]) =>
@@ -71,7 +71,7 @@ export function eventIdIn(request: PlanOperation, seen: Observation): unknown {
     : undefined;
 }
 
-/** What can be listed, changed or deleted at its path is a resource. @param others what the other operations send */
+/** Whether the path is a REST resource, which other methods list, change or delete. @param others runs of the other operations */
 function isOfResource(kind: string, others: readonly Observation[]): boolean {
   return others.some((other) => {
     const [method = "POST", path] = sentIn(other)?.kind.split(" ") ?? [];
@@ -79,7 +79,7 @@ function isOfResource(kind: string, others: readonly Observation[]): boolean {
   });
 }
 
-/** Nothing speaks against it: it posts values to a path that is no resource, and has no login and no 201. */
+/** Whether the request could be a webhook: a POST with a body and no credentials, to a non-resource path, that does not get a 201. */
 export function mayBeEvent(seen: Observation, others: readonly Observation[]): boolean {
   const { kind = "", body = "", headers = {} } = sentIn(seen) ?? {};
   return (
@@ -92,10 +92,10 @@ export function mayBeEvent(seen: Observation, others: readonly Observation[]): b
 }
 
 /**
- * Whether a sender delivers this request at least once.
+ * Whether the request is a webhook with at-least-once delivery.
  *
- * @param others what the other operations send
- * @param hasOwnId it was accepted with two ids that its sender has made up
+ * @param others runs of the other operations
+ * @param hasOwnId whether it was accepted with two different sender-assigned ids
  */
 export function isRedelivered(seen: Observation, others: readonly Observation[], hasOwnId: boolean): boolean {
   const { kind = "", body = "", headers = {} } = sentIn(seen) ?? {};

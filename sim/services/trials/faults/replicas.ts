@@ -1,4 +1,4 @@
-/** Judges the start of a service with several replicas. They begin at the same instant: at first on the empty database, then on the filled one. */
+/** Tests the simultaneous startup of a service's replicas: first on an empty database, then on a populated one. */
 import type { ProgramEnding } from "../../../engine/contract/invariant.ts";
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { isPlainInsert, matchedNothing, transactionOutcome } from "../../calls/actions.ts";
@@ -12,7 +12,7 @@ import { inTrial } from "./open-trial.ts";
 
 export const START = "start";
 
-/** The machines of each program that has several. */
+/** The machines of each program that has several replicas. */
 export function replicasIn(site: Site): string[][] {
   const programs = [...site.services].filter(([machine]) => site.roleOf(machine) === "program");
   return [...new Set(programs.map(([, service]) => service))]
@@ -21,10 +21,10 @@ export function replicasIn(site: Site): string[][] {
 }
 
 /**
- * Two `CREATE TABLE IF NOT EXISTS` conflict only if they overlap inside the server, where work takes no virtual time.
+ * Prolongs each `CREATE ... IF NOT EXISTS`. Two conflict only if they overlap in the server, where work takes no virtual time.
  *
- * @param hasSources finds the lines of calls, which takes time
- * @returns ends it
+ * @param hasSources whether to record the source lines of calls, which is slow
+ * @returns a function that stops watching
  */
 export function watchFirstStart({ calls }: Site, hasSources: boolean): () => void {
   calls.traceSources(hasSources);
@@ -74,7 +74,7 @@ export async function tryStart(context: TrialContext, { requests }: TrialPair): 
   return { orderCount, faults, cause: START, suspect };
 }
 
-/** While a database is not up yet, all replicas die alike. One that dies more often than another has met that other. */
+/** Finds a replica that exited more often than another, which indicates a conflict. A database outage would hit all equally. */
 function deathIn(site: Site, fromUs: number, toUs: number, when: string): Failure | null {
   const endingsOf = (machine: string): ProgramEnding[] =>
     site.endings().filter((each) => each.machine === machine && each.atUs >= fromUs && each.atUs <= toUs);
@@ -94,7 +94,7 @@ function deathIn(site: Site, fromUs: number, toUs: number, when: string): Failur
   return null;
 }
 
-/** Two replicas have made an insert that a replica which starts later does not make. */
+/** Detects duplicate seeding: two replicas made the same insert, which a replica that starts later does not make. */
 async function seedsIn({ runner }: TrialContext): Promise<Failure | null> {
   const { site } = runner;
   const isInsert = ({ request, answer }: LiveCall): boolean =>

@@ -1,4 +1,4 @@
-/** What a row is for, as far as its values and the traffic of its request show. */
+/** Infers a row's purpose from its values and from its request's traffic. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { Effect } from "../../effects/effect.ts";
 import { jsonOrText } from "../../effects/store.ts";
@@ -7,7 +7,7 @@ import { answersOf, type Observation } from "../observation.ts";
 import { isTime, type RowChange, valuesIn } from "../outcome.ts";
 import { trialClock } from "../trial-clock.ts";
 
-/** A lease or a delay of a job is shorter. */
+/** The minimum lifetime of a credential. Leases and job delays are shorter. */
 const LIFETIME_MS_MIN = 120_000;
 const SECRET = /^[\w.+/=-]{16,}$/;
 
@@ -20,10 +20,10 @@ function msOf(time: unknown): number {
 }
 
 /**
- * The tables of sessions and tokens, which the next login or mail replaces. Their rows expire, or hold a secret that the client gets or
- * presents.
+ * Finds the session and token tables, whose rows the next login or email replaces. Their rows expire, or hold a secret that the
+ * client receives or sends.
  *
- * @param seen the request without a fault
+ * @param seen a fault-free run of the request
  */
 export function credentialTables(seen: Observation): Set<string> {
   const { calls, effects, aliases } = seen;
@@ -50,7 +50,7 @@ export function credentialTables(seen: Observation): Set<string> {
   );
 }
 
-/** The tables of what a request deletes together with its parts: other deleted rows refer to it, and it to none of them. */
+/** The parent tables of a cascading delete: other deleted rows reference their rows, but not the other way round. */
 export function ownerTables({ effects }: Observation): Set<string> {
   const deleted = effects.filter(({ count }) => count < 0);
   function refersTo({ row, keyFields }: Effect, other: Effect): boolean {
@@ -65,7 +65,7 @@ export function ownerTables({ effects }: Observation): Set<string> {
   );
 }
 
-/** It notes only when something was used, as "last seen" does: a time, beside ids and addresses, and nothing of the request's body. */
+/** Whether the change is like a "last seen" update: a timestamp, perhaps ids and IP addresses, and nothing from the request body. */
 export function isTimestamp({ before, after }: RowChange, seen: Observation): boolean {
   const changed = [...(after ?? [])].filter(([name, value]) => before?.get(name) !== value);
   const sent = seen.calls

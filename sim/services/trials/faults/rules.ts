@@ -1,4 +1,4 @@
-/** The rules of partial failures, in the order in which they are tried. The manual lists them by these names. */
+/** The partial-failure rules, in evaluation order. The manual lists them by these names. */
 import { answersOf, hasFailed, hasHung, isTurnedAway } from "../observation.ts";
 import { type Attempt, hasAllTables, lastAnswerOf, type Stage } from "./attempt.ts";
 import { changesNumber, type EffectDiff, type Left } from "./effect-diff.ts";
@@ -6,7 +6,7 @@ import { endsProcess } from "./points.ts";
 import { losesLedgerRow, splitsAmounts, splitsTransfer } from "./split-amounts.ts";
 import { isSet } from "./stuck-values.ts";
 
-/** Chooses the words of a finding. */
+/** The kind of damage, which selects the wording of a finding. */
 export type Kind =
   | "crash"
   | "hang"
@@ -23,7 +23,7 @@ export type Kind =
   | "repaired"
   | "wrong-order";
 
-/** @returns the moment that shows a situation, if the attempt is in it */
+/** Detects a situation. Returns the stage (first attempt or retry) that shows it, or a falsy value if it does not apply. */
 type Finder = (attempt: Attempt) => Stage | null | false;
 
 interface Rule {
@@ -44,31 +44,31 @@ function rule(kind: Kind, situation: Finder, holds?: (diff: EffectDiff, attempt:
 const hasCritical = (rows: readonly Left[]): boolean => rows.some(({ isCritical }) => isCritical);
 const storedOf = (rows: readonly Left[]): Left[] => rows.filter(({ isOutside }) => !isOutside);
 const changesOldRow = (rows: readonly Left[]): boolean => rows.some(({ before }) => before !== null);
-/** Reads show something of the effect, and not all. */
+/** Whether reads show some, but not all, of the request's effect. */
 const isVisible = ({ unlikeAll, unlikeNone }: EffectDiff): boolean =>
   unlikeAll !== null && unlikeNone !== null;
-/** The service was up to see a call to a provider fail. */
+/** Whether a provider call failed while the service was running and could handle the error. */
 const hasSeenProviderFail = ({ hitsProvider, fault }: Attempt): boolean =>
   hitsProvider && fault !== null && !endsProcess(fault);
-/** To stop when its own disk fails is a usual choice. What it has acknowledged by then is judged all the same. */
+/** Exiting on a disk error is a legitimate design. Writes acknowledged before the exit are still checked. */
 const stopsAtDiskError = ({ fault, hit, first }: Attempt): boolean =>
   fault === "error" && hit?.request.protocol === "disk" && first.seen.crash !== null;
 const isFinished = (retry: Stage): boolean => lastAnswerOf(retry).isAccepted && hasAllTables(retry.diff);
 
-// The situations.
+// Situations that the rules apply to
 
 const last: Finder = ({ first, retry }) => retry ?? first;
 const readAtOnce: Finder = ({ fault, isAcknowledged, first }) =>
   fault === "slow-commit" && isAcknowledged && first;
-/** Here the run without the fault is the one that goes wrong. */
+/** The fault delays a worker until after the commit. In this case, the fault-free run is the one that goes wrong. */
 const workerHeld: Finder = ({ fault, isAcknowledged, first }) =>
   fault === "slow-worker" && isAcknowledged && first;
 const reordered: Finder = ({ isReordered, first }) => isReordered && first.diff.extent !== "more" && first;
-/** All other situations are within this one. */
+/** The general case: no slow commit, delayed worker or reordering. All finders below build on it. */
 const ordinary: Finder = (attempt) =>
   attempt.fault !== "slow-commit" && !workerHeld(attempt) && !reordered(attempt) && attempt.first;
 
-/** The client has retried, and the first attempt had left so much. */
+/** Returns the retry stage if the first attempt left an effect of the given extent. */
 const retriedAfter = (extent: EffectDiff["extent"], attempt: Attempt): Stage | null | false =>
   ordinary(attempt) && attempt.first.diff.extent === extent && attempt.retry;
 
@@ -79,18 +79,18 @@ const doubled: Finder = (attempt) => {
   if (retry?.diff.extent !== "more") return null;
   const { extent } = first.diff;
   if (extent === "none" && lastAnswerOf(retry).isAccepted) return retry;
-  // Without a key or an event, a retry is a new request.
+  // Without an idempotency key or event id, a retry is a new request and may take effect again.
   const isShown =
     extent === "partial" && isFinished(retry) && !isVisible(first.diff) && retry.diff.unlikeAll !== null;
   return identity !== undefined && (extent === "all" || hasCritical(retry.diff.doubled) || isShown) && retry;
 };
 
-/** The client was told of a success, at once or by a retry that has begun from nothing. */
+/** The client got a success response, either at once or on a retry after an attempt that had no effect. */
 const acknowledged: Finder = (attempt) => {
   if (!ordinary(attempt) || doubled(attempt)) return null;
   if (attempt.retry === null) return attempt.isAcknowledged && attempt.first;
   const retry = retriedAfter("none", attempt);
-  // Other values in the same rows come of another timing, not of the fault.
+  // Different values in the same rows result from timing, not from the fault.
   return retry && lastAnswerOf(retry).isAccepted && !hasAllTables(retry.diff) && retry;
 };
 
@@ -101,7 +101,7 @@ const acknowledgedWith =
     return stage && extents.includes(stage.diff.extent) && stage;
   };
 
-/** A part is left until the retry, which makes it whole. A client with a key is meant to retry. */
+/** A partial effect remains until a retry completes it. Excludes clients with an idempotency key, which are expected to retry. */
 const repaired: Finder = (attempt) => {
   const { first, identity } = attempt;
   const retry = retriedAfter("partial", attempt);
@@ -110,7 +110,7 @@ const repaired: Finder = (attempt) => {
   );
 };
 
-/** The first attempt has left so much, and the retry has not made it whole. */
+/** The first attempt left an effect of the given extent, and the retry did not complete it. */
 const unrepaired =
   (extent: EffectDiff["extent"]): Finder =>
   (attempt) => {
@@ -119,7 +119,7 @@ const unrepaired =
   };
 const halfDone = unrepaired("partial");
 
-/** Nothing can bring about the rest any more. */
+/** The request is half done and its retry does not finish, so nothing can complete it. */
 const abandoned: Finder = (attempt) => attempt.retry && !isFinished(attempt.retry) && halfDone(attempt);
 const retryOf = ({ retry }: Attempt) => lastAnswerOf(retry as Stage);
 
@@ -135,9 +135,9 @@ const recordedAsFailed: Finder = (attempt) => {
   return !isAccepted && !isReplayed && retry.diff.missing.length > 0 && first;
 };
 
-// What makes them harmful.
+// Conditions that make a situation harmful
 
-/** The service took a call for failed that the provider has carried out. */
+/** Whether the provider carried out a critical call that the service treated as failed. */
 function isChargedInVain({ rows }: EffectDiff, attempt: Attempt): boolean {
   const { calls, effects } = attempt.first.seen;
   const isDone = attempt.hitsProvider && (attempt.fault === "lost-answer" || attempt.fault === "slow");
@@ -146,11 +146,11 @@ function isChargedInVain({ rows }: EffectDiff, attempt: Attempt): boolean {
   return isDone && effects.some(({ machine, table }) => critical.has(table) && unanswered.has(machine));
 }
 
-/** A stock or a balance stays as if the request had not failed. */
+/** Whether a stock level or balance stays changed although the request failed. */
 const lacksCompensation = ({ rows, extra, unlikeNone }: EffectDiff): boolean =>
   unlikeNone !== null && rows.some((row) => changesNumber(row) && !extra.includes(row));
 
-/** It has stored what it could without the provider, such as a link without its preview. */
+/** Whether the service degraded gracefully without the provider, such as by storing a link without its preview. */
 const isDegraded = ({ rows, missing, extra }: EffectDiff, attempt: Attempt): boolean =>
   attempt.retry === null &&
   hasSeenProviderFail(attempt) &&
@@ -158,7 +158,7 @@ const isDegraded = ({ rows, missing, extra }: EffectDiff, attempt: Attempt): boo
   !hasCritical(rows) &&
   missing.every(({ table, isOutside }) => isOutside || extra.some((row) => row.table === table));
 
-/** The next login brings a token, and a notification that a crash has taken does no harm. */
+/** Whether a required row is missing. A lost token is harmless (the next login issues one), as is a notification lost in a crash. */
 function lacksNeededRow({ missing }: EffectDiff, attempt: Attempt): boolean {
   const isReported = hasSeenProviderFail(attempt) && hasFailed(lastAnswerOf(attempt.first));
   return missing.some(
@@ -166,17 +166,17 @@ function lacksNeededRow({ missing }: EffectDiff, attempt: Attempt): boolean {
   );
 }
 
-/** What was to be deleted is still there, without its parts. Parts without their owner are only leftovers. */
+/** Whether a parent row survived the deletion of its children. Orphaned children alone count only as leftovers. */
 function isHalfDeleted({ rows, missing }: EffectDiff, attempt: Attempt): boolean {
   const answer = retryOf(attempt);
   const left = storedOf(missing).filter(({ after, isCredential }) => after === null && !isCredential);
-  // A client that has lost only its session logs in again.
+  // A client that has lost only its session can log in again.
   const hasLostData = rows.some(({ after, isCredential }) => after === null && !isCredential);
   const hasWayBack = answer.isAccepted || (isTurnedAway(answer) && !hasLostData);
   return !hasWayBack && left.some(({ isOwner }) => isOwner || hasFailed(answer));
 }
 
-/** A client with a key is meant to retry, so its retry may complete the amounts. */
+/** Whether only some amounts were updated. A client with an idempotency key is expected to retry, which may complete them. */
 function leavesAmountsSplit({ first, retry, identity, bestEffortFields }: Attempt): boolean {
   const isCompleted =
     identity !== undefined &&
@@ -217,7 +217,7 @@ export const FAILURES = {
       extent !== "all" && (unlikeAll !== null || (!isObservable && changesOldRow(extra))),
   ),
   "paid-twice": rule("twice", doubled, (diff) => hasCritical(diff.doubled)),
-  // After a fault, a mail or a notification can only be sent at least once or at most once.
+  // Applies only to redeliveries: after a real fault, an email or notification cannot be sent exactly once.
   "sent-twice": rule(
     "twice",
     doubled,
@@ -263,7 +263,7 @@ export const FAILURES = {
     (attempt) => either(unrepaired("none"), recordedAsFailed)(attempt) && attempt.retry,
     (_, attempt) => !retryOf(attempt).isAccepted && !isTurnedAway(retryOf(attempt)),
   ),
-  // Nothing obliges the client to retry. New rows, such as the tags of an article, take nothing away.
+  // This is a failure because the client need not retry. Extra new rows, such as an article's tags, do no harm.
   "wrong-until-retried": rule(
     "repaired",
     repaired,
@@ -289,7 +289,7 @@ export const FAILURES = {
   }),
 } satisfies Record<string, Rule>;
 
-/** The same situations, where no client is seen to come to harm. */
+/** Rules for the same situations as `FAILURES`, when no harm to a client is observed. */
 export const WARNINGS = {
   "stops-at-disk-error": rule("crash", last, (_, attempt) => stopsAtDiskError(attempt)),
   "early-job-unseen": rule("early-job", workerHeld, ({ extent }) => extent !== "all"),

@@ -6,13 +6,13 @@ import type { Attempt, Stage } from "./attempt.ts";
 import type { EffectDiff, Left } from "./effect-diff.ts";
 
 interface FieldChange {
-  /** The table, the row and the field. New rows of one table share their ids. */
+  /** Identifies the table, row and field. The same field has the same id in all new rows of a table. */
   readonly id: string;
   readonly row: RowChange;
   readonly field: string;
   /** The difference between the new number and the old one. NaN unless the field held a number before and after. */
   readonly step: number;
-  /** The numbers that the field has gained, without their signs. A list or a text can gain several. */
+  /** The absolute values of the numbers that newly appear in the field. A list or a string can gain several. */
   readonly gained: readonly number[];
 }
 
@@ -45,7 +45,7 @@ export const omittedFieldsIn = (diff: EffectDiff): string[] => omittedIn(diff).m
 const isOtherSide = (a: FieldChange, b: FieldChange): boolean =>
   a.row.table === b.row.table && a.field === b.field && a.step === -b.step;
 
-/** Leaves out counters, and numbers that the request overwrites with a value from its body. */
+/** Selects the changes to amounts. Excludes counters, and numbers that the request overwrites with a value from its body. */
 function amountsAmong(changes: readonly FieldChange[], seen: Observation): FieldChange[] {
   const sent = sentNumbersIn(seen);
   const moved = changes.filter(({ step }) => Math.abs(step) > 0);
@@ -102,7 +102,7 @@ function splitsPostings({ diff }: Stage): boolean {
   );
 }
 
-/** Whether two new rows book the amount that the client sent for two accounts, with the side in a flag or in the choice of column. */
+/** Whether two new rows book the client's amount on two accounts, with debit and credit marked by a flag or by separate columns. */
 function isDoubleEntry(a: RowChange, b: RowChange, seen: Observation): boolean {
   const wordsIn = (text: string): string[] => text.match(/[\p{L}\d@._-]+/gu) ?? [];
   const sentWords = new Set(
@@ -139,7 +139,7 @@ function splitsDoubleEntry({ diff, seen }: Stage, bestEffortFields: readonly str
   );
 }
 
-/** The signed numbers in a column of a row or of a list item. A log has them inside a message or a nested payload instead. */
+/** The signed numbers stored directly in a column of a row or list item. Logs nest theirs in a message or payload, and yield none. */
 function bookedIn({ row, field, gained }: FieldChange): number[] {
   // Redis streams wrap an item in `fields`, and MongoDB wraps a decimal in `$numberDecimal`.
   if (field.replace(/\[\]\.(?:fields\.)?|\.\$/, "").includes(".")) return [];
@@ -160,7 +160,7 @@ export function losesLedgerRow(
     const { table } = entry.row;
     if (!appendedTables.includes(table)) return false;
     const kept = applied.filter(({ step, row }) => Number.isNaN(step) && row.table !== table);
-    // An order with its quantity makes a second record optional, unless only that one has the sign of the movement.
+    // If another row, such as an order, records the quantity, this entry is optional unless it alone is negative.
     const isOnlyRecord = (value: number): boolean =>
       value < 0 ? kept.flatMap(bookedIn).every((other) => other > 0) : kept.length === 0;
     return bookedIn(entry).some((value) => value !== 1 && sizes.has(Math.abs(value)) && isOnlyRecord(value));
@@ -172,11 +172,11 @@ export function splitsTransfer(stage: Stage): boolean {
   if (splitsPostings(stage)) return true;
   const { applied, omitted } = partsOf(stage, []);
   const isOnlyEffect = fullEffectOf(stage.diff).length === 2;
-  // Beside other writes, two such rows may be notifications to both parties.
+  // Check this only if there are no other writes. Otherwise the two rows may just be notifications to both parties.
   if (isOnlyEffect && splitsDoubleEntry(stage, [])) return true;
   return applied.some(
     (each) =>
-      // Counters by status also move by one in opposite directions, beside the row whose status changes.
+      // Per-status counters also move by 1 in opposite directions when a row changes status. That is not a transfer.
       (Math.abs(each.step) !== 1 || isOnlyEffect) && omitted.some((other) => isOtherSide(each, other)),
   );
 }

@@ -1,4 +1,4 @@
-/** The calls of a partial failure that a finding shows, and the line that it blames. */
+/** Selects the calls that a partial-failure finding shows, and the source line that it blames. */
 import type { Call, SourceLine } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { matchedNothing } from "../../calls/actions.ts";
@@ -31,7 +31,7 @@ export function chosenCalls(
     calls.some((each) => each.transaction === call.transaction && isEffect(each));
   const isQueues = ({ access, source }: Call): boolean =>
     source === null && access.writes.some((key) => QUEUE_KEY.test(key));
-  // A job that runs again may find nothing to do. Its first look at the rows shows why.
+  // A rerun job may find nothing to do. Include its first query of the rows, which shows why.
   const isOfWorker = (call: Call): boolean =>
     call.source !== null &&
     !isOwn(call) &&
@@ -67,7 +67,6 @@ export function chosenCalls(
   return shown.toSorted((a, b) => orderOf(a) - orderOf(b));
 }
 
-/** @param target the call that the fault has hit */
 export function blamedLine(
   shown: readonly Call[],
   target: Call | undefined,
@@ -79,7 +78,7 @@ export function blamedLine(
     verdict.kind === "early-job" && id < (target?.id ?? 0) && to !== target?.to && access.writes.length > 0;
   const near = [
     shown.findLast(isHandover),
-    // The fault has hit the handover, and the worker has done the damage.
+    // If the fault hit the enqueue call, blame the worker's write, which did the damage.
     verdict.kind === "twice" && target?.access.writes.some((key) => QUEUE_KEY.test(key))
       ? shown.findLast(isDamage)
       : undefined,
@@ -88,7 +87,7 @@ export function blamedLine(
     shown.findLast(({ source, id }) => source !== null && id <= (target?.id ?? Infinity)),
   ];
   const nearest = near.find((call) => call?.source);
-  // Work that begins in the same process is handed over by its caller.
+  // If the background work starts in the same process, blame the line that started it.
   const caller =
     verdict.kind === "early-job" && nearest === target
       ? target?.stack[target.stack.findIndex(({ line }) => line === target.source?.line) + 1]

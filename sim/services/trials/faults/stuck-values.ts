@@ -1,4 +1,4 @@
-/** Values that work without a fault only passes through, such as `running`. An order that stays `pending` anyway has none. */
+/** A value that is transient in a fault-free run, such as the status `running`, but remains after a fault. */
 import type { RowChange } from "../outcome.ts";
 
 export interface StuckValue {
@@ -11,9 +11,9 @@ const has = ({ table, after }: RowChange, stuck: StuckValue): boolean =>
   table === stuck.table && after?.get(stuck.field) === stuck.value;
 
 /**
- * @param left the rows that a fault has left
- * @param steps the rows of the run without it, after each of its calls
- * @param whole those at its end
+ * @param left the rows left after the fault
+ * @param steps the rows after each call of the fault-free run
+ * @param whole the rows at the end of the fault-free run
  */
 export function stuckValuesIn(
   left: readonly RowChange[],
@@ -29,12 +29,12 @@ export function stuckValuesIn(
   });
 }
 
-/** A field that was never filled in lacks a part, which may be optional. It does not say that work is under way. */
+/** Whether the value is non-empty. An empty field may just be optional, and does not indicate work in progress. */
 export const isSet = ({ value }: StuckValue): boolean => !["null", '""', "false", "0", "new"].includes(value);
 
 export const isSameValue = (a: StuckValue, b: StuckValue): boolean =>
   a.table === b.table && a.field === b.field && a.value === b.value;
 
-/** The one that says most: a text before a number or a time. */
+/** Picks the most informative value, preferring a string to a number or a timestamp. */
 export const clearestOf = (values: readonly StuckValue[]): StuckValue | undefined =>
   values.filter(isSet).find(({ value }) => value.startsWith('"')) ?? values.find(isSet) ?? values[0];

@@ -1,4 +1,4 @@
-/** Says in one sentence what a fault has led to. */
+/** Summarizes the consequence of a fault in one sentence. */
 import type { Call } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
@@ -37,7 +37,6 @@ export function stuckText({ stuck }: EffectDiff): string {
   return `${table}.${field} stays ${shortened(value, LENGTH_MAX.value)}`;
 }
 
-/** Such as `the insert into orders`. */
 function callText({ from, to, request }: Pick<LiveCall, "from" | "to" | "request">): string {
   const { kind, protocol, access } = request;
   if (from === CLIENTS) return "the response";
@@ -54,7 +53,7 @@ function callText({ from, to, request }: Pick<LiveCall, "from" | "to" | "request
   return table === undefined ? `the ${verb}` : `the ${verb === "with" ? "statement" : verb} ${link} ${table}`;
 }
 
-/** Without the call, so that it is the same for all places of a request. Rewording it changes the warning's id. */
+/** The warning omits the call, so that it is the same for all of a request's fault points. Rewording it changes the warning's id. */
 export function warningText(suspect: Suspect, wording: Wording): string {
   const { fault } = suspect.attempt;
   const route = missingRouteIn(suspect.verdict.stage.seen);
@@ -134,13 +133,12 @@ function summaryOf(
   }
 }
 
-/** Such as `When the insert into orders (orders.js:12) fails, `. Empty without a fault. */
+/** Returns a prefix such as `When the insert into orders (orders.js:12) fails, `, or an empty string if there was no fault. */
 function faultText({ fault, hit }: Attempt, target: Call | undefined): string {
   const place = target?.source ? ` (${placeOf(target)})` : "";
   return fault === null || hit === null ? "" : `When ${FAULT_TEXTS[fault](callText(hit) + place)}, `;
 }
 
-/** @param target the call that the fault has hit */
 export function requestSummary(suspect: Suspect, target: Call | undefined, wording: Wording): string {
   const when = faultText(suspect.attempt, target);
   const name = wording.labelOf(firstAnswerOf(suspect.attempt).request.f);
@@ -148,7 +146,6 @@ export function requestSummary(suspect: Suspect, target: Call | undefined, wordi
   return summaryOf(suspect, isCrash ? `${when.slice(0, -2)} in ${name}, ` : when, wording);
 }
 
-/** Of a scheduled job that was killed. */
 export function jobSummary({ attempt, verdict }: Suspect, target: Call, name: string): string {
   const { seen, diff } = verdict.stage;
   const harms: Partial<Record<Verdict["kind"], string | null>> = {

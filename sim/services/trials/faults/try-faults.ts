@@ -1,4 +1,4 @@
-/** Tries the faults of one place. Trials nominate a suspect, and a run from a new start confirms it, after the longest wait. */
+/** Tests the faults at one injection point. A suspected failure is confirmed on a freshly started system, with the longest wait. */
 import type { FaultCount, TrialCheck, TrialFault, TrialPair } from "../../../campaign/trials/trials.ts";
 import { faultCount, type TriedPair, type TryPair, unconfirmedText, UNTESTED } from "../results.ts";
 import type { TrialContext } from "../trial-context.ts";
@@ -36,9 +36,10 @@ export interface FaultSettings extends PartialFailureSettings {
   readonly isOff: (check: TrialCheck) => boolean;
 }
 
-/** What one trial does: a fault at a call, or a delivery of the pair without any. */
+/** One test case: either a fault at a call, or a fault-free duplicate or reordered delivery. */
 type Case =
-  { readonly point: Point; readonly fault: Fault } | { readonly fault: null; readonly isReordered: boolean };
+  | { readonly point: Point; readonly fault: Fault }
+  | { readonly fault: null; readonly isReordered: boolean };
 
 type Tried = Case & Pick<Attempt, "identity">;
 
@@ -48,19 +49,19 @@ interface Judged {
 }
 
 interface Attempted {
-  /** Compares what it has seen with the controls that have waited long, or else with the others. */
+  /** Compares the observations with the long-wait controls if given, and otherwise with the short-wait ones. */
   readonly record: (long: LongControls | undefined) => Attempt;
-  /** Something was stored during a long wait. That may be work of the setup, which only a new start does again. */
+  /** Whether data was stored during a long wait. That may be late setup work, which only a fresh start reproduces. */
   readonly hasLateWork: boolean;
-  /** Without any, no program does anything more by itself. */
+  /** Whether any timer is pending. If not, the programs will do nothing more on their own. */
   readonly hasTimers: boolean;
 }
 
 interface Timing {
   readonly longMs: number;
-  /** From a new start. */
+  /** Whether to run on a freshly started system. */
   readonly isFresh: boolean;
-  /** Finds the source lines of its calls. Default: if it is fresh. */
+  /** Whether to record the source line of each call. Default: `isFresh`. */
   readonly hasSources?: boolean;
   /** The client retries before the long wait, in which its token might expire. */
   readonly retriesAtOnce?: boolean;
@@ -68,7 +69,7 @@ interface Timing {
   readonly restartsBeforeReads?: boolean;
 }
 
-/** The controls of a request serve all of its places. */
+/** Returns the function that tests faults. All fault points of a request share its control runs. */
 export function searchFaults(context: TrialContext, settings: FaultSettings): TryPair {
   const known = new Map<string, FaultTrials | null>();
   const idleReads: IdleReads = new Map();
@@ -115,7 +116,7 @@ class FaultTrials {
     let [orderCount, found] = [0, null as Suspect | null];
     let [hasHealed, unconfirmed] = [false, null as Suspect | null];
     let foundIn: Tried | undefined;
-    // The fault may come at the end of the work, which then begins again.
+    // Allow twice the work's duration, since a fault near its end makes it start over.
     const longMs = 2 * workMs + Math.min(SEARCH_SETTLE_MS, settings.settleMs ?? Infinity);
     const fromBoot = (each: Tried) =>
       this.judged(each, { longMs: 2 * workMs + (settings.settleMs ?? SETTLE_MS), isFresh: true });
@@ -130,7 +131,7 @@ class FaultTrials {
         const suspected = { attempt: tried.attempt, verdict: tried.verdict };
         tried = each === first ? (ofFirst ?? null) : await fromBoot(each);
         if (suspected.verdict.isFailure && tried?.verdict?.isFailure !== true) {
-          // If the shorter wait shows it from boot, the longer one has healed it.
+          // If the failure shows on a fresh system with the short wait, the service healed it during the long wait.
           const early = tried && (await this.judged(each, { longMs, isFresh: true }));
           if (early?.verdict?.isFailure === true) hasHealed = true;
           else unconfirmed ??= suspected;
@@ -185,12 +186,12 @@ class FaultTrials {
   private async nominated(tried: Tried, longMs: number): Promise<Judged | null> {
     const judged = await this.judged(tried, { longMs, isFresh: false });
     if (judged !== null) return judged;
-    // A token may have expired, or an earlier fault may have left something in memory.
+    // Restart and try again: a token may have expired, or an earlier fault may have left state in memory.
     this.context.runner.requireRestart();
     return this.judged(tried, { longMs, isFresh: false });
   }
 
-  /** The same warning with the lines of its calls, if it is to be described. */
+  /** Reruns a warning's case to record the source lines of its calls, unless the warning is already described. */
   private async withSources(warning: Suspect, tried: Tried, longMs: number): Promise<Suspect> {
     if (!this.context.isUndescribed(causeOf(warning, this.nameOf(warning)))) return warning;
     const again = await this.judged(tried, { longMs, isFresh: false, hasSources: true });
@@ -199,7 +200,7 @@ class FaultTrials {
     return isSame ? { attempt: again.attempt, verdict: again.verdict } : warning;
   }
 
-  /** A repair changes the calls. A saved plan whose call is gone tries all of them. */
+  /** Lists the cases to test. If a saved plan's call no longer exists, as after a fix, tests all calls instead. */
   private casesOf(fault: NonNullable<TrialPair["fault"]>): Case[] {
     if (!("at" in fault)) return [{ fault: null, isReordered: fault.kind === "reorder" }];
     const casesAt = (points: readonly Point[]): Case[] =>
@@ -212,7 +213,7 @@ class FaultTrials {
     return own.length > 0 ? own : casesAt(this.baseline.points);
   }
 
-  /** Null if the fault has not happened. */
+  /** Runs one case and applies the rules. Returns null if the fault was never injected. */
   private async judged(tried: Tried, timing: Timing): Promise<Judged | null> {
     const { baseline } = this;
     const { longMs, isFresh } = timing;
@@ -227,7 +228,7 @@ class FaultTrials {
     if (!isOver && breaksSomething(tried.fault) && hasOtherValues && (await baseline.learnSteps()))
       attempt = record(undefined);
     if (tried.fault === "slow-worker") {
-      // Without a fault, either may be first. So the control is the opposite order.
+      // Without a fault, the worker and the commit may run in either order, so the control forces the worker to go first.
       const commit = baseline.points.find(({ at }) => !at.isLate && isCommitPoint(at));
       const all = await baseline.control(true, longMs, isFresh, commit);
       attempt = record({ all, none: await baseline.control(false, longMs, isFresh) });
@@ -240,7 +241,7 @@ class FaultTrials {
       attempt = { ...attempt, isRestOptional: await baseline.isRestOptional(tried.point, tried.fault) };
     const isRefused = attempt.retry !== null && !lastAnswerOf(attempt.retry).isAccepted;
     if (!isOver && tried.fault !== null && isRefused && fails(attempt) && timing.retriesAtOnce !== true) {
-      // Only our own wait may have made the retry too late.
+      // The retry may have been rejected only because of the long wait, so also try retrying immediately.
       const early = await this.judged(tried, { longMs, isFresh: true, retriesAtOnce: true });
       if (early !== null && early.verdict?.isFailure !== true) return early;
     }
@@ -267,7 +268,7 @@ class FaultTrials {
     return { attempt: { ...attempt, outlastsDay: true }, verdict };
   }
 
-  /** The same fault once more, without a retry that could end the work. */
+  /** Whether stuck work finishes within a day. Repeats the fault without a retry, which could finish the work itself. */
   private async recoversLate({ at }: Point, fault: Fault, longMs: number): Promise<boolean> {
     const { baseline } = this;
     const { runner } = this.context;
@@ -298,7 +299,7 @@ class FaultTrials {
     const answer = await trial.answerTo(open);
     const atOnce = fault === "slow-commit" ? await trial.look(reads) : null;
     await trial.settle(soonMs);
-    // Its sender delivers a refused event again.
+    // If the first event was rejected, its sender delivers it again.
     for (const next of isReordered ? [request, ...(answer.isAccepted ? [] : [second])] : [])
       await trial.perform(next, soonMs);
     armed?.disarm();
@@ -317,7 +318,7 @@ class FaultTrials {
     const waitLong = async (): Promise<void> => {
       const storedNow = async (): Promise<string> => variation.outcomeOf(await trial.look([])).state;
       const before = await storedNow();
-      // A job that runs again shows its lines. They cost too much for the whole wait.
+      // Record source lines long enough to catch a job's rerun. Tracing the whole wait would be too slow.
       const leftMs = Math.max(0, longMs - waitedMs);
       const tracedMs = hasSources && hasWorker ? Math.min(leftMs, SEARCH_SETTLE_MS) : 0;
       if (tracedMs > 0) await trial.settle(tracedMs);
@@ -330,7 +331,7 @@ class FaultTrials {
     const { extent, unlikeAll } = baseline.stageOf(first).diff;
     const isWhole = extent === "all" && unlikeAll === null;
     const isSettled = (isWhole || (extent === "none" && !acknowledged)) && !baseline.isUnreadable(first);
-    // A job whose worker was hit may run again much later.
+    // If the fault hit a worker, its job may run again much later.
     const mayRunAgain = fault !== null && (tried.point.at.isLate || (hasWorker && endsProcess(fault)));
     if (!isOver() && !(retriesAtOnce && !acknowledged) && (!isSettled || mayRunAgain)) {
       await waitLong();
@@ -344,7 +345,7 @@ class FaultTrials {
     const isDone = baseline.stageOf(first).diff.extent === "all" && identity === undefined;
     if (!isOver() && (fault === null ? !isReordered : !acknowledged && !isDone)) {
       const again = await trial.perform(request, soonMs);
-      // A lock of the first attempt may have to expire.
+      // The retry may be rejected until a lock from the first attempt expires.
       if (!again.isAccepted && retriesAtOnce) return null;
       if (!again.isAccepted && fault !== null && waitedMs < longMs && trial.crash === null) {
         await waitLong();
@@ -381,7 +382,7 @@ class FaultTrials {
   }
 }
 
-/** The retry after a fault is a trial of its own. */
+/** Counts the results by fault type. The retry after a fault counts as a separate trial. */
 function countsOf(
   request: string,
   { fault, retry, identity }: Attempt,

@@ -1,4 +1,4 @@
-/** Judges a request that has met a fault. It fails only on what a client can observe or a retry cannot repair, and warns of the rest. */
+/** Classifies the result of a fault. Damage that a client can observe or a retry cannot repair is a failure; the rest is a warning. */
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialCheck } from "../../../campaign/trials/trials.ts";
 import { type Attempt, missingRouteIn, type Stage } from "./attempt.ts";
 import { FAILURES, type Kind, type RuleName, WARNINGS } from "./rules.ts";
@@ -8,16 +8,16 @@ export interface Verdict {
   readonly rule: RuleName;
   readonly kind: Kind;
   readonly isFailure: boolean;
-  /** The moment that shows it. */
+  /** The stage (first attempt or retry) that shows the damage. */
   readonly stage: Stage;
 }
 
-/** The first rule that applies. Null if all has held. */
+/** Returns the verdict of the first rule that applies, or null if none does. */
 export function judge(attempt: Attempt): Verdict | null {
   for (const [rule, { kind, find }] of Object.entries({ ...FAILURES, ...WARNINGS })) {
     const stage = find(attempt);
     if (!stage) continue;
-    // What the service would do next is unknown if the stand-in of a provider lacks that route.
+    // If the service called a route that a provider stub lacks, its real behavior is unknown, so only warn.
     const isInDoubt = missingRouteIn(stage.seen) !== undefined;
     const isFailure = rule in FAILURES && (kind === "crash" || !isInDoubt);
     return { rule: rule as RuleName, kind, isFailure, stage };
@@ -33,6 +33,6 @@ export interface Suspect {
 export const checkOf = ({ kind }: Verdict): TrialCheck =>
   kind === "twice" ? NO_DUPLICATE_EFFECTS : ALL_OR_NONE;
 
-/** A part that is lost since work stands still has the words of work that never ends. */
+/** The kind to report. An effect that is incomplete because work is stuck is reported as `unfinished`. */
 export const kindOf = ({ kind, stage }: Verdict): Kind =>
   kind === "incomplete" && stage.diff.stuck.some(isSet) ? "unfinished" : kind;

@@ -1,4 +1,4 @@
-/** Brings about the runs of a scheduled job. Its timer cannot be put back, so each trial has a start of its own. */
+/** Triggers runs of a scheduled job. Its timer cannot be rewound, so each trial starts the system afresh. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { CallPoint, TrialJob } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -18,7 +18,7 @@ export function inJobTrial<T>(
   work: (trial: OpenTrial) => Promise<T>,
 ): Promise<T> {
   return runner.withSetupSettled(state.settleMs, async () => {
-    // A schedule by the wall clock is then at the same point in each trial.
+    // Align the clock with the period, so that a wall-clock schedule is in the same phase in every trial.
     await skip(runner.site, msUntilMultiple(runner.site, periodMs));
     await runner.enter(state.before);
     return inTrial(runner, work);
@@ -26,10 +26,10 @@ export function inJobTrial<T>(
 }
 
 /**
- * Skips `ageMs`, and waits until the job has begun.
+ * Skips the clock ahead by `ageMs`, and waits until the job starts.
  *
- * @param onStart is called before its first call leaves. A listener that it adds hears that call
- * @returns when it began. Null if it does not
+ * @param onStart called before the job's first call is sent. A listener that it adds receives that call
+ * @returns the start time, or null if the job does not start
  */
 export async function nextRun(
   site: Site,
@@ -58,10 +58,10 @@ export async function nextRun(
 export const waitUntil = (site: Site, untilUs: number): Promise<void> =>
   site.driver.wait(Math.max(0, untilUs - site.nowUs()) / 1000);
 
-/** A job goes through its rows in a loop, and the first two stand for all. */
+/** A job loops over its rows, and testing the first two iterations is enough. */
 const REPEATS_MAX = 2;
 
-/** The calls of programs, with the names by which another trial finds them. */
+/** Lists the programs' calls, each with a name and index that identify it in another run. */
 export function stepsIn(site: Site, all: readonly LiveCall[]): { at: CallPoint; call: LiveCall }[] {
   const calls = all.filter(({ from }) => site.roleOf(from) === "program");
   const counts = new Map<string, number>();

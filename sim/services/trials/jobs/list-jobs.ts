@@ -16,9 +16,9 @@ import type { TrialRunner } from "../trial-runner.ts";
 import { inJobTrial, nextRun, stepsIn } from "./job-runs.ts";
 import type { Schedule, Scheduled } from "./schedule.ts";
 
-/** A job may wait for rows to grow old. The least age is best, since tokens expire too. */
+/** Row ages to try, since a job may process only old rows. The smallest age that works is best, because tokens expire too. */
 const AGES_MS = [0, 6 * 60_000, 26 * 60_000, TIMER_MS_MAX];
-/** Each costs a start. */
+/** Limited because each state requires a restart of the system. */
 const STATES_MAX = 5;
 const HOLDS_MAX = 4;
 const RUN_MS_MIN = 3000;
@@ -29,16 +29,16 @@ interface Run {
   readonly job: TrialJob;
   readonly before: State;
   readonly settleMs: number;
-  /** Up to its last write. */
+  /** The job's calls, up to its last write. */
   readonly steps: readonly { readonly at: CallPoint; readonly call: LiveCall }[];
   readonly durable: readonly CallPoint[];
-  /** It changes none of the tables that the job looks at, so it may be another job's. */
+  /** Set if the run changes none of the tables that the job queries, so it may belong to another job. */
   readonly isInDoubt?: boolean;
 }
 
 const nameOf = ({ tables: [table], service }: Scheduled): string => `job of ${service} on ${table}`;
 
-/** The first run that changes a table that the job looks at, or else any. After a pause, other jobs are due too. */
+/** Finds the first run that changes a table that the job queries, or else any run that writes. A time skip triggers other jobs too. */
 function findRun(
   runner: TrialRunner,
   found: Scheduled,
@@ -47,7 +47,7 @@ function findRun(
 ): Promise<Run | null> {
   const { site } = runner;
   const { call, service, periodMs } = found;
-  // While the setup settles, a frequent job would do all there is.
+  // Do not wait for the setup to settle if the job is frequent, or it would finish all its work meanwhile.
   const settleMs = periodMs > 2 * runner.setupSettleMs ? runner.setupSettleMs : 0;
   return inJobTrial(runner, found, { before, settleMs }, async (trial) => {
     let other = null as Run | null;
@@ -61,7 +61,7 @@ function findRun(
       if (whole.crash !== null) break;
       const tables = lastingIn(whole.effects, isIgnored).map(({ table }) => table);
       const steps = stepsIn(site, runner.requester.callsSince(fromUs));
-      // Late work of the setup is none of the job's.
+      // Do not attribute the setup's background work to the job.
       const isOfSetup = ({ activity }: LiveCall): boolean =>
         activity.startsWith("setup") && activity !== steps[0]?.call.activity;
       const writes = steps.filter((step) => changes(step.call, tables, site) && !isOfSetup(step.call));
@@ -90,7 +90,7 @@ function findRun(
   });
 }
 
-/** Where the job, and where the request, has looked at something that the other changes, and has more to do. */
+/** The calls at which to pause the job or the request: after one has accessed data that the other changes, and before it is done. */
 function holdsOf({ site }: TrialRunner, { steps }: Run, of: Surveyed): NonNullable<TrialJob["holds"]> {
   const from = steps.findIndex(({ call }) => conflictsWith(call, of));
   if (from < 0) return [];

@@ -1,4 +1,4 @@
-/** Finds the jobs that programs run by themselves. A job is known by its first call, so any scheduler will do. */
+/** Finds the programs' scheduled jobs. A job is identified by its first backend call, so this works with any scheduler. */
 import type { TrialJob } from "../../../campaign/trials/trials.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -9,24 +9,24 @@ import { fireOnTime, TIMER_MS_MAX } from "../skip-time.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 
 export interface Scheduled extends Pick<TrialJob, "call" | "service" | "periodMs"> {
-  /** What it reads or writes when it has nothing to do. */
+  /** The tables that the job reads or writes even when it has no work. */
   readonly tables: readonly string[];
 }
 
 export interface Schedule {
   readonly jobs: readonly Scheduled[];
-  /** One is due too late to be waited for. */
+  /** Whether some timer is due too far in the future to be tested. */
   readonly hasSlowerTimer: boolean;
 }
 
 /** Jobs up to this period are found by waiting, and the others by their timers. */
 export const FREQUENT_MS_MAX = 65_000;
-/** Calls that follow each other so soon belong to one run. */
+/** Calls separated by at most this gap belong to the same job run. */
 const GAP_US = 90_000;
 
 const tablesOf = (call: LiveCall): string[] => [...namesIn(call, "reads"), ...namesIn(call, "writes")];
 
-/** The time between the runs of something that happens all through a span. Null if it does not. */
+/** The period of an event that recurs throughout the time span. Returns null if it does not recur throughout. */
 export function periodMsOf(timesUs: readonly number[], fromUs: number, toUs: number): number | null {
   const starts = timesUs.filter((us, at) => us - (timesUs[at - 1] ?? -Infinity) > GAP_US);
   const gapUs = Math.max(...starts.slice(1).map((us, at) => us - (starts[at] as number)));
@@ -34,10 +34,9 @@ export function periodMsOf(timesUs: readonly number[], fromUs: number, toUs: num
   return edgeUs > 1.5 * gapUs ? null : Math.max(1, Math.round(gapUs / 1e6)) * 1000;
 }
 
-/** Without any, no program runs a job. */
 const jobTimersOf = (site: Site) => site.timers.pending().filter(({ isHousekeeping }) => !isHousekeeping);
 
-/** @param isOfRequests whether requests write to this table. Other jobs meet none of them */
+/** @param isOfRequests whether requests write to a table. Jobs that use no such table cannot conflict with requests */
 export async function findSchedule(
   runner: TrialRunner,
   isOfRequests: (table: string) => boolean,
@@ -74,7 +73,7 @@ export async function findSchedule(
   }
 
   const fromUs = site.nowUs();
-  // The timers of idle connections run out.
+  // Watch for frequent jobs, but stop early if only idle-connection timers were pending and they have expired.
   for (let ms = 0; ms < 2 * FREQUENT_MS_MAX && jobTimersOf(site).length > 0; ms += 5000)
     await site.driver.wait(5000);
   for (const calls of groupBy(callsSince(fromUs), identityOf).values()) {

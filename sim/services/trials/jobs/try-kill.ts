@@ -1,4 +1,4 @@
-/** Kills a scheduled job after one of its durable calls. Its later runs must leave what they leave without the kill. */
+/** Kills a scheduled job after one of its durable calls. Later runs must reach the same final state as without the kill. */
 import type { CallPoint, TrialJob, TrialPair } from "../../../campaign/trials/trials.ts";
 import { arm, type ArmedFault } from "../faults/arm.ts";
 import type { Attempt } from "../faults/attempt.ts";
@@ -16,16 +16,16 @@ import { isSamePair } from "../settings.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { inJobTrial, nextRun } from "./job-runs.ts";
 
-/** Skipped before each later run. Usual leases are over after the long one. */
+/** The time to skip before each later run. Typical leases expire during the one-hour pause. */
 const PAUSES_MS = [0, 0, 3_600_000, 0];
 const RESTART_MS = 3000;
-/** A job that takes a few rows each time has done all by then. */
+/** Enough runs for a job that processes a few rows at a time to finish. */
 const RUNS_MAX = 8;
 
 interface Ended {
-  /** The reads come before the long pause too, in which tokens expire. */
+  /** The final state. Reads are also sent before the long pause, since tokens expire during it. */
   readonly seen: Observation;
-  /** The tables that change again and again. They show the number of runs, which a restart changes. */
+  /** The tables that keep changing with later runs. They reflect the number of runs, which a restart alters. */
   readonly recurring: ReadonlySet<string>;
 }
 
@@ -47,7 +47,7 @@ export function searchKills(context: TrialContext, settings: FaultSettings) {
     return inJobTrial(runner, job, { before: before.map(requestOf), settleMs }, work);
   }
 
-  /** Null if the job does not run, stores nothing, or does not repeat that. */
+  /** Runs the job without a kill. Returns null if it does not run, stores nothing, or is not repeatable. */
   async function controlOf(pair: TrialPair, job: TrialJob): Promise<Ended | null> {
     const key = JSON.stringify([pair.before, job]);
     const once = () =>
@@ -88,7 +88,7 @@ export function searchKills(context: TrialContext, settings: FaultSettings) {
     return { seen, recurring: new Set([...recurring, ...changing]) };
   }
 
-  /** Null if the job has not made the call. */
+  /** Kills the job at the given call and checks the result. Returns null if the job never makes that call. */
   async function kill(trial: OpenTrial, pair: TrialPair, job: TrialJob, at: CallPoint, control: Ended) {
     let armed = undefined as ArmedFault | undefined;
     site.calls.traceSources(true);
@@ -98,7 +98,7 @@ export function searchKills(context: TrialContext, settings: FaultSettings) {
     armed?.disarm();
     const hit = armed?.hit?.call;
     if (hit === undefined) return null;
-    // Up to the kill, all was as without it.
+    // The state at the kill is a normal intermediate state of the job.
     const step = await trial.look([]);
     const { seen } = await finish(trial, pair, job);
     site.calls.traceSources(false);

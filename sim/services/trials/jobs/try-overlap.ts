@@ -1,4 +1,4 @@
-/** Overlaps a scheduled job with a request. It must end as it does with the request just before the job, or just after it. */
+/** Overlaps a scheduled job with a request. The result must match running the request just before or just after the job. */
 import { causeText } from "../../../campaign/trials/trial-cause.ts";
 import { type CallPoint, NO_RACES, type TrialJob, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
@@ -25,7 +25,7 @@ import { shortened } from "../../../engine/text/shortened.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { inJobTrial, nextRun, waitUntil } from "./job-runs.ts";
 
-/** Or the call whose answer is held while the other runs. A late one is the job's. */
+/** A sequential order, or the call whose response is held back while the other side runs. A call with `isLate` is the job's. */
 type Order = "request first" | "job first" | CallPoint;
 
 interface Seen extends Observation {
@@ -37,12 +37,12 @@ interface Harm {
   readonly differences: readonly Difference[];
 }
 
-/** Enough for a request that has to connect first. */
+/** The minimum time to hold a response back. Long enough for a request that must open a connection first. */
 const HOLD_MS_MIN = 200;
 
 const answerOf = ({ answers }: Observation): TrialResponse => answers[0] as TrialResponse;
 
-/** A job is not atomic, so each field may be that of another order. And it may refuse a request while it works on its row. */
+/** A job is not atomic, so each field may match a different order. Rejecting a request while the job works on its row is allowed. */
 function harmOf(race: Outcome, all: readonly Outcome[]): Harm | null {
   if (race.observation.crash !== null) return { rule: "crash", differences: [] };
   if (!answerOf(race.observation).isAccepted) return null;
@@ -65,7 +65,7 @@ function harmOf(race: Outcome, all: readonly Outcome[]): Harm | null {
   return differences.length === 0 ? null : { rule: "other-state", differences };
 }
 
-/** Null if it has not come about in that order. */
+/** Runs the job and the request in the given order. Returns null if that order could not be forced. */
 function observe(
   context: TrialContext,
   pair: TrialPair,
@@ -85,7 +85,7 @@ function observe(
     const send = (): Open => (open ??= trial.send(requestOf(pair.requests[0])));
     function onStart(): void {
       const freeUs = order === "request first" || point?.isLate === false ? send().callUs + holdMs * 1000 : 0;
-      /** Replicas run a job at the same time, and each is held. */
+      /** Counts calls per machine, since all replicas run the job at once and each must be held back. */
       const counts = new Map<string, number>();
       const earlier: LiveCall[] = [];
       stop = site.calls.listen((call, isAnswer, message) => {
@@ -110,7 +110,7 @@ function observe(
     await waitUntil(site, startUs + 4 * runUs);
     site.calls.traceSources(false);
     const calls = runner.requester.callsSince(startUs);
-    // The next run may put it right.
+    // Wait for the job's next run, which may repair the damage.
     const nextUs = (await nextRun(site, job, 0)) ?? 0;
     await waitUntil(site, nextUs + runUs + pair.settleMs * 1000);
     const isAsOrdered =

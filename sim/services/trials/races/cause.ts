@@ -1,4 +1,4 @@
-/** Identifies a race by its rule and the columns that it damages. Only a race without such damage is identified by its routes. */
+/** Identifies a race by its rule and the columns that it damages, or by its routes if it damages no column. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { causeText } from "../../../campaign/trials/trial-cause.ts";
 import { patternOf } from "../../effects/store.ts";
@@ -26,7 +26,7 @@ export function causeOf(suspect: Suspect, wording: Wording): string {
   const nameOf = ({ table, field }: Place): string =>
     isRead(table) ? `${wording.labelOf(table)} ${field ?? ""}`.trim() : columnName({ table, field });
   const blamed = blamedPlaces(suspect).map(nameOf);
-  // A request that has failed leaves less than the sequential orders do, which is no further damage.
+  // Compare with the sequential orders only if all requests succeeded. A failed request naturally stores less.
   const isComparable =
     race.observation.order.kind === "overlap" &&
     verdict.kind !== "crash" &&
@@ -41,7 +41,7 @@ function blamedPlaces({ verdict, race }: Suspect): Place[] {
   if ("difference" in verdict) return [verdict.difference];
   if (verdict.kind === "duplicate-value") {
     if (verdict.table !== undefined) return [{ table: verdict.table, field: verdict.field }];
-    // The responses show the value, perhaps under another spelling of its column.
+    // The duplicate was seen in the responses, so find its column, whose name may be spelled differently.
     return race.rows.flatMap(({ table, before, after }) =>
       [...(after?.keys() ?? [])]
         .filter((field) => before === null && lastNameOf(field) === lastNameOf(verdict.field))

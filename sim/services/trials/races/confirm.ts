@@ -1,4 +1,4 @@
-/** Confirms a suspect race: putting state back does not reach memory, so it must also fail as the first trial of a start. */
+/** Confirms a suspected race on a freshly started system, because rolling back stored state does not reset memory. */
 import { inSequence, type Observation, type Order, statusesOf } from "../observation.ts";
 import { textOf } from "../outcome.ts";
 import type { TrialContext } from "../trial-context.ts";
@@ -10,20 +10,20 @@ export const NOT_REPEATED = "not repeated";
 
 const settleMsOf = ({ pair }: PairRuns): number => Math.max(LONG_SETTLE_MS, pair.settleMs);
 
-/** With the lines of its calls, and after the long wait. */
+/** Runs an order on a fresh system, with the long wait and with source lines recorded. */
 export function runFromBoot({ runner }: TrialContext, runs: PairRuns, order: Order): Promise<Observation> {
   runner.requireFresh();
   return runs.observe(order, { settleMs: settleMsOf(runs), hasSources: true });
 }
 
-/** Its statuses, and how many rows of each table come and go. */
+/** Summarizes a run by its statuses and by the rows added to and removed from each table. */
 const shapeOf = (seen: Observation): string =>
   JSON.stringify([statusesOf(seen), seen.effects.map(({ table, count }) => `${table} ${count}`).sort()]);
 
 /**
- * Its sequential orders wait as long. They get a start of their own only if there is a sign that they need it.
+ * Rechecks a race against sequential orders that wait equally long. They get a fresh system only if their results suggest a need.
  *
- * @param fromBoot the same order as `nominated`
+ * @param fromBoot the same order as `nominated`, run on a fresh system
  */
 export async function confirm(
   { runner, variation }: TrialContext,
@@ -34,7 +34,7 @@ export async function confirm(
 ): Promise<Suspect | null | typeof NOT_REPEATED> {
   if (!fromBoot.isAsOrdered) return NOT_REPEATED;
   const { order } = nominated;
-  // During the long wait, periodic jobs write to other tables.
+  // Compare only the pair's own tables, since periodic jobs write to others during the long wait.
   const tables = new Set(
     [nominated, ...runs.sequences.values()].flatMap(({ effects }) => effects.map(({ table }) => table)),
   );
@@ -50,7 +50,7 @@ export async function confirm(
     return ofPair(await runs.observe(inSequence(...requests), timing));
   }
 
-  /** Whether neither the long wait nor earlier trials have made a difference. */
+  /** Whether two runs have the same outcome, which shows that the long wait and earlier trials made no difference. */
   function areAlike(a: Observation, b: Observation): boolean {
     const [first, second] = [a, b].map((seen) => {
       const { state, reads } = variation.outcomeOf(seen);
@@ -72,7 +72,7 @@ export async function confirm(
     let control = await long(requests, !sharesStart);
     if (sharesStart && !areAlike(control, short)) control = await long(requests, true);
     if (!isSound(control)) return NOT_REPEATED;
-    // Late work has random values of its own.
+    // Background work may add random values, so run again to learn which fields vary.
     if (requests[0] === 0 && !areAlike(control, short)) variation.learn(control, await long(requests, true));
     sequences.set(name, control);
   }

@@ -8,24 +8,24 @@ export interface LimitCounts {
   readonly countInSequence: number;
 }
 
-/** What a race is compared with. */
+/** The control runs and other context that a race is compared with. */
 export interface Controls {
-  /** The sequential orders that have run, or the request alone if it is tried alone. */
+  /** The sequential orders run so far. For a request that is tested alone, just that request. */
   readonly orders: readonly Outcome[];
-  /** The further runs of those orders. If an order ends in several states, `orders` has a run for each. */
+  /** Repeated runs of the sequential orders. If an order can end in several states, `orders` has a run for each state. */
   readonly reruns?: readonly Outcome[];
-  /** One order within one second of the clock. It runs only if a value is repeated. */
+  /** A sequential order with both requests in the same clock second. Run only if a duplicate value is found. */
   readonly inOneSecond?: Outcome;
-  /** No request, and alone each request that was accepted beside a refused one. Null while they have not run. */
+  /** The run without any request, and a solo run of each request that was accepted while the other was rejected. Null until run. */
   readonly parts: { readonly alone: readonly (Outcome | undefined)[]; readonly untouched: Outcome } | null;
-  /** The texts that each user has sent, by the number of the user. Null if the users may see each other's data. */
+  /** The strings that each user sent, by user number. Null if the users are allowed to see each other's data. */
   readonly privateTexts: ReadonlyMap<number, ReadonlySet<unknown>> | null;
-  /** What clients have sent since the start. */
+  /** All values that clients have sent since the system started. */
   readonly sentValues?: ReadonlySet<unknown>;
-  /** The places that other races of the pair have damaged. See `placeOf`. */
+  /** The table fields that this pair's other races have already damaged, as named by `placeOf`. */
   readonly blamed?: ReadonlySet<string>;
-  /** A random number that many runs of this race have moved less than the sequential orders do. */
+  /** A randomly incremented number that, over many runs, changes less in this race than in the sequential orders. */
   readonly lostAmount?: Difference | undefined;
-  /** Counted only if an expiring key has missed one of the requests. */
+  /** Measured only if a counter in an expiring key has missed one of the requests. */
   readonly limit?: LimitCounts;
 }

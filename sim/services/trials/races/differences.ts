@@ -1,10 +1,10 @@
-/** In what the rows of a race are unlike those of its sequential orders. */
+/** Finds how the rows after a race differ from the rows after its sequential orders. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { answersOf } from "../observation.ts";
 import { patternOf } from "../orders.ts";
 import { changedTables, type Fields, MISSING, type Outcome, type RowChange } from "../outcome.ts";
 
-/** A field whose value no sequential order gives. Without `field`, the row is there or gone against all orders. A generated `key` of a new row is empty. */
+/** A value that no sequential order produces. `field` is null if whole rows differ. `key` is empty for a generated key. */
 export interface Difference {
   readonly table: string;
   readonly key: string;
@@ -13,7 +13,7 @@ export interface Difference {
   readonly expected: readonly string[];
 }
 
-/** A field of a table, or its number of rows. Races that damage different places are different races. */
+/** Names a table's field, or its row count. Races that damage different fields count as different races. */
 export const placeOf = ({ table, field }: Pick<Difference, "table" | "field">): string =>
   `${table} ${field ?? ""}`;
 
@@ -21,7 +21,7 @@ export const placeOf = ({ table, field }: Pick<Difference, "table" | "field">): 
 export const columnName = ({ table, field }: Pick<Difference, "table" | "field">): string =>
   field ? `${table}${table.endsWith("/") ? " " : "."}${field}` : table;
 
-/** The places that an order changes. */
+/** The table fields and row counts that a run changes, as named by `placeOf`. */
 export function placesIn({ rows }: Outcome): string[] {
   return rows.flatMap(({ table, before, after }) =>
     before === null || after === null
@@ -30,7 +30,7 @@ export function placesIn({ rows }: Outcome): string[] {
   );
 }
 
-/** The numbers of new rows, and the fields of rows with a stable key, in which the race is like none of the orders. */
+/** The new-row counts, and the fields of rows with stable keys, in which the race differs from every sequential order. */
 export function differencesOf(race: Outcome, orders: readonly Outcome[]): Difference[] {
   const all = [race, ...orders].flatMap(({ rows }) => rows);
   const counts = [...new Set(all.filter(({ before }) => before === null).map(({ table }) => table))].map(
@@ -58,7 +58,7 @@ export function differencesOf(race: Outcome, orders: readonly Outcome[]): Differ
   );
 }
 
-/** How an outcome shows a generated value. A new id has the table and a hash of its row. */
+/** Matches the placeholder of a generated value: `new`, or `new <table> <row hash>` for an id. */
 export const GENERATED = /^new$|\bnew \S+ \d+/g;
 
 /**
@@ -74,7 +74,7 @@ function differencesByNewKey(race: Outcome, orders: readonly Outcome[]): Differe
   });
 }
 
-/** Omits rows that their keys do not tell apart. */
+/** Indexes the new rows by table and key. Omits rows whose keys are not unique. */
 function newRowsByKey({
   rows,
   observation,
@@ -86,7 +86,7 @@ function newRowsByKey({
       keyFields.includes(path.replace(/\..*/, "")) ? value : [],
     );
     const key = parts.some((part) => part.match(GENERATED)) ? "" : parts.join();
-    // The hash in a new id would spread a difference to all rows that refer to it.
+    // Remove the row hash from id placeholders, or one difference would spread to all referencing rows.
     const fields = new Map([...after].map(([path, value]) => [path, value.replaceAll(GENERATED, "new")]));
     return { table, key, fields };
   });
@@ -95,7 +95,7 @@ function newRowsByKey({
 }
 
 function isWrittenByBoth({ observation }: Outcome, table: string): boolean {
-  // The table of an effect may have its schema or database before it.
+  // An effect's table name may have a schema or database prefix.
   const isTable = (name: string): boolean =>
     patternOf(name) === patternOf(table) || table.endsWith(`.${name}`);
   const writes = observation.calls.filter(({ request }) => request.access?.writes.some(isTable));
@@ -103,7 +103,7 @@ function isWrittenByBoth({ observation }: Outcome, table: string): boolean {
   return answersOf(observation).filter(({ operation }) => writers.has(operation)).length === 2;
 }
 
-/** The fields in which the new rows of a table, taken together, are like those of no order. */
+/** The fields in which a table's new rows, taken together, differ from every sequential order. */
 export function differencesOfNewRows(race: Outcome, orders: readonly Outcome[]): Difference[] {
   const tables = new Set(race.rows.filter(({ before }) => before === null).map(({ table }) => table));
   return [...tables].flatMap((table) => {
@@ -136,7 +136,7 @@ export function fieldDifferences(
     .filter((difference) => !difference.expected.includes(difference.got));
 }
 
-/** Each value is that of some order, but no order has all of them. */
+/** Picks a difference to report when each value matches some sequential order, but no single order matches them all. */
 export function mixtureOf(race: Outcome, order: Outcome): Difference {
   const [difference] = differencesOf(race, [order]);
   const [table = ""] = changedTables(race.rows, order.rows);

@@ -1,15 +1,14 @@
-/** Tells state from cached values among the keys that expire: a key is state unless deleting it changes no answer. */
+/** Classifies expiring keys as real state or cached values. A key is state if deleting it changes a response. */
 import { lasting, type Observation } from "../observation.ts";
 import { type Outcome, stateOfTable, textOf, type Variation } from "../outcome.ts";
 import { type Difference, differencesOf } from "./differences.ts";
 
-/** Sends one request, deletes the keys of this pattern that it has written, if any, and asks the service. */
+/** Sends one request, deletes the keys it wrote that match the pattern `deleted`, if given, and then sends the reads. */
 export type Probe = (request: number, deleted?: string) => Promise<Observation>;
 
 export class ExpiringKeys {
-  /** By pattern, for those that were probed. */
+  /** Whether each probed key pattern holds real state. */
   private readonly isState = new Map<string, boolean>();
-  /** What each request leaves when it is sent alone. */
   private readonly alone = new Map<number, Observation>();
   private readonly variation: Variation;
   private readonly probe: Probe;
@@ -23,12 +22,12 @@ export class ExpiringKeys {
     return [...this.isState.values()].includes(true);
   }
 
-  /** The same, but keys that are state count as if they stayed. */
+  /** Returns a copy in which the expiring keys that hold real state count as permanent. */
   applyTo(seen: Observation): Observation {
     return lasting(seen, ({ table }) => this.isState.get(table) === true);
   }
 
-  /** Probes the patterns whose keys end as in none of the orders. @param orders each begins with the request of its index */
+  /** Probes the key patterns whose final values match no sequential order. @param orders `orders[i]` begins with request `i` */
   async classify(race: Observation, orders: readonly Observation[]): Promise<void> {
     const expiring = [race, ...orders].flatMap(({ effects }) =>
       effects.filter(({ isTemporary }) => isTemporary),
@@ -40,7 +39,7 @@ export class ExpiringKeys {
     }
   }
 
-  /** A probed key in which two overlapping requests have counted as one. It may guard a limit that is still far away. */
+  /** Finds a counter key that counted two overlapping requests as one. It may enforce a limit that has not been reached yet. */
   lostCountIn(race: Observation, orders: readonly Observation[]): Difference | undefined {
     if (this.isState.size === 0) return undefined;
     const outcomeOf = (seen: Observation): Outcome => this.variation.outcomeOf(lasting(seen));

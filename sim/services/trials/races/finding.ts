@@ -1,4 +1,4 @@
-/** Says what a race is in the user's terms: the requests, their calls with their source lines, the damage, and the usual repairs. */
+/** Builds the report of a race: the requests, their calls and source lines, the damage, and the usual fixes. */
 import type { SourceLine } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { NO_RACES } from "../../../campaign/trials/trials.ts";
@@ -29,12 +29,12 @@ import type { TrialContext, Wording } from "../trial-context.ts";
 import { evidenceOf } from "../evidence.ts";
 import { stepLines, VALUE_LENGTH_MAX, withoutMiddle } from "../steps.ts";
 
-/** One sentence without ids, so that it is the same for all pairs of these operations. */
+/** A one-sentence warning. It omits ids, so that it is the same for all pairs of the same operations. */
 export function warningText(suspect: Suspect, { labelOf }: Wording): string {
   return summaryOf(suspect, ({ request }) => labelOf(request.f));
 }
 
-/** One conflict in a store shows in every pair that meets it. */
+/** Groups warnings by their cause, since one database conflict shows up in every pair that hits it. */
 export function warningCauseOf(suspect: Suspect, wording: Wording): string {
   const { verdict, race } = suspect;
   if ("difference" in verdict && verdict.difference.field)
@@ -56,9 +56,9 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
     const sent = sentCallOf(observation.calls, operation)?.request;
     const [path] = [...(sent?.access?.reads ?? []), ...(sent?.access?.writes ?? [])];
     const label = wording.labelOf(request.f);
-    // All operations of GraphQL have one path.
+    // All GraphQL operations share one path, so use their labels instead.
     const hasPath = sent?.protocol === "http" && !/^(?:query|mutation) /.test(label);
-    // The summary becomes the story of a plan for git, and the path of a test has its data.
+    // Omit the paths of recorded tests: they contain test data, and the summary is saved in a plan that may be committed.
     return hasPath && wording.runner.site.tests === undefined ? `${sent.kind.split(" ")[0]} ${path}` : label;
   };
   const difference = "difference" in verdict && !("read" in verdict) ? verdict.difference : null;

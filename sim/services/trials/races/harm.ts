@@ -1,4 +1,4 @@
-/** Shows the harm of a race: the values at the end beside those of the orders, what was sent, and the refusal that was due. */
+/** Describes the damage of a race: its final values versus the sequential ones, what was sent, and the expected rejection. */
 import { shortened } from "../../../engine/text/shortened.ts";
 import { jsonOf } from "../../workloads/openapi/json.ts";
 import { asSent } from "../aliases.ts";
@@ -12,7 +12,7 @@ import type { Suspect } from "./verdict.ts";
 const DIFFERENCES_MAX = 3;
 const BODY_LENGTH_MAX = 160;
 
-/** That of the verdict comes first. */
+/** The differences to report, starting with the one that the verdict names. */
 export function differencesIn({ verdict, race, controls }: Suspect): Difference[] {
   if (!("difference" in verdict)) return [];
   const others = "read" in verdict ? [] : differencesOf(race, controls.orders);
@@ -34,7 +34,7 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
 
   function sentence(whole: Difference): string {
     const { key, field, got, expected } = withoutSharedItems(whole);
-    // A table may have the name of an operation, which stands here only for what a read shows.
+    // Use an operation's label only for a read's result, since a real table may have the same name as an operation.
     const table = tables.has(whole.table) && !("read" in verdict) ? whole.table : labelOf(whole.table);
     const values = [...new Set(expected)].map(value);
     const when =
@@ -72,7 +72,7 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
     if (verdict.kind !== "both-accepted" && verdict.kind !== "double-grant") return [];
     const all = controls.orders.flatMap((order) => answersOf(order.observation));
     const { status, body } = all.find(({ isAccepted }) => !isAccepted) as TrialResponse;
-    // A 5xx is what the service does, but not what it should.
+    // Do not present a 5xx as the expected response, even if the sequential order returns one.
     return body === null || body === "" || status >= 500
       ? []
       : [`The second should have got ${status} ${data(body)}.`];

@@ -1,4 +1,4 @@
-/** Says how harmful a race was seen to be. Reports rank findings by it. */
+/** Classifies how harmful a race is. Reports rank findings by this impact. */
 import type { Impact } from "../../../campaign/trials/trials.ts";
 import { differByAmount } from "../amounts.ts";
 import { placesOrder } from "../faults/provider-calls.ts";

@@ -1,4 +1,4 @@
-/** Puts the likely races first: most are a write that relies on an earlier read, with no lock between them. */
+/** Ranks request pairs by how likely they are to race. Most races are a write that relies on an earlier read without a lock. */
 import { isLock } from "../../calls/locks.ts";
 import type { ListedPair } from "../listed-pair.ts";
 import { conflictsWith, namesIn, type Profile } from "../orders.ts";
@@ -7,8 +7,8 @@ import type { Candidate, Surveyed } from "../surveyed.ts";
 type Steps = Pick<Profile, "calls" | "reads" | "writes">;
 
 /**
- * 3: it reads what the other writes, and then writes that too. 2: it writes something else after such a read. 1: the same under a lock.
- * 0: no write of it follows such a read.
+ * Scores a request that reads data that `other` writes: 3 if it then writes that data too, 2 if it writes other data, 1 if it
+ * does either under a lock, and 0 if no write follows the read.
  */
 export function exposureOf({ calls }: Steps, other: Steps): number {
   const exposures = calls.map((call, at) => {
@@ -21,7 +21,7 @@ export function exposureOf({ calls }: Steps, other: Steps): number {
   return Math.max(0, ...exposures);
 }
 
-/** Nothing is seen of the reads and writes of memory and files, so those count as 2. */
+/** Accesses to memory and files are invisible, so requests that use them score at least 2. */
 function likelihoodOf(a: Candidate, b: Candidate, usesMemory: boolean): number {
   const isUnseen =
     usesMemory || [a, b].some(({ calls, storesLocally }) => calls.length === 0 || storesLocally);
@@ -38,7 +38,7 @@ export function likeliestRoutes(operations: readonly Surveyed[]): (readonly [Sur
     .sort((x, y) => rankOf(y) - rankOf(x) || y[0].before.length - x[0].before.length);
 }
 
-/** Users who act on their own data seldom meet. @param owed the pairs of obligations, which come first among equals because they share a row */
+/** Sorts by likelihood, ranking users who act on their own data lower. @param owed pairs known to share a row, which win ties */
 export function likelyFirst(pairs: readonly ListedPair[], owed: ReadonlySet<ListedPair>): ListedPair[] {
   const rankOf = ({ pair, candidates: [a, b] }: ListedPair): number =>
     likelihoodOf(a as Candidate, b as Candidate, pair.restarts === true) - Number(pair.isPrivate === true);

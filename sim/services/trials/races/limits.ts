@@ -8,7 +8,7 @@ import type { PairRuns } from "./pair-runs.ts";
 /** Enough for the common limit of 100. */
 const REPEATS_MAX = 120;
 
-/** Null if no limit is within reach. @param isFromBoot each count gets a new start */
+/** Counts the requests accepted before the limit, or returns null if none is reached. @param isFromBoot restart for each count */
 export async function countToLimit(
   runner: TrialRunner,
   runs: PairRuns,
@@ -28,7 +28,7 @@ export async function countToLimit(
       : count + answersOf(seen).filter(({ isAccepted }) => isAccepted).length;
   }
 
-  // The overlap runs between the sequential orders, so that a window that ends meanwhile raises one of their counts too.
+  // Run the overlap in the middle, so that a rate-limit window that resets meanwhile raises a sequential count too.
   const counts: number[] = [];
   for (const order of [inSequence(0, 1), overlap, inSequence(1, 0)]) {
     const count = await countAfter(order);
@@ -48,7 +48,7 @@ async function repeatUntilRejected(
     const callCount = site.calls.all.length;
     const [answer] = await requester.answersTo([requester.send(request, "A", 0)], 0);
     if (answer === undefined || hasFailed(answer)) return null;
-    // After a 429 the client tries again from another address, which hides a limit for each address.
+    // Check the first attempt: after a 429 the client retries from another address, which would hide a per-address limit.
     const firstAttempt = sentCallOf(site.calls.all.slice(callCount), answer.operation);
     if (!answer.isAccepted || firstAttempt?.answer?.status === "429") return count;
   }

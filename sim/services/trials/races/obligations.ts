@@ -1,7 +1,7 @@
 /**
- * An obligation is a route with a table in which it reads a row and then writes it, or which it checks before an insert. The search
- * owes each such row its rivals: the same route for another parent, the same route for another user, and the other routes that write
- * the row. A pair counts only if the effects of both requests show the row.
+ * A route and a table in which it reads a row and then writes it, or checks before an insert. The search must pair the route with
+ * each competing request (rival) for that row: the same route for another parent resource or user, and other routes that write
+ * the row. A pair counts only if both requests change the row.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
@@ -20,7 +20,7 @@ export interface Obligation {
   readonly table: string;
   /** The pairs in which both requests touch one of its rows. */
   readonly pairs: readonly ListedPair[];
-  /** Why a rival is missing, if one is. */
+  /** Why a competing request could not be found. Undefined if none is missing. */
   readonly why: string | undefined;
 }
 
@@ -33,21 +33,21 @@ export interface RivalOptions {
   readonly add: (a: Candidate, b: Candidate) => void;
 }
 
-/** The number of requests from other tests that are tried as the rival of a test's request. */
+/** The maximum number of requests from other tests to try as competitors of a test's request. */
 const OTHER_TESTS_MAX = 3;
 
 const accesses = (call: LiveCall, side: "reads" | "writes", { effect }: TouchedRow): boolean =>
   touches(call, side, effect.table) ||
   call.request.access?.[side].some((key) => key === effect.row["key"]) === true;
 
-/** The reads of SQLite and of files are no calls, so each change of an existing row there may rely on one. */
+/** Whether the request reads the row before writing it. SQLite and file reads are invisible, so any update there is assumed to. */
 function isReadFirst({ calls }: Candidate, row: TouchedRow): boolean {
   if (calls.every(({ to }) => to !== row.effect.machine)) return !row.isNew;
   const readAt = calls.findIndex((call) => accesses(call, "reads", row));
   return readAt >= 0 && calls.slice(readAt + 1).some((call) => accesses(call, "writes", row));
 }
 
-/** Whether the rivals of a write cover all that it changes. They cover no blind write, no memory, and no row of unknown origin. */
+/** Whether obligations cover all of a write's changes. They do not cover blind writes, in-memory state, or rows of unknown origin. */
 export function owesEveryRow(of: Surveyed, isIgnored: RivalOptions["isIgnored"]): boolean {
   const rows = [...of.rows.values()].filter(({ effect }) => !isIgnored(effect.table));
   return (
@@ -55,7 +55,7 @@ export function owesEveryRow(of: Surveyed, isIgnored: RivalOptions["isIgnored"])
   );
 }
 
-/** Whether `other` can see the new stage of the row while `of` still has a conflicting call to make. */
+/** Whether `other` can see the row's new state while `of` still has a conflicting call to make. */
 function showsStageEarly(of: Candidate, row: TouchedRow, other: Candidate): boolean {
   const at = of.calls.findIndex((call) => accesses(call, "writes", row));
   const transaction = of.calls[at]?.transaction ?? null;
@@ -68,7 +68,7 @@ function showsStageEarly(of: Candidate, row: TouchedRow, other: Candidate): bool
 export const racersOf = ({ candidates }: ListedPair): [Candidate, Candidate] =>
   candidates.slice(0, 2) as [Candidate, Candidate];
 
-/** These requests, and the steps that they link to, directly or not. */
+/** Returns the requests plus all `steps` that they reference, directly or indirectly. */
 function withLinked(requests: readonly PlanOperation[], steps: readonly PlanOperation[]): PlanOperation[] {
   const all = new Set(requests);
   for (const request of all) {
@@ -82,16 +82,16 @@ type IsRival = (a: Candidate, b: Candidate) => boolean;
 
 const isOtherUser: IsRival = (a, b) => a.request.f === b.request.f && a.choice.user !== b.choice.user;
 
-/** Finds the rivals for one row of one operation. Each search returns why its rival is missing, or nothing. */
+/** Finds the requests that compete with one operation for one row. Each `for...` method returns the reason if it finds none. */
 class Rivals {
   readonly pairs = new Set<ListedPair>();
   private readonly survey: Survey;
   private readonly options: RivalOptions;
   private readonly of: Surveyed;
   private readonly row: TouchedRow;
-  /** The requests that others can link to, without the logins. */
+  /** The earlier requests that other requests can reference, excluding logins. */
   private readonly steps: readonly PlanOperation[];
-  /** Whether the latest `build` has found a rival, but only in a state in which the first request no longer changes the row. */
+  /** Whether the last `build` found a competing request only in a state where the first request no longer changes the row. */
   private isUsedUp = false;
 
   constructor(survey: Survey, options: RivalOptions, of: Surveyed, row: TouchedRow) {
@@ -99,11 +99,11 @@ class Rivals {
     this.steps = survey.allRequests.filter(({ f }) => f !== LOG_IN);
   }
 
-  /** Two orders of one product. */
+  /** Finds the same route for another parent resource, such as two orders of one product. */
   async forOtherParent(): Promise<string | undefined> {
     const { of } = this;
     const parent = this.parentOf(of);
-    // A setup has only two resources of a kind, so there the opposite direction of a transfer counts too.
+    // A setup has only two resources of each kind, so a transfer in the opposite direction counts too.
     const isRival: IsRival = ({ request: a }, { request: b, before }) =>
       a.f === b.f &&
       (of.source.session === undefined
@@ -114,7 +114,7 @@ class Rivals {
     return `no request for a second ${this.options.labelOf(parent.f)} was accepted and touched the same row`;
   }
 
-  /** The requests of tests have no links, so another user or parent can only come from another request that a test has sent. */
+  /** Finds the same route in another recorded test. Test requests have no references, so their user or parent cannot be swapped. */
   async forOtherTest(): Promise<string | undefined> {
     const { of } = this;
     const { labelOf } = this.options;
@@ -128,11 +128,11 @@ class Rivals {
     return "no other request of the tests was accepted in its state and touched the same row";
   }
 
-  /** Two drivers for one ride. */
+  /** Finds the same route for another user, such as two drivers accepting one ride. */
   async forOtherUser(): Promise<string | undefined> {
     const { of, survey, row } = this;
     const user = of.choice.user === 1 ? 2 : 1;
-    // A sign-in names its account itself, and a visitor has none.
+    // The user cannot be swapped in a login, which names its own account, or in an anonymous request.
     const hasSender =
       !of.isOnlyForRaces && of.source.request(of.request.f, { ...of.choice, user, before: of.before });
     if (!hasSender || this.isListed(isOtherUser)) return undefined;
@@ -140,7 +140,7 @@ class Rivals {
       return survey.allRequests.some(({ f }) => f === LOG_IN)
         ? "no second user could be signed in"
         : undefined;
-    // The first user may have taken the name that the request gives.
+    // Fall back to other values, since the first user may already have taken the name in the request.
     const other = { user, owner: user } as const;
     const own = (await survey.variant(of, other)) ?? (await survey.tryVariant(of, { ...other, values: 1 }));
     const isAccepted = own !== null && "choice" in own;
@@ -151,7 +151,7 @@ class Rivals {
     if (!isAccepted)
       return `a second user is rejected (${statusText(own)}), even after repeating the recorded steps`;
     if (this.isUsedUp) return "no state was found in which both users change the row";
-    // The second user can do the same to rows of their own, so the service keeps the two apart, unless a request lets that user in.
+    // The service isolates the two users' rows. A competitor is missing only if some request could give the second user access.
     const grant = survey.operations.find((each) => each !== of && mayGiveAccess(each, row, shared.reads));
     return (
       grant &&
@@ -159,7 +159,7 @@ class Rivals {
     );
   }
 
-  /** Shipping one order while another is returned. Two stages of one order, such as paying and shipping it, exclude each other. */
+  /** Finds another route for the row, such as shipping one order while another is returned. Stages of one order exclude each other. */
   async forOtherRoute(other: Surveyed): Promise<string | undefined> {
     const { of, row } = this;
     const isBoth: IsRival = (a, b) =>
@@ -175,7 +175,7 @@ class Rivals {
     return `${this.options.labelOf(other.request.f)} writes the same row, but no state was found in which both do`;
   }
 
-  /** A transfer changes the rows of two accounts. What the recording has done to only one of them, the other account can do too. */
+  /** A transfer changes two accounts. If the recording used `other` on only one of them, also sends it from the second. */
   async forOtherAccount(other: Surveyed): Promise<string | undefined> {
     const { of, row, survey } = this;
     const accountsOf = ({ source, request }: Surveyed): string[] =>
@@ -194,7 +194,7 @@ class Rivals {
       (each) => missesRow(each) && other.before.some(({ f }) => f === each.request.f),
     );
     for (const sender of accountsOf(of).filter((each) => each !== accountsOf(other)[0])) {
-      // The other account gets its balance from the same deposits, or else from the transfer itself.
+      // Fund the other account by repeating the same deposits, or else by the transfer itself.
       let { before } = of;
       for (const step of earlier)
         before = before.concat((await survey.variant(step, { sender }, before))?.request ?? []);
@@ -210,14 +210,14 @@ class Rivals {
     return `${this.options.labelOf(other.request.f)} from the other account was not accepted, or touched another row`;
   }
 
-  /** The ids of the requests that a rival must not repeat. A row without an origin may belong to an account that the request names. */
+  /** The ids of the requests that a competitor must share to reach the same row: the row's origins, or else the accounts. */
   private sharesOf({ request, rows }: Candidate): string[] {
     const { origins } = rows.get(this.row.name) ?? this.row;
     if (origins.length > 0) return withLinked(origins, this.steps).map(({ id }) => id);
     return referencesOf(request).filter((id) => !this.steps.some((each) => each.id === id));
   }
 
-  /** The latest write that the request links to, and that a rival can repeat without getting another row. */
+  /** The latest write that the request references, and that a competitor can repeat while still targeting the same row. */
   private parentOf(of: Surveyed): PlanOperation | undefined {
     const shares = this.sharesOf(of);
     const isWrite = (f: string): boolean =>
@@ -240,7 +240,7 @@ class Rivals {
     return hasRoute && a.rows.has(this.row.name) && b.rows.has(this.row.name) && isRival(a, b);
   }
 
-  /** A service may allow each user only one parent. */
+  /** Falls back to a second user, since a service may allow only one parent resource per user. */
   private async buildForOtherParent(kept: Surveyed, repeated: Surveyed, isRival: IsRival): Promise<boolean> {
     return (
       (await this.build(kept, repeated, { resource: 1 }, isRival)) ||
@@ -248,7 +248,7 @@ class Rivals {
     );
   }
 
-  /** In the state of `kept`, repeats the steps that led to `repeated`, except for those that gave the row. */
+  /** Builds a competitor in the state of `kept` by repeating the steps that led to `repeated`, except those that created the row. */
   private async build(
     kept: Surveyed,
     repeated: Surveyed,
@@ -261,7 +261,7 @@ class Rivals {
     for (const repeatsWrites of [false, true]) {
       const choice = { ...change, shares, repeatsWrites };
       let { before } = kept;
-      // A recorded session repeats its steps itself.
+      // A recorded session repeats the steps on its own, so this loop is for other request sources.
       for (const step of repeatsWrites && kept.source.session === undefined ? repeated.before : []) {
         const operation = survey.operations.find(({ request }) => request === step);
         const copy = operation && (await survey.variant(operation, choice, before));
@@ -286,8 +286,8 @@ class Rivals {
 }
 
 /**
- * Whether a write may let another user in, as an invitation does: it names what the row belongs to, and adds a row or a list item to a
- * table that the service has read to keep that user out. The reads of SQLite are not known, so there any table counts.
+ * Whether a write may give another user access, like an invitation: it references the row's owner, and adds a row or list item to
+ * a table that the service read when rejecting that user. SQLite reads are invisible, so there any table counts.
  */
 function mayGiveAccess(write: Surveyed, { origins }: TouchedRow, reads: ReadonlySet<string>): boolean {
   if (!origins.some(({ id }) => referencesOf(write.request).includes(id))) return false;
@@ -298,7 +298,7 @@ function mayGiveAccess(write: Surveyed, { origins }: TouchedRow, reads: Readonly
   );
 }
 
-/** The survey sends a login for an account that has logged in before. The first login may insert a row that later ones only update. */
+/** Adds pairs for an account's first login, which may insert a row that later logins only update. `Survey` sends only later logins. */
 async function addFirstLogins(survey: Survey, { add, isIgnored }: RivalOptions): Promise<Surveyed[]> {
   const found: Surveyed[] = [];
   for (const of of survey.operations) {
@@ -320,7 +320,7 @@ async function addFirstLogins(survey: Survey, { add, isIgnored }: RivalOptions):
   return found;
 }
 
-/** Lists the obligations, and adds a pair for each rival that `options.pairs` lacks. */
+/** Lists the obligations, and adds a pair for each competing request that `options.pairs` lacks. */
 export async function meetObligations(survey: Survey, options: RivalOptions): Promise<Obligation[]> {
   const obligations: Obligation[] = [];
   const writes = survey.operations.filter(({ isRead }) => !isRead);

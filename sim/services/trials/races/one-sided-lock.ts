@@ -1,4 +1,4 @@
-/** Finds the read that a partial repair has missed: one request locks the data, and the other reads it without the lock. */
+/** Detects an incomplete fix: one request locks the data, but the other reads it without the lock. */
 import type { Call } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { isLock } from "../../calls/locks.ts";
@@ -12,7 +12,7 @@ interface OneSidedLock {
 
 const tablesOf = ({ access }: Call): string[] => [...access.reads, ...access.writes];
 
-/** An advisory lock names no table. A row lock outside a transaction ends with its statement. */
+/** Whether the call locks the table. An advisory lock names no table and always counts. A row lock counts only in a transaction. */
 function locks(call: Call, table: string): boolean {
   const { protocol, request, transaction } = call;
   if (!isLock({ request: { ...request, protocol } })) return false;

@@ -17,7 +17,7 @@ const hasBlank = (data: unknown): boolean =>
     ? Object.keys(data).length === 0 || Object.values(data).some(hasBlank)
     : data === null || data === "";
 
-/** The paths at which a response has texts that the other user's response lacks. @param among only these texts count */
+/** The paths at which a response has strings that the other user's response lacks. @param among the only strings to consider */
 function privatePaths(own: Candidate, other: Candidate, among = textsIn(own.answer.body)): string[] {
   const shared = new Set(valuesIn(other.answer.body));
   return leavesOf(own.answer.body).flatMap(([path, value]) =>
@@ -26,9 +26,9 @@ function privatePaths(own: Candidate, other: Candidate, among = textsIn(own.answ
 }
 
 /**
- * The read of each user after both have written. Null if that shows no more private data than the usual state does.
+ * Returns each user's read after both have written, or null if that reveals no additional private data.
  *
- * @param ofOther the other user's read in the usual state, if it is accepted there
+ * @param ofOther the other user's read before those writes, if it was accepted
  */
 export async function readsOfOwners(
   survey: Survey,
@@ -59,13 +59,13 @@ export async function readsOfOwners(
     if (first === null || second === null) continue;
     const shown = [...privatePaths(first, second, written), ...privatePaths(second, first, written)];
     if (shown.some((path) => !known.includes(path))) return [first, second];
-    // The data is public, or was there already.
+    // The written data is visible but not newly private, so stop looking.
     if (textsIn(second.answer.body).some((text) => written.includes(text))) return null;
   }
   return null;
 }
 
-/** A write with a text that only this user sends. A request with a constant body gets such a text in a stored field. */
+/** Sends a write with a string unique to this user. If the request body is constant, the string replaces a stored field. */
 async function writeOwnText(
   survey: Survey,
   writer: Surveyed,

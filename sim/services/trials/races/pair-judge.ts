@@ -1,4 +1,4 @@
-/** Judges the races of one pair. It runs a further control only while a race is unexplained: most end as the first control does. */
+/** Checks the races of one request pair. More control runs are made only while a race is unexplained, since most match the first. */
 import { answersOf, inSequence, type Observation, statusesOf } from "../observation.ts";
 import { type Outcome, valuesIn, withReadsAsState } from "../outcome.ts";
 import type { TrialContext } from "../trial-context.ts";
@@ -11,28 +11,28 @@ import { RandomAmounts } from "./random-amounts.ts";
 import { RandomFields } from "./random-fields.ts";
 import { isWarning, judge, needsReads, type Suspect } from "./verdict.ts";
 
-/** The name of the order that runs within one second of the clock, and the longest pause between its requests. */
+/** The key of the sequential order that runs within one clock second. `SHORT_PAUSE_MS` is the longest pause between its requests. */
 const IN_ONE_SECOND = "in one second";
 const SHORT_PAUSE_MS = 400;
 
 /**
- * How often the sequential orders run again before a difference is believed, in all. A real race repeats, so it costs few
- * trials. The maximum applies if the race does not repeat, or if an order can end in several states.
+ * How often to rerun the sequential orders, in total, before trusting a difference. A real race is repeatable and needs few
+ * reruns. `max` applies if the race does not repeat, or if an order can end in several states.
  */
 const RERUNS = { ifRepeated: 6, max: 32 };
 const RACE_RERUNS = 2;
 
-/** A sequential order is refused, or does not repeat its statuses. */
+/** The result if a sequential order is rejected, or returns different statuses when rerun. */
 export const UNRELIABLE = "unreliable";
 
-/** The place of the stored state that a verdict blames. */
+/** The table field that a verdict reports as damaged, or null if it does not concern stored state. */
 export function damagedBy({ verdict }: Suspect): string | null {
   if (verdict.kind === "duplicate-value")
     return placeOf({ table: verdict.table ?? "", field: verdict.field });
   return "difference" in verdict && !("read" in verdict) ? placeOf(verdict.difference) : null;
 }
 
-/** Names a suspect that random values could cause. Null for others, such as a crash. */
+/** A key for a suspected race that random values could explain. Null for other suspects, such as a crash. */
 function chanceNameOf(suspect: Suspect | null): string | null {
   if (suspect === null) return null;
   const { verdict } = suspect;
@@ -45,17 +45,17 @@ export class PairJudge {
   private readonly context: TrialContext;
   private readonly runs: PairRuns;
   private readonly keys: ExpiringKeys;
-  /** All that the failures have damaged. */
+  /** The table fields that the failures so far have damaged. */
   private readonly blamed = new Set<string>();
-  /** The patterns of keys for which requests were repeated up to a limit. */
+  /** The key patterns for which requests have already been repeated up to a limit. */
   private readonly counted = new Set<string>();
   private readonly random: RandomFields;
   private readonly amounts: RandomAmounts;
-  /** By the order that loses them, as JSON. */
+  /** The lost updates of random amounts, keyed by the JSON of the interleaving that loses them. */
   private readonly lostAmounts = new Map<string, Difference | undefined>();
-  /** The further runs of the sequential orders, each with the name and the first run of its order. */
+  /** Reruns of the sequential orders, each with its order's name and first run. */
   private reruns: { readonly name: string; readonly first: Observation; readonly again: Observation }[] = [];
-  /** The suspects that those runs have not explained. See `chanceNameOf`. */
+  /** The suspected races that reruns did not explain as randomness, keyed by `chanceNameOf`. */
   private readonly unexplained = new Set<string>();
 
   constructor(context: TrialContext, runs: PairRuns) {
@@ -66,19 +66,19 @@ export class PairJudge {
     this.keys = new ExpiringKeys(context.variation, (request, deleted) => runs.probe(request, deleted));
   }
 
-  /** The sequential order that begins with this request. Null if it cannot be relied on. */
+  /** Runs the sequential order that begins with request `first`. Returns null if it is unusable as a control. */
   async orderFrom(first: number): Promise<Observation | null> {
     const control = await this.runs.sequence(first, 1 - first);
     return isSound(control) && control.answers[first]?.isAccepted === true ? control : null;
   }
 
-  /** Null for a race that is right. */
+  /** Checks one interleaving against the sequential orders. Returns null if it is correct. */
   async examine(race: Observation): Promise<Suspect | null | typeof UNRELIABLE> {
     const suspect = await this.compare(race);
     if (suspect === UNRELIABLE || this.isNewFailure(suspect) || race.order.kind !== "overlap") return suspect;
     if (!answersOf(race).every(({ isAccepted }) => isAccepted)) return suspect;
     if (suspect === null && (await this.losesAmount(race))) return this.judge(race);
-    // Each operation that counts is paired with itself, so its other pairs need not repeat it.
+    // Test limits only when an operation is paired with itself, so that its other pairs do not repeat the work.
     if (this.runs.pair.isTriedAlone !== true) return suspect;
     const lost = this.keys.lostCountIn(race, ordersFor(race, this.runs.sequences));
     if (lost === undefined || this.counted.has(lost.table)) return suspect;
@@ -119,7 +119,7 @@ export class PairJudge {
     return true;
   }
 
-  /** @returns false if the order does not repeat its statuses */
+  /** @returns false if the rerun's statuses differ from the first run's */
   private async rerun(name: string): Promise<boolean> {
     const requests = name.split(",").map(Number);
     const first = await this.runs.sequence(...requests);
@@ -131,7 +131,7 @@ export class PairJudge {
     return true;
   }
 
-  /** Null unless the overlap lets more requests through than the sequential orders. @param difference the counter that it has damaged */
+  /** Returns null unless the overlap lets more requests through than the sequential orders. @param difference the damaged counter */
   async judgeLimit(race: Observation, difference: Difference, isFromBoot: boolean): Promise<Suspect | null> {
     const counts = await countToLimit(this.context.runner, this.runs, race.order, isFromBoot);
     const suspect =
@@ -170,18 +170,18 @@ export class PairJudge {
     return again.isAsOrdered ? this.compare(again) : suspect;
   }
 
-  /** After a failure, other orders are worth trying while the requests change something that it has left intact. */
+  /** Whether the requests change a field that no failure has damaged yet. If so, more interleavings are worth trying. */
   get hasIntactPlace(): boolean {
     const changed = this.failures.flatMap(({ controls }) => controls.orders.flatMap(placesIn));
     return changed.some((place) => !this.blamed.has(place));
   }
 
-  /** A further failure damages a place that the earlier ones have left intact, so it rests on another read. */
+  /** A later failure is new only if it damages a field that earlier ones left intact, which implies a different stale read. */
   isNewFailure(suspect: Suspect | null): boolean {
     if (suspect === null || isWarning(suspect.verdict)) return false;
     if (this.failures.length === 0) return true;
     const place = damagedBy(suspect);
-    // One check is passed twice, whatever follows from that.
+    // If every sequential order rejects one request, all damage comes from bypassing the same check.
     const isSameCheck = suspect.controls.orders.every(({ observation }) =>
       answersOf(observation).some(({ isAccepted }) => !isAccepted),
     );
@@ -194,7 +194,7 @@ export class PairJudge {
     for (const place of [...places, damagedBy(failure) ?? ""]) this.blamed.add(place);
   }
 
-  /** Two values may differ in the orders only because the clock has moved on between their requests. */
+  /** Like `judge`, but rechecks a duplicate value: sequential requests may get different values only because the clock advanced. */
   async judgeFully(race: Observation, sequences: Map<string, Observation>): Promise<Suspect | null> {
     const suspect = this.judge(race, sequences);
     if (suspect?.verdict.kind !== "duplicate-value" || sequences.has(IN_ONE_SECOND)) return suspect;
@@ -206,7 +206,7 @@ export class PairJudge {
     return this.judge(race, sequences);
   }
 
-  /** What fails without the keys that expire comes first: a session that is back after a logout is a stale read. */
+  /** Prefers failures that show without comparing expiring keys, so that a session revived after a logout counts as a stale read. */
   judge(observation: Observation, sequences = this.runs.sequences): Suspect | null {
     const plain = this.judgeAs((seen) => seen, observation, sequences);
     if (!this.keys.hasState || (this.isNewFailure(plain) && plain?.verdict.kind !== "wrong-read"))
@@ -215,12 +215,12 @@ export class PairJudge {
     return keyed !== null && !isWarning(keyed.verdict) ? keyed : (plain ?? keyed);
   }
 
-  /** @param needsKeys before they are classified, keys that expire must be those of an order */
+  /** @param needsKeys whether expiring keys must match a sequential order too, as they must until they are classified */
   private isExplained(race: Observation, needsKeys = !this.runs.sendsAllReads): boolean {
     return !this.isInMemory() && this.judge(race) === null && !(needsKeys && this.hasOtherKeys(race));
   }
 
-  /** Keys that expire are not compared, but reads may show them. */
+  /** Whether the expiring keys match no sequential order. They are not compared as state, but reads may expose them. */
   private hasOtherKeys(race: Observation): boolean {
     const orders = ordersFor(race, this.runs.sequences);
     const hasKeys = [race, ...orders].some(({ effects }) => effects.some(({ isTemporary }) => isTemporary));
@@ -293,7 +293,6 @@ export class PairJudge {
 
 const orderNamesFor = ({ order }: Observation): string[] => (order.kind === "delay" ? ["0"] : ["0,1", "1,0"]);
 
-/** Those of its sequential orders that have run. */
 function ordersFor(race: Observation, sequences: ReadonlyMap<string, Observation>): Observation[] {
   return orderNamesFor(race).flatMap((name) => sequences.get(name) ?? []);
 }

@@ -1,4 +1,4 @@
-/** Runs the orders of one pair. A sequential order runs once for all pairs that need it. */
+/** Runs the orders and interleavings of one request pair. Each sequential order runs once and is shared by all pairs that need it. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -18,17 +18,17 @@ interface Control {
   readonly seen: Observation;
   /** Whether a second run had the same statuses. Unknown until one is needed. */
   repeats?: boolean;
-  /** The further runs that had the same statuses. */
+  /** The reruns that had the same statuses as the first run. */
   readonly reruns: Observation[];
 }
 
-/** The sequential orders of a run, by all that they depend on. */
+/** The results of sequential orders, shared between pairs and keyed by everything that they depend on. */
 export type SharedControls = Map<string, Control>;
 
 interface Timing extends Partial<Pick<Trial, "settleMs" | "pauseMs" | "inSecondAfter" | "followUp">> {
-  /** Finds the source lines of its calls, which takes several times as long. */
+  /** Whether to record the source line of each call, which is several times slower. */
   readonly hasSources?: boolean;
-  /** Opens two connections first. Default: if the second request is sent by the clock. */
+  /** Whether to open two connections first. Default: true if the second request starts at a time offset. */
   readonly warmsUp?: boolean;
 }
 
@@ -43,12 +43,12 @@ export const isSound = (seen: Observation): boolean =>
 export class PairRuns {
   readonly pair: TrialPair;
   readonly requests: readonly PlanOperation[];
-  /** The sequential orders that the pair has asked for, by their requests. */
+  /** The sequential orders run for this pair, keyed by request indexes, such as `0,1`. */
   readonly sequences = new Map<string, Observation>();
   private readonly context: TrialContext;
   private readonly shared: SharedControls;
   private readonly allReads: readonly PlanOperation[];
-  /** Those that follow each order. The others would show what the stored state shows anyway. */
+  /** The reads sent after each run. Reads that only reflect stored state are skipped at first, since that state is compared anyway. */
   private reads: readonly PlanOperation[];
 
   constructor(context: TrialContext, shared: SharedControls, pair: TrialPair) {
@@ -64,7 +64,7 @@ export class PairRuns {
     return this.reads.length === this.allReads.length;
   }
 
-  /** The sequential orders have to run again. */
+  /** Switches to sending all reads, which invalidates the sequential orders run so far. */
   sendAllReads(): void {
     this.reads = this.allReads;
     this.sequences.clear();
@@ -105,7 +105,7 @@ export class PairRuns {
     return this.sequences.get(name) as Observation;
   }
 
-  /** Runs an order a second time, to learn what differs anyway. False if a status differs. */
+  /** Runs a sequential order again to learn which values vary anyway. Returns false if a status differs. */
   async repeats(...requests: number[]): Promise<boolean> {
     const control = await this.control(requests);
     if (control.repeats === undefined) {
@@ -116,11 +116,11 @@ export class PairRuns {
     return control.repeats;
   }
 
-  /** A further run of a sequential order, counted from 0. Null if a status differs from the first run. */
+  /** Returns the `index`th rerun of a sequential order, or null if a status differs from the first run. */
   async rerun(requests: readonly number[], index: number): Promise<Observation | null> {
     const { seen, reruns } = await this.control(requests);
     if (index >= reruns.length) {
-      // Tokens hold the time in seconds.
+      // Rerun in a later second, so that tokens that contain the time in seconds are seen to vary.
       const again = await this.observe(inSequence(...requests), { inSecondAfter: "now" });
       if (statusesOf(reordered(seen, requests)) !== statusesOf(reordered(again, requests))) return null;
       reruns.push(again);
@@ -128,12 +128,12 @@ export class PairRuns {
     return reordered(reruns[Math.min(index, reruns.length - 1)] as Observation, requests);
   }
 
-  /** Whether both sequential orders are one: the same request goes to the same machine twice. */
+  /** Whether both sequential orders are identical, because the same request goes to the same machine twice. */
   get isSymmetric(): boolean {
     return this.keyOf([0, 1]) === this.keyOf([1, 0]);
   }
 
-  /** The first round of reads refills cached values. The other request asks too, if it leaves no work behind. */
+  /** Sends the reads twice, since the first round refills cached values. Also sends the other request if it has no background work. */
   async probe(request: number, deletes?: string): Promise<Observation> {
     const { context, pair, requests, allReads } = this;
     const other = pair.settleMs === 0 ? requests.slice(1 - request, 2 - request) : [];
@@ -164,7 +164,7 @@ export class PairRuns {
   }
 }
 
-/** The same sequence, for a pair that has its requests at these indices. */
+/** Reindexes a sequential run for a pair whose requests are at the given indexes. */
 export function reordered(seen: Observation, requests: readonly number[]): Observation {
   const sent = seen.order.kind === "sequence" ? seen.order.requests : [];
   const answers = [0, 1].map((index) => seen.answers[sent[requests.indexOf(index)] ?? -1]);

@@ -1,6 +1,6 @@
 /**
- * Lists the pairs of requests that may collide. The rivals for a row come from `obligations.ts`. The variants here are for the races that
- * need particular values, or in which the two requests change different rows.
+ * Lists the request pairs that may race. `obligations.ts` adds the pairs that compete for one row. The variants here cover races
+ * that need particular values, or whose two requests change different rows.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import {
@@ -38,7 +38,7 @@ async function withOtherNumber(survey: Survey, of: Surveyed): Promise<Candidate 
   return null;
 }
 
-/** Drawn values may be refused, as when a date lies before another. */
+/** Tries up to three sets of random values, since some may be rejected, such as dates in the wrong order. */
 async function withOtherValues(
   survey: Survey,
   of: Surveyed,
@@ -48,11 +48,11 @@ async function withOtherValues(
     const found = await survey.variant(of, { ...change, values, amount: values === 1 ? 2 : 1 });
     if (found !== null) return found;
   }
-  // The recorded amount may be the largest that the service accepts.
+  // Finally try the recorded amount, which may be the largest that the service accepts.
   return of.source.numbersOf === undefined ? null : survey.variant(of, { ...change, values: 1, offset: 0 });
 }
 
-/** A read of another row that stores nothing only serves to show the outcome of a trial. */
+/** Excludes repeated reads that store nothing. They serve only to observe a trial's outcome. */
 const isRacing = (of: Surveyed): boolean => !(of.isRead && isRepeat(of) && of.writes.size === 0);
 
 type PairOptions = Omit<RivalOptions, "pairs" | "add"> & { readonly bookkeeping?: readonly string[] };
@@ -96,7 +96,7 @@ export class PairList {
       add(...limit);
   }
 
-  /** Call this once the survey is complete. @returns all pairs, with those that `addAsSurveyed` has returned */
+  /** Call once all operations have been probed. @returns all pairs, including those from `addAsSurveyed` */
   async addRest(): Promise<{ pairs: ListedPair[]; obligations: Obligation[] }> {
     const { survey, options, pairs, add } = this;
     const racing = survey.operations.filter(isRacing);
@@ -110,7 +110,7 @@ export class PairList {
     } else await this.addOfTests(survey.ofTests);
     const obligations = await meetObligations(survey, { ...options, pairs, add });
     obligations.push(...(await meetReadObligations(survey, { ...options, pairs, add })));
-    // The same request twice shows the most, so those pairs come first.
+    // Pairs that send the same request twice find the most, so they come first.
     return { pairs: [...new Set([...pairs.filter(({ pair }) => pair.isTriedAlone), ...pairs])], obligations };
   }
 
@@ -136,7 +136,7 @@ export class PairList {
     const { survey } = this;
     const [first, second] = [this.withoutLogs(a), this.withoutLogs(b)];
     const sharesMemory = (a.isRemembered || b.isRemembered) && !(a.isAtomic && b.isAtomic);
-    // A read that stores nothing can only get another answer.
+    // Both must write: racing a pure read can change only its response, not the stored state.
     const sharesTable = first.writes.size > 0 && second.writes.size > 0 && conflict(first, second);
     if ((a.isRead && b.isRead) || !(sharesMemory || sharesTable)) return;
     const before = a.before.length >= b.before.length ? a.before : b.before;
@@ -147,7 +147,7 @@ export class PairList {
   /** Requests for different rows can take the same number, or each pass a check that the other breaks. */
   private async addOtherResources(of: Surveyed): Promise<void> {
     if (!of.before.every(isReplayed)) return;
-    // With two resources of one kind in a request, this is the opposite direction.
+    // If the request names two resources of one kind, as a transfer does, this variant reverses the direction.
     const second = await this.survey.variant(of, { resource: of.choice.resource === 0 ? 1 : 0 });
     this.add(of, second);
     const third = await this.survey.variant(of, { resource: 2 });
@@ -156,7 +156,7 @@ export class PairList {
     this.add(second, third);
   }
 
-  /** Two users who act on their own rows can see each other's data, or take the same name. */
+  /** Pairs two users who act on their own rows, since they may still see each other's data or claim the same name. */
   private async addOtherUser(of: Surveyed): Promise<void> {
     const { survey, add } = this;
     const user = of.choice.user === 1 ? 2 : 1;
@@ -185,7 +185,7 @@ export class PairList {
   ): void => {
     if (a === null || b === null) return;
     const { operations } = this.survey;
-    // A variant may add its own resources to the state.
+    // Use the longer list of preceding requests, since a variant may have created extra resources.
     const { before } = b.before.length > a.before.length ? b : a;
     const name = JSON.stringify([idsOf(before), idsOf([a.request, b.request]).sort()]);
     if (this.names.has(name)) return;

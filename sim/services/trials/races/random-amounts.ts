@@ -1,6 +1,6 @@
 /**
- * Finds a lost update of a number to which each request adds a random amount. No two runs agree on such a number, so it cannot be
- * compared. But two requests in sequence tend to move it further than one does, and a race that loses an update does not.
+ * Detects a lost update of a number to which each request adds a random amount. Runs cannot be compared directly, so the test is
+ * statistical: two sequential requests tend to change the number more than one does, and a race that loses an update does not.
  */
 import { sumOf } from "../../../engine/kernel/collections.ts";
 import { roundedAmount } from "../amounts.ts";
@@ -24,14 +24,14 @@ const stepIn = (seen: Observation, name: string): number =>
 
 export class RandomAmounts {
   private readonly runs: PairRuns;
-  /** By `nameOf`, whether a second request moves the number further. A random code or colour is only replaced. */
+  /** Whether each number (keyed by `nameOf`) accumulates across requests. A random code or color is only overwritten. */
   private readonly addsUp = new Map<string, boolean>();
 
   constructor(runs: PairRuns) {
     this.runs = runs;
   }
 
-  /** @param race in which the rules have found nothing. Its rows omit the fields that are never compared, such as row versions */
+  /** @param race a run in which the rules found nothing. Its rows omit ignored fields, such as row versions */
   async lostIn(
     { observation, rows }: Outcome,
     orders: readonly Observation[],
@@ -58,11 +58,11 @@ export class RandomAmounts {
     return undefined;
   }
 
-  /** @returns the mean step of each order, or null unless the first is significantly smaller */
+  /** @returns each order's mean change to the number, or null unless the first is significantly smaller */
   private async movesLess(first: Order, second: Order, name: string): Promise<number[] | null> {
     const steps: [number[], number[]] = [[], []];
     for (let [round, score] = [0, 0]; round < ROUNDS_MAX && score > SCORE.hopeless; round++) {
-      // The orders take turns to begin, because a number may also drift with time.
+      // Alternate which order runs first, because a number may also drift with time.
       for (const at of round % 2 === 0 ? [0, 1] : [1, 0]) {
         const seen = await this.runs.observe(at === 0 ? first : second);
         if (seen.answers.some((answer) => answer?.isAccepted === false)) return null;

@@ -1,6 +1,7 @@
 /**
- * The fields that a service fills at random from a few values, such as one of three colours. Two runs often draw the same value, so
- * `Variation` takes it for a constant. A field counts as random only in the pair, and in the row or read, where a sequential order has varied.
+ * Tracks fields that a service picks at random from a few values, such as one of three colors. Two runs often pick the same
+ * value, so `Variation` takes it for a constant. A field counts as random only for the pair, and the row or read, in which it was
+ * seen to vary.
  */
 import type { Observation } from "../observation.ts";
 import type { IsRandom, Outcome, Variation } from "../outcome.ts";
@@ -14,12 +15,12 @@ import {
 
 const nameOf = (table: string, key: string, field: string | null): string => `${table}\n${key}\n${field}`;
 
-/** The name of a new id has a hash of its row, which changes with any random field of that row. */
+/** Strips the row hash from id placeholders, since it changes with any random field of that row. */
 const valuesOf = (text: string): string[] => text.replaceAll(GENERATED, "new").split(", ").sort();
 
 export class RandomFields {
   private readonly variation: Variation;
-  /** By field: whether null is one of its random values. Otherwise a null still shows that a write is missing. */
+  /** For each random field, whether null is among its values. If not, a null still indicates a missing write. */
   private readonly mayBeNull = new Map<string, boolean>();
 
   constructor(variation: Variation) {
@@ -34,7 +35,7 @@ export class RandomFields {
   learn(first: Observation, again: Observation): void {
     this.add(rowDifferences(this.outcomeOf(first), this.outcomeOf(again)));
     const [a, b] = [this.outcomeOf(first), this.outcomeOf(again)];
-    // Reads of different rows differ for that reason.
+    // If the stored rows differ, differences in the reads are no evidence of randomness.
     if (a.state !== b.state) return;
     for (const [at, { request }] of first.reads.entries()) {
       const differences = fieldDifferences(a.reads[at] ?? new Map(), b.reads.slice(at, at + 1));
@@ -58,7 +59,7 @@ export class RandomFields {
   }
 }
 
-/** New rows are compared by table, and only if both runs have as many. */
+/** The fields that differ between two runs. New rows are compared per table, and only if both runs added the same number. */
 function rowDifferences(a: Outcome, b: Outcome): Difference[] {
   const all = differencesOf(a, [b]);
   const withOtherCounts = new Set(all.flatMap(({ table, field }) => (field === null ? table : [])));

@@ -1,4 +1,4 @@
-/** The usual repairs of a race, in the terms of the store that it has damaged. */
+/** Suggests the usual fixes for a race, worded for the database that it damaged. */
 import type { Call } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { differByAmount, numberIn } from "../amounts.ts";
@@ -10,7 +10,7 @@ import type { Repeated } from "./values.ts";
 import type { RuleName } from "./rules.ts";
 import type { Suspect } from "./verdict.ts";
 
-/** How a store does each of these. */
+/** The wording of each fix technique for one kind of database. */
 interface Means {
   readonly lock: string;
   readonly condition: string;
@@ -58,7 +58,7 @@ const BY_PROTOCOL: Readonly<Record<string, Means>> = {
   },
 };
 
-/** For files, memory and SQLite, whose calls have no protocol. */
+/** The fixes for files, memory and SQLite, which have no network protocol. */
 const LOCAL: Means = {
   lock: "a lock that is held from the read until the write has ended",
   condition: "a check and a change without an await between them",
@@ -128,7 +128,7 @@ export function repairsOf(suspect: Suspect, calls: readonly Call[]): string {
   return isCreation && !changesAmount ? `${means.unique}, ${usual}` : usual;
 }
 
-/** A copy of a balance, or a running total, may rightly occur twice, so it must not be made unique. Null for other values. */
+/** Advice for a derived value, such as a copied balance or running total, which must not be made unique. Null for other values. */
 function repairOfDerived(
   { field, value }: Repeated,
   [order]: readonly Outcome[],
@@ -161,7 +161,7 @@ function meansFor({ verdict, race: { observation } }: Suspect): Means {
   const calls = observation.calls.filter(
     ({ from, request }) => from !== CLIENTS && request.protocol in BY_PROTOCOL,
   );
-  // What is damaged at a provider is repaired in the service's own store.
+  // If the damage is at an external provider, the fix belongs in the service's own database.
   const call = [damaged, observation.effects]
     .flat()
     .flatMap(

@@ -19,13 +19,13 @@ import { grantIn, leakIn, repeatedInAnswers, repeatedInColumn } from "./values.t
 export interface Rule {
   readonly level: "failure" | "warning";
   readonly damage: Damage;
-  /** Those that it judges. Alone, a request races only with the work that it has started, and that may be repeated. */
+  /** The schedules that the rule applies to. A lone request races only with its own background work, which may legitimately repeat. */
   readonly orders: readonly Order["kind"][];
-  /** Only if all requests were accepted, or only if one was not. */
+  /** Restricts the rule to runs in which all requests were accepted, or in which at least one was rejected. */
   readonly when?: "accepted" | "refused";
-  /** Reads may excuse it, or show more harm. A search sends all of them before it believes this rule. */
+  /** Whether all reads must be sent before this rule is trusted, since they may clear the race or show more damage. */
   readonly needsReads?: boolean;
-  /** What shows the harm. Null if there is none. */
+  /** Returns the evidence of damage, or null if there is none. */
   readonly find: (race: Outcome, controls: Controls) => object | null;
 }
 
@@ -67,9 +67,9 @@ export type Harm<Name extends RuleName> = NonNullable<ReturnType<(typeof RULES)[
 type InRows = { readonly difference: Difference } | null;
 type InRead = { readonly read: TrialResponse; readonly difference: Difference } | null;
 
-/** PostgreSQL's and MySQL's. */
+/** The deadlock error codes of PostgreSQL and MySQL. */
 const DEADLOCKS: ReadonlySet<string> = new Set(["40P01", "1213"]);
-/** The wait for a connection that a pool gives up on. */
+/** A failed request that was delayed by more than this is assumed to have timed out waiting for a pool connection. */
 const POOL_WAIT_MS = 1500;
 
 const answersIn = ({ observation }: Outcome): TrialResponse[] => answersOf(observation);
@@ -97,14 +97,14 @@ function deadlock(race: Outcome): object | null {
   return isDeadlock && answersIn(race).some(hasFailed) ? {} : null;
 }
 
-/** A 5xx may be a deliberate answer to a conflict. A use of `undefined` is none. */
+/** Detects a 5xx caused by a new TypeError. Other 5xx responses may be a deliberate reaction to a conflict. */
 function typeError(race: Outcome, { orders }: Controls): { readonly message: string } | null {
   const usual = new Set(orders.flatMap(({ observation }) => observation.typeErrors ?? []));
   const message = race.observation.typeErrors?.find((each) => !usual.has(each));
   return message !== undefined && answersIn(race).some(hasFailed) ? { message } : null;
 }
 
-/** If both orders end alike and so does the race, as with two DELETEs, only a status differs. */
+/** Detects that both requests passed a check. Ignored if the race and both orders end in the same state, as with two DELETEs. */
 function bothAccepted(race: Outcome, controls: Controls): InRows {
   const { orders } = controls;
   const other = orders.find((order) => order.state !== race.state);
@@ -113,7 +113,7 @@ function bothAccepted(race: Outcome, controls: Controls): InRows {
   return shownBy(firstWritten(race, differences) ?? mixtureOf(race, other));
 }
 
-/** The first write is the one that the check guards. Later ones, such as the tags of an article, follow from it. */
+/** Picks the difference in the first table written, which the check guards. Later writes only follow from that one. */
 function firstWritten({ observation }: Outcome, differences: readonly Difference[]): Difference | undefined {
   const written = observation.calls.flatMap(({ request }) => request.access?.writes ?? []).map(patternOf);
   const [first] = written.flatMap((name) => differences.filter(({ table }) => patternOf(table) === name));
@@ -124,7 +124,7 @@ function doubleGrant(race: Outcome, controls: Controls) {
   return controls.orders.every(refusesOne) ? grantIn(race, controls) : null;
 }
 
-/** What is lost or done twice repeats values too, and has its own rule. What only the passing of time keeps distinct is no race. */
+/** Detects a duplicate value, unless a lost or repeated effect explains it, or only the clock keeps the values distinct. */
 function duplicateValue(race: Outcome, controls: Controls) {
   const { inOneSecond, reruns = [] } = controls;
   const orders = [
@@ -163,7 +163,7 @@ function readDifferences(
   });
 }
 
-/** A copy that never expires counts as stored state. If a read stores an old value in it, only the content of new rows differs. */
+/** Whether a read may have stored a stale copy that never expires. Such a copy counts as state, but only new rows' content differs. */
 function mayHaveFilledCache(race: Outcome, controls: Controls): boolean {
   return (
     race.observation.calls.some(
@@ -180,7 +180,7 @@ function staleRead(race: Outcome, controls: Controls): InRead {
   return readDifferences(race, controls, orders).find(({ isOld }) => isOld) ?? null;
 }
 
-/** A read may show what is not compared: a log, a generated value, the time. */
+/** Detects a read that matches no sequential order. Ignores data that is not compared: logs, generated values and timestamps. */
 function wrongRead(race: Outcome, controls: Controls): InRead {
   const compared = new Set(race.rows.map(({ table }) => table));
   const hasLog = race.observation.effects.some(
@@ -206,7 +206,7 @@ function unblamed(race: Outcome, controls: Controls): Difference[] {
 
 const isCount = ({ key, field }: Difference): boolean => key === "" && field === null;
 
-/** What reads count as a side effect, such as views, is seldom exact. */
+/** Detects a lost write. Ignores counters that reads update, such as views, which are seldom meant to be exact. */
 function lostUpdate(race: Outcome, controls: Controls): InRows {
   if (onlyReads(race.observation)) return null;
   if (controls.lostAmount !== undefined || endsAsAnOrder(race, controls)) return shownBy(controls.lostAmount);
@@ -224,7 +224,7 @@ function lostUpdate(race: Outcome, controls: Controls): InRows {
   return shownBy(differencesOfNewRows(race, controls.orders).find((each) => isAlone || isUnset(each)));
 }
 
-/** One request takes away the right to make the other. Nearly every service lets a request finish that it has authorized. */
+/** Detects a write after its permission was revoked. Only a warning, since most services let authorized requests finish. */
 function writeAfterRevocation(race: Outcome, controls: Controls): InRows {
   const isRevoked = controls.orders
     .flatMap(answersIn)
@@ -241,7 +241,7 @@ function repeatedEffect(race: Outcome, controls: Controls): InRows {
   return shownBy(surplusesIn(race, controls).find(({ expected }) => expected.some((count) => count !== "0")));
 }
 
-/** No retry removes a row that no order has. */
+/** Detects a visible row that no sequential order creates, and that no retry would remove. */
 function orphan(race: Outcome, controls: Controls): InRows {
   const isVisible = race.reads.some((read, at) =>
     controls.orders.every(({ reads }) => textOf(reads[at] ?? null) !== textOf(read)),
@@ -249,7 +249,7 @@ function orphan(race: Outcome, controls: Controls): InRows {
   return isVisible ? shownBy(surplusesIn(race, controls)[0]) : null;
 }
 
-/** A failure if a client can tell the state from that of each order, and otherwise a warning. */
+/** Detects any other state that matches no sequential order. A failure if a client can see the difference, otherwise a warning. */
 function otherState(race: Outcome, controls: Controls) {
   if (endsAsAnOrder(race, controls)) return null;
   const { orders } = controls;
@@ -257,19 +257,19 @@ function otherState(race: Outcome, controls: Controls) {
     differencesOf(race, orders)[0] ??
     differencesOfNewRows(race, orders)[0] ??
     mixtureOf(race, orders[0] as Outcome);
-  // The hash in a new id also covers the columns that no read shows.
+  // Strip the row hash from id placeholders, since it also covers columns that no read returns.
   const shownIn = ({ reads }: Outcome): string => reads.map(textOf).join().replaceAll(GENERATED, "new");
   const isRead = !onlyReads(race.observation) && !orders.map(shownIn).includes(shownIn(race));
   return { difference, isVisible: isRead || keepsSession(race, controls) };
 }
 
-/** Whether a login that one order rejects has left a row in the table in which the other request first looks up its own session. */
+/** Whether a login that should be rejected left a session. The session table is the one that the other request reads first. */
 function keepsSession(race: Outcome, controls: Controls): boolean {
   const reads = race.observation.calls.filter((call) => call.from !== CLIENTS && namesIn(call, "reads")[0]);
   const lookups = answersIn(race).flatMap(
     (each) => reads.find((call) => call.activity === each.operation) ?? [],
   );
-  // The session of a deleted account is of no use.
+  // Ignore the session if another row was deleted, since a deleted account's session is useless.
   return surplusesIn(race, controls).some(
     ({ table }) =>
       controls.orders.some(refusesOne) &&
@@ -278,7 +278,7 @@ function keepsSession(race: Outcome, controls: Controls): boolean {
   );
 }
 
-/** Whether the state is that of an order with the same refusals, or of only the accepted request. */
+/** Whether the rejection left no trace: the state matches an order with the same rejections, or the accepted request alone. */
 function isRefusalClean(race: Outcome, { orders, parts }: Controls): boolean {
   const acceptanceOf = (outcome: Outcome): string =>
     answersIn(outcome)
@@ -297,7 +297,7 @@ function serverError(race: Outcome, controls: Controls): object | null {
   return isUnusual && isRefusalClean(race, controls) ? {} : null;
 }
 
-/** An error after the whole effect is right. */
+/** Detects a rejected request that left part of its effect. An error after the complete effect is acceptable. */
 function partialEffect(race: Outcome, controls: Controls): object | null {
   return isRefusalClean(race, controls) || (endsAsAnOrder(race, controls) && controls.parts !== null)
     ? null

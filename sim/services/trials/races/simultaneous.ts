@@ -1,4 +1,4 @@
-/** A write of one atomic step cannot be held halfway. It is sent twice at once, so that its verdict also rests on a trial. */
+/** An atomic write cannot be paused halfway. It is sent twice at once instead, so that it is still tested. */
 import { type ListedPair, listedPair } from "../listed-pair.ts";
 import type { Survey } from "../survey.ts";
 import { hasEffect, isPlainWrite } from "../surveyed.ts";

@@ -1,6 +1,6 @@
 /**
- * Varies one stored field of a request. Two equal requests for one seat overwrite it with the same name, so the state looks right.
- * Two that differ in every field ask for different seats.
+ * Varies one stored field of a request. Two identical bookings of a seat write the same name, which hides the race, while two
+ * that differ in every field book different seats.
  */
 import { isPlainInsert } from "../../calls/actions.ts";
 import { fieldsOf, jsonOf } from "../../workloads/openapi/json.ts";
@@ -24,13 +24,13 @@ const FORMS = Object.entries({
   "like.000000": /^\d+$/,
 });
 
-/** Keeps only the form of the value, which may be private. */
+/** Makes up another value of the same format. The original is not reused, since it may be private. */
 export function otherValue(value: string | number, seed: string): string | number {
   if (typeof value === "number") return value === 2 ? 1 : 2;
   return madeUp(FORMS.find(([, pattern]) => pattern.test(value))?.[0] ?? "word", seed);
 }
 
-/** The body fields of a request with their values, if its source can set them. */
+/** The fields and values of a request's body. Empty if the request source cannot modify fields. */
 export function bodyFieldsOf({ source, seen }: Surveyed): BodyField[] {
   if (source.withField === undefined) return [];
   const text = sentCallsIn(seen)[0]?.request.body ?? "";
@@ -56,7 +56,7 @@ export function withFields(of: Surveyed, fields: readonly BodyField[]): Surveyed
   return { ...of, source: { ...source, request } };
 }
 
-/** The operation with another value in one body field, for each field that it stores. Equal seeds give equal values. */
+/** Returns one variant of the operation per stored body field, with that field changed. The same seed gives the same values. */
 export function withOtherFields(of: Surveyed, seed: string): Surveyed[] {
   const stored = new Set(
     of.seen.effects.flatMap(({ row, count }) => (count > 0 ? valuesIn(row).map(String) : [])),
@@ -67,7 +67,7 @@ export function withOtherFields(of: Surveyed, seed: string): Surveyed[] {
     .map(({ path, value }) => withFields(of, [{ path, value: otherValue(value, seed) }]));
 }
 
-/** The operation with its period moved by half, widened, and begun earlier. The last two suit a service that has fixed slots. */
+/** Returns variants whose time range is shifted by half, widened, or started earlier. The last two suit fixed time slots. */
 export function withOverlappingTimes(of: Surveyed): Surveyed[] {
   const fields = bodyFieldsOf(of).map(({ path, value }) => ({ path, text: String(value) }));
   const form = fields.some(({ text }) => CLOCK.test(text)) ? CLOCK : DATE;
@@ -86,7 +86,7 @@ export function withOverlappingTimes(of: Surveyed): Surveyed[] {
     .map((moved) => withFields(of, moved));
 }
 
-/** Two plain inserts leave two rows, which equal requests show too. */
+/** Whether one request could overwrite the other's data. Plain inserts cannot, and identical requests already reveal their races. */
 function mayOverwrite(of: Surveyed): boolean {
   if (of.isRemembered || of.storesLocally || of.calls.length === 0) return true;
   const writes = of.calls.filter((call) => namesIn(call, "writes").length > 0);
@@ -94,9 +94,10 @@ function mayOverwrite(of: Surveyed): boolean {
 }
 
 /**
- * A request that stores another value, and is accepted only in place of this one. Null if there is none, or if `paired` is one.
+ * Finds a variant that stores a different value and is mutually exclusive with this request. Null if none exists or `paired` is
+ * one.
  *
- * @param paired the variant that the operation is paired with anyway
+ * @param paired the variant that the operation is already paired with
  */
 export async function findRival(
   survey: Survey,

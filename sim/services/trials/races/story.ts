@@ -1,4 +1,4 @@
-/** The calls of a race that a finding shows, and the one that it blames. */
+/** Selects the calls that a race finding shows, and the call that it blames. */
 import type { Call, SourceLine } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { jsonOf } from "../../workloads/openapi/json.ts";
@@ -12,13 +12,13 @@ import type { Suspect } from "./verdict.ts";
 const OBJECT_ID = /\{"\$oid":"[\da-f]{20}([\da-f]{4})"\}/g;
 const LONG_ID = /\b(?:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{8}|[\da-f]{20})([\da-f]{4})\b/gi;
 
-/** Secrets are hidden first: the end of one would no longer be recognized. */
+/** Shortens long ids to their last four characters. Hide secrets first, since a shortened secret would not be recognized. */
 export const withShortIds = (text: string): string =>
   text.replaceAll(OBJECT_ID, "…$1").replaceAll(LONG_ID, "…$1");
 
 const lastNameOf = (path: string): string => path.replace(/\.\$\w+$/, "").replace(/.*\./, "");
 
-/** With short ids, and with only these fields of a row that was read, if it has them and others. */
+/** Abbreviates a call for display: shortens its ids, and reduces a returned row to the given fields if it has them. */
 export function inShort(call: Call, fields: readonly string[]): Call {
   const { request, answer, protocol } = call;
   const brief = (text: string): string =>
@@ -45,7 +45,7 @@ export function inShort(call: Call, fields: readonly string[]): Call {
   };
 }
 
-/** The read that lacks the lock of the other request; or the call that failed; or else the last read whose result was no longer true when its request went on. */
+/** Picks the call to blame: a read that lacks the other request's lock, else the failed call, else the last read that went stale. */
 export function blamedCall(all: readonly Call[], shown: readonly Call[], suspect: Suspect): Call | undefined {
   const { race, verdict } = suspect;
   const unlocked = oneSidedLock(all, suspect)?.read;
@@ -56,13 +56,13 @@ export function blamedCall(all: readonly Call[], shown: readonly Call[], suspect
   const held = heldCall(all, race.observation);
   if (held === undefined || held.source === null || (isOfError && failed !== undefined))
     return failed ?? known.at(-1);
-  // Nothing has become stale between two writes, or without another request.
+  // No read can have gone stale if the paused call is a write, or if there is no second request.
   if (held.access.writes.length > 0 || race.observation.order.kind === "delay") return held;
   const calls = inOrder(all.filter(({ from }) => from !== CLIENTS));
   const stale = staleReads(calls, held);
   const damaged = "difference" in verdict ? [patternOf(verdict.difference.table)] : [];
   const ofDamage = stale.filter(({ access }) => overlap(access.reads.map(patternOf), damaged));
-  // The held read may be a middleware's, which only lets the other request catch up.
+  // Prefer a read of the damaged table, since the paused read may belong to middleware and be unrelated.
   return (
     ofDamage.findLast((call) => calls.indexOf(call) >= calls.indexOf(held)) ??
     stale.findLast(({ access }) => overlap(access.reads, held.access.reads)) ??
@@ -84,7 +84,7 @@ export function diskWriteLine({ race: { observation }, verdict }: Suspect): Sour
 
 const overlap = (a: readonly string[], b: readonly string[]): boolean => a.some((name) => b.includes(name));
 
-/** The reads of the held request that come before the first write to their table or key after the hold. */
+/** The paused request's reads whose table or key is written later, after the pause. */
 function staleReads(calls: readonly Call[], held: Call): Call[] {
   const heldAt = calls.indexOf(held);
   return calls.filter(
@@ -104,14 +104,14 @@ function heldCall(all: readonly Call[], { order, answers, calls }: Observation):
   return all.find(({ sentAt }) => sentAt.order === held?.sentAt.order);
 }
 
-/** The calls in the order in which they were carried out. If there are many, those of tables that both requests use. */
+/** The calls to show, in execution order. If there are too many, keeps only those on tables that both requests use. */
 export function chosenCalls(observation: Observation, all: readonly Call[]): Call[] {
   const own = all.filter(
     ({ from, isHousekeeping, id, transaction }) => from !== CLIENTS && !isHousekeeping && id !== transaction,
   );
   const decoded = own.filter(({ protocol }) => protocol !== "tcp");
   const made = decoded.length > 0 ? decoded : own;
-  // Of a burst, one request that got somewhere stands for all.
+  // For a burst, show just one failed request that made calls.
   const failed = new Set(
     answersOf(observation)
       .filter(hasFailed)

@@ -1,4 +1,4 @@
-/** Tries all orders of one pair. Trials nominate a suspect, and a run from a new start confirms it. */
+/** Tests all interleavings of one request pair. A suspected race is confirmed on a freshly started system. */
 import type { Overlap, TrialPair } from "../../../campaign/trials/trials.ts";
 import { type TrialFinding, type TriedPair, unconfirmedText } from "../results.ts";
 import type { TrialContext } from "../trial-context.ts";
@@ -15,7 +15,7 @@ interface Tried extends Pick<
   TriedPair,
   "orderCount" | "isUntested" | "isUnconfirmed" | "hasHealed" | "suspectTrial"
 > {
-  /** The failures; or else a suspect that was not confirmed; or else the first warning. */
+  /** The confirmed failures if any, else an unconfirmed suspect, else the first warning. */
   readonly suspects: readonly Suspect[];
 }
 
@@ -25,7 +25,7 @@ interface Trying {
   readonly judge: PairJudge;
 }
 
-/** How often a pair runs from boot for one rule. */
+/** The maximum number of failed confirmation attempts per pair and rule. */
 const SUSPECTS_MAX = 2;
 
 export async function tryPair(
@@ -66,14 +66,14 @@ async function tryOrders(
     const runs = new PairRuns(context, shared, { ...pair, restarts });
     const tried = await tryRuns(context, runs, confirms);
     if (tried !== UNRELIABLE) return tried;
-    // The programs remember earlier trials, or limit the rate of requests.
+    // Restart, since the programs may remember earlier trials or be rate limiting.
     context.runner.requireRestart();
     shared.clear();
   }
   return { orderCount: 0, suspects: [], isUntested: true };
 }
 
-/** How long a request is held depends on the run. */
+/** Identifies an interleaving. Omits `holdMs`, which varies between runs. */
 const nameOf = (order: Overlap): string =>
   JSON.stringify(order, (name, value: unknown) => (name === "holdMs" ? undefined : value));
 
@@ -89,7 +89,7 @@ async function tryRuns(
   const knownFromBoot = known && (await runFromBoot(context, runs, known));
   const listed = await listOrders(trying, confirms);
   if (listed === UNRELIABLE) return listed;
-  // The search has tried those before its suspect.
+  // The search already passed the interleavings before its suspect, so try them last.
   const from = known ? listed.findIndex((order) => nameOf(order) === nameOf(known)) : -1;
   const passed = listed.slice(0, Math.max(0, from));
   const orders = [...(known ? [known] : []), ...listed.slice(from + 1), ...passed];
@@ -112,7 +112,7 @@ async function tryRuns(
     }
     if (tried.filter(({ verdict }) => verdict.kind === suspect.verdict.kind).length >= SUSPECTS_MAX) continue;
     const fromBoot = (order === known && knownFromBoot) || (await runFromBoot(context, runs, order));
-    // The extra request has got through, so it does not matter whether the counter outlasts the long wait.
+    // For an exceeded limit, the extra request already got through, so skip the long wait that the counter might not survive.
     const confirmed =
       suspect.verdict.kind === "limit-exceeded"
         ? ((await judge.judgeLimit(fromBoot, suspect.verdict.difference, true)) ?? NOT_REPEATED)
@@ -136,7 +136,7 @@ async function tryRuns(
   };
 }
 
-/** Of two requests of one operation only the first is held, so a search needs the opposite order only for a race that ends otherwise. */
+/** Lists the interleavings to try. If both requests are the same operation, a search can skip the reverse order. */
 async function listOrders(
   { context, runs, judge }: Trying,
   confirms: boolean,
@@ -151,7 +151,7 @@ async function listOrders(
   return ordersOf(profile(first, 0), profile(second, 1), runs.pair);
 }
 
-/** The same warning with the lines of its calls, if it is to be described. */
+/** Reruns a warning's interleaving to record the source lines of its calls, unless the warning is already described. */
 async function withSources({ context, runs, judge }: Trying, warning: Suspect): Promise<Suspect> {
   const cause = warningCauseOf(warning, context);
   if (!context.isUndescribed(cause)) return warning;
@@ -160,9 +160,9 @@ async function withSources({ context, runs, judge }: Trying, warning: Suspect): 
   return again?.verdict.kind === warning.verdict.kind ? again : warning;
 }
 
-/** Whether a run from boot shows a suspect before the long wait. If so, the wait has healed it. */
+/** Whether the suspected race shows on a fresh system before the long wait. If so, it healed during that wait. */
 async function showsAtFirst({ context, runs, judge }: Trying, { race, verdict }: Suspect): Promise<boolean> {
-  // That is what cached values with a short TTL do.
+  // A wrong read that disappears is typical of cached values with a short TTL.
   if ("read" in verdict) return true;
   context.runner.requireRestart();
   const seen = await runs.observe(race.observation.order);

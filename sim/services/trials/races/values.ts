@@ -1,4 +1,4 @@
-/** Values that a race shows to the wrong user, or uses twice. */
+/** Detects values that a race leaks to the wrong user or hands out twice. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { isDistinctive, renamed } from "../aliases.ts";
 import { type TrialResponse, answersOf } from "../observation.ts";
@@ -11,14 +11,14 @@ export interface Shown {
 }
 
 export interface Repeated {
-  /** Only if the answers do not show the value. */
+  /** Set only if the value was found in stored rows rather than in the responses. */
   readonly table?: string;
   readonly field: string;
-  /** As JSON. */
+  /** The duplicate value, as JSON. */
   readonly value: string;
 }
 
-/** A user gets a text that only the other has sent, and that no order shows to that user. */
+/** Finds a string that only one user sent but the other received, although no sequential order shows it to that user. */
 export function leakIn(race: Outcome, { orders, privateTexts }: Controls): Shown | null {
   if (privateTexts === null) return null;
   const seenBy = ({ observation }: Outcome, user: number): TrialResponse[] =>
@@ -44,7 +44,7 @@ export function leakIn(race: Outcome, { orders, privateTexts }: Controls): Shown
   return null;
 }
 
-/** Two new rows, and both responses, have one value where each order gives them two, such as the number of an invoice. */
+/** Finds a value, such as an invoice number, that two responses and their new rows share only when the requests overlap. */
 export function repeatedInAnswers(race: Outcome, orders: readonly Outcome[]): Repeated | null {
   const valuesOf = ({ observation }: Outcome): Map<string, unknown>[] =>
     answersOf(observation).map(({ body }) => new Map(leavesOf(body)));
@@ -77,10 +77,10 @@ export function repeatedInAnswers(race: Outcome, orders: readonly Outcome[]): Re
 
 const plain = (path: string): string => path.replace(/.*\./, "").replaceAll("_", "").toLowerCase();
 
-/** Outcomes have these in place of times and of generated values. */
+/** Matches null, and the placeholders that replace timestamps and generated values. */
 const PLACEHOLDER = /^(?:null|a time|"?new(?: .+)?)$/;
 
-/** Two rows get one value in a column in which each order gives them two, such as a position in a list. */
+/** Finds a column value, such as a list position, that two rows share although sequential requests give them distinct ones. */
 export function repeatedInColumn(race: Outcome, orders: readonly Outcome[]): Repeated | null {
   const written = ({ rows }: Outcome, table: string, field: string): string[] =>
     rows.flatMap(({ table: own, before, after }) => {
@@ -111,13 +111,13 @@ export function repeatedInColumn(race: Outcome, orders: readonly Outcome[]): Rep
 }
 
 /**
- * What both requests were given, though each order gives it to one: a token, a link, a key. An answer gives nothing if it only
- * acknowledges, repeats its request, describes the row that it has changed, or shows what a read shows too.
+ * Finds a token, link or key that both requests received, although sequentially only one does. A response grants nothing if it
+ * only acknowledges, echoes its request, describes the changed row, or returns data that a read returns too.
  */
 export function grantIn(race: Outcome, controls: Controls): { readonly field: string } | null {
   const [a, b] = answersOf(race.observation);
   if (a === undefined || a.request.f !== b?.request.f) return null;
-  // HTTP lets a client repeat a DELETE, so its answer is no right that is used up.
+  // HTTP allows repeating a DELETE, so its response is never a single-use grant.
   if (
     race.observation.calls.some(({ from, request }) => from === CLIENTS && request.kind.startsWith("DELETE "))
   )
@@ -141,7 +141,7 @@ function givenTo(
   const usual = new Set(
     inOrders.filter(({ isAccepted }) => isAccepted).flatMap((answer) => valuesIn(answer.body)),
   );
-  // What refusals have too, such as the id of the request, is a part of every answer.
+  // Ignore fields that rejections contain too, such as a request id.
   const envelope = new Set(
     inOrders.flatMap((answer) => (answer.isAccepted ? [] : leavesOf(answer.body).map(([path]) => path))),
   );
@@ -155,7 +155,7 @@ function givenTo(
     !isTime(value) &&
     !sent.includes(value) &&
     !shown.has(value);
-  // Words may be a constant of the code, such as a status. A client's own phrase is none.
+  // Plain words may be a constant in the code, such as a status, unless they are a phrase that a client sent.
   const isData = (value: unknown): value is string =>
     isNews(value) && (!WORDS.test(value) || (value.includes(" ") && sentValues?.has(value) === true));
 
@@ -172,7 +172,7 @@ function givenTo(
   );
   return leavesOf(body).filter(([path, value]) => {
     if (!isNews(value) || envelope.has(path) || path.includes("[]")) return false;
-    // A sentence or a duration may differ from run to run too.
+    // Require a token-like string, since a sentence or a duration may also differ between runs.
     const isMadeAnew =
       isData(value) && !usual.has(value) && !changed.has(value) && /^[^\s.]+$|^\S{20,}$/.test(value);
     const isStored =

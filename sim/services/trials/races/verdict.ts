@@ -1,10 +1,10 @@
-/** Compares an overlapping order with the sequential ones. A failure must be worth waking somebody for: in doubt, it is a warning. */
+/** Compares an interleaving with the sequential orders. Only clear bugs are failures; doubtful cases are warnings. */
 import { answersOf } from "../observation.ts";
 import type { Outcome } from "../outcome.ts";
 import type { Controls } from "./controls.ts";
 import { type Harm, type Rule, type RuleName, RULES } from "./rules.ts";
 
-/** The rule that a race breaks, with what shows it. */
+/** The rule that a race violates, with the evidence. */
 export type Verdict = { [Name in RuleName]: { readonly kind: Name } & Harm<Name> }[RuleName];
 
 export interface Suspect {
@@ -13,7 +13,7 @@ export interface Suspect {
   readonly controls: Controls;
 }
 
-/** Short TTLs have run out by then, and jobs have had their retries. */
+/** Long enough for short TTLs to expire and for jobs to be retried. */
 export const LONG_SETTLE_MS = 35_000;
 
 export const isWarning = (verdict: Verdict): boolean =>
@@ -21,7 +21,7 @@ export const isWarning = (verdict: Verdict): boolean =>
 
 export const needsReads = ({ kind }: Verdict): boolean => "needsReads" in RULES[kind];
 
-/** The first rule that is broken, or null. Without `parts`, a verdict only says that they are needed. */
+/** Returns the first violated rule, or null. If `controls.parts` is null, the verdict is provisional. */
 export function judge(race: Outcome, controls: Controls): Verdict | null {
   const { order } = race.observation;
   const answers = answersOf(race.observation);

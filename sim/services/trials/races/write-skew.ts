@@ -1,6 +1,6 @@
 /**
- * Write skew: a request decides by a read that another request changes, although the two write different rows. Such a read is owed a
- * rival that changes its result. A rival counts only if that happens when the two are sent one after the other.
+ * Write skew: a request's decision depends on a read that another request invalidates, although the two write different rows. For
+ * each such read, this file looks for a competing request (rival) that changes the read's result when the two run in sequence.
  */
 import type { LiveCall } from "../../calls/live-call.ts";
 import { namesIn, patternOf, type Profile, profileOf, touches } from "../orders.ts";
@@ -10,12 +10,12 @@ import { wordsIn } from "../touched-rows.ts";
 import { type Obligation, racersOf, type RivalOptions } from "./obligations.ts";
 import { bodyFieldsOf, otherValue, withFields, withOverlappingTimes } from "./stored-fields.ts";
 
-/** The number of rivals of each kind that are tried for one read. */
+/** The maximum number of competing requests of each kind to try for one read. */
 const RIVALS_MAX = 6;
 
 /** The reads that one operation makes in one table. */
 type Reads = RivalOptions & { readonly survey: Survey; readonly of: Surveyed; readonly table: string };
-/** A request with its confirmed rival, or why the rival is missing. Undefined if none is owed. */
+/** A request and its confirmed competitor, or the reason that none was found. Undefined if none is needed. */
 type Found = [Candidate, Candidate] | string | undefined;
 
 const readsOf = ({ calls }: Profile, table: string): LiveCall[] =>
@@ -23,11 +23,11 @@ const readsOf = ({ calls }: Profile, table: string): LiveCall[] =>
 
 const tablesOf = ({ rows }: Candidate) => new Set([...rows.values()].map(({ effect }) => effect.table));
 
-/** Omits ids and times, which differ between two runs anyway. */
+/** A call's result without ids and timestamps, which differ between runs anyway. */
 const resultOf = ({ answer }: LiveCall): string =>
   `${answer?.summary} ${answer?.body}`.replaceAll(/[\w:.-]{5,}/g, (word) => (/\d/.test(word) ? "" : word));
 
-/** For each read of `own`, whether it has another result after `rival`. The list ends at the first read that is not reached. */
+/** For each read that `own` makes, whether its result changes when `rival` runs first. Ends at the first read that is not reached. */
 async function changedReads(reads: Reads, own: Candidate, rival: Candidate): Promise<boolean[]> {
   const { survey, table, isIgnored } = reads;
   if (survey.skips(reads.of)) return [];
@@ -38,7 +38,7 @@ async function changedReads(reads: Reads, own: Candidate, rival: Candidate): Pro
   return later.slice(0, usual.length).map((read, at) => resultOf(read) !== usual[at]);
 }
 
-/** A read is about other rows if it finds nothing even after the request, or if it precedes the deletion of a row that it does not show. */
+/** Whether a read concerns rows other than those written: it finds nothing even afterwards, or omits a row that is then deleted. */
 async function readsOtherRows(reads: Reads): Promise<boolean> {
   const { of, table } = reads;
   const effects = of.seen.effects.filter((each) => each.table === table);
@@ -54,7 +54,7 @@ async function readsOtherRows(reads: Reads): Promise<boolean> {
   return false;
 }
 
-/** Two administrators leave a team, or two users like each other. */
+/** Finds a competitor that writes another row, as when two administrators leave a team or two users like each other. */
 async function forOtherRows(reads: Reads): Promise<Found> {
   const { survey, of, table, pairs } = reads;
   const accountsOf = ({ source, request }: Surveyed) => source.session?.accountsOf(request.f) ?? [];
@@ -72,7 +72,7 @@ async function forOtherRows(reads: Reads): Promise<Found> {
   return "it decides by other rows than it writes, and no request was found that changes those";
 }
 
-/** The first of these pairs whose requests are accepted alone, but not both. @param why the reason if no pair is accepted */
+/** Finds the first pair whose requests are each accepted alone, but not together. @param why returned if no pair is accepted */
 async function firstExclusive({ survey }: Reads, pairs: [Surveyed, Surveyed][], why: string): Promise<Found> {
   let isAccepted = pairs.length === 0;
   for (const [own, other] of pairs.slice(0, RIVALS_MAX)) {
@@ -84,7 +84,7 @@ async function firstExclusive({ survey }: Reads, pairs: [Surveyed, Surveyed][], 
   return isAccepted ? undefined : why;
 }
 
-/** Bookings from 10 to 12 and from 11 to 13. A unique index may stop equal requests, and so hide that the check is unsafe. */
+/** Tries overlapping bookings, such as 10 to 12 and 11 to 13. With identical ones, a unique index may hide an unsafe check. */
 async function forOverlap(reads: Reads): Promise<Found> {
   const { survey, of } = reads;
   const pairs = withOverlappingTimes(of).map((other): [Surveyed, Surveyed] => [of, other]);
@@ -101,7 +101,7 @@ function namesClaimedBy(of: Surveyed, checked: string, stored: string) {
   );
 }
 
-/** A user and an organization take one name. Each route checks the table in which the other stores it. */
+/** Tries two routes that claim the same name, such as for a user and an organization. Each checks the table that the other writes. */
 function forSameName(reads: Reads, other: Surveyed): Promise<Found> {
   const { of, table, labelOf } = reads;
   const pairs: [Surveyed, Surveyed][] = [];
@@ -114,7 +114,7 @@ function forSameName(reads: Reads, other: Surveyed): Promise<Found> {
   return firstExclusive(reads, pairs, `no name was accepted by both it and ${labelOf(other.request.f)}`);
 }
 
-/** Lists the obligations of reads, and adds a pair for each rival that `options.pairs` lacks. */
+/** Lists the reads that could suffer write skew, and adds a pair for each competing request that `options.pairs` lacks. */
 export async function meetReadObligations(survey: Survey, options: RivalOptions): Promise<Obligation[]> {
   const obligations: Obligation[] = [];
   const writes = survey.ofTests === undefined ? survey.operations.filter(({ isRead }) => !isRead) : [];

@@ -1,4 +1,4 @@
-/** A system that runs with one instance of each program or with all, and gets one request after the other. */
+/** Runs a system with either one instance or all instances of each program, and sends it one request at a time. */
 import type { FileCoverage } from "../../../engine/contract/code-coverage.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Effect } from "../../effects/effect.ts";
@@ -7,26 +7,25 @@ import type { TrialResponse } from "../observation.ts";
 import type { Site, Size } from "../site.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 
-/** A request with its answer. */
 export interface Exchange extends TrialResponse {
-  /** The machine that was asked. */
+  /** The machine that received the request. */
   readonly instance: string;
   readonly effects: readonly Effect[];
-  /** By file, the lines of the statements that ran meanwhile. Only within `traced`. */
+  /** The source lines that ran during the request, by file. Filled only inside `traced`. */
   readonly lines: ReadonlyMap<string, ReadonlySet<number>>;
 }
 
-/** For messages between instances, and for pushes. */
+/** Time for messages between instances and pushes to clients to arrive. */
 const SPREAD_MS = 200;
 
 export class Cluster {
   readonly runner: TrialRunner;
   readonly site: Site;
-  /** When the latest start began. */
+  /** When the latest system start began. */
   startedUs = 0;
-  /** Null before the first `begin`. */
+  /** Whether one instance or all are running. Null before the first `begin`. */
   size: Size | null = null;
-  /** The listeners that are connected, by their operations. */
+  /** The connected clients that listen for pushes, by operation name. */
   readonly listeners = new Map<string, Exchange>();
   private isTraced = false;
   private effects: Effect[] = [];
@@ -37,9 +36,10 @@ export class Cluster {
   }
 
   /**
-   * Further instances join after the setup and the recorded requests. So they know what those have stored, and do not race with the first to migrate.
+   * Prepares a state. Extra instances start after the setup and recorded requests, so they see that data and do not race to
+   * migrate.
    *
-   * @param atUs when a new start begins
+   * @param atUs when to start, if a restart is needed
    * @throws NotReadyError
    */
   async begin(size: Size, before: readonly PlanOperation[], atUs?: number): Promise<void> {
@@ -63,18 +63,18 @@ export class Cluster {
     }
     await runner.effects.take();
     runner.isFresh = false;
-    // The state of a test is loaded when all have started, so that they remember the same.
+    // Load a recorded test's state only after all instances have started, so that they have the same data in memory.
     if (before[0]?.f === LOAD_STATE) return runner.enter(before);
     for (const request of before.slice(checkpoint.length)) await this.write(request, 0, runner.setupSettleMs);
   }
 
-  /** Finds the lines of calls and of requests, which takes time. */
+  /** Runs `work`, and if `isOn`, records the source lines of calls and requests, which is slow. */
   async traced<T>(isOn: boolean, work: () => Promise<T>): Promise<T> {
     this.site.calls.traceSources((this.isTraced = isOn));
     return work().finally(() => this.site.calls.traceSources((this.isTraced = false)));
   }
 
-  /** Puts the stores back. Programs keep their memory. */
+  /** Rolls back the stored data. The programs keep their memory. */
   async undo(): Promise<void> {
     const { runner } = this;
     await this.wait(0);
@@ -89,7 +89,7 @@ export class Cluster {
     }
   }
 
-  /** @param instance counts from 0. A single one gets all requests */
+  /** @param instance the zero-based instance index, ignored if only one instance is running */
   read(request: PlanOperation, instance: number): Promise<Exchange> {
     return this.ask(request, "reader", instance);
   }

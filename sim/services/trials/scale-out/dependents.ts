@@ -7,8 +7,8 @@ import { createdIdIn, isPlainWrite, type Surveyed } from "../surveyed.ts";
 const DEPENDENTS_MAX = 8;
 
 /**
- * Lists one sequence for each write whose result other requests refer to. The first instance creates a resource and gets the dependent
- * requests, which warm it. Then the second instance creates another, and the first gets the same requests for that one.
+ * Lists one sequence for each write whose result other requests refer to. The first instance creates a resource and receives the
+ * dependent requests as a warm-up. Then the second instance creates another, and the first receives the same requests for it.
  */
 export function listDependents(
   operations: readonly Surveyed[],

@@ -1,14 +1,14 @@
-/** Compares a sequence on two instances with the same on one. */
+/** Compares a request sequence on two instances with the same sequence on one instance. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Exchange } from "./cluster.ts";
 import { isPush, pushName, type Surplus, surplusOf } from "./effect-counts.ts";
 import type { Played, Reading } from "./script.ts";
 import { differingFields, staleFields } from "./views.ts";
 
-/** A request is accepted by one instance and refused by two, or the other way round. */
+/** A request that is accepted with one instance but rejected with two, or the other way round. */
 export interface OtherAnswer {
   readonly rule: "refused-by-replica" | "accepted-by-replica";
-  /** How many writes come before it. */
+  /** The number of writes that precede the request. */
   readonly after: number;
   readonly instance: number;
   readonly isRead: boolean;
@@ -21,20 +21,20 @@ export interface StaleRead {
   readonly instance: number;
   readonly fields: readonly string[];
   readonly got: Exchange;
-  /** Of the other instance. */
+  /** The other instance's response. */
   readonly expected: Exchange;
 }
 
 export interface LostPush {
   readonly rule: "lost-push";
   readonly table: string;
-  /** See `pushName`. */
+  /** The push's identity, from `pushName`. */
   readonly name: string;
 }
 
 export type Difference = OtherAnswer | StaleRead | LostPush | Surplus;
 
-/** Of a single instance: what the pair's request has changed in a read, without what differs between two reads anyway. */
+/** The fields of a read that the tested request changed on a single instance, excluding those that vary between reads anyway. */
 export function changedFields({ before: [before], after: [first, second] }: Reading): string[] {
   if (before === undefined || first === undefined || second === undefined) return [];
   const unsteady = new Set(differingFields(first, second));
@@ -44,7 +44,7 @@ export function changedFields({ before: [before], after: [first, second] }: Read
 export const readingOf = ({ readings }: Played, read: PlanOperation): Reading =>
   readings.find(({ request }) => request === read) as Reading;
 
-/** Nothing is compared after the first write with another answer, since all that follows may come from that. */
+/** Compares nothing after the first write whose response differs, since later differences may just follow from it. */
 export function differencesOf(
   one: Played,
   all: Played,
@@ -69,7 +69,7 @@ export function differencesOf(
   ];
 }
 
-/** A site with pages refuses by a redirect to its login. */
+/** Ranks redirects between rejection and success, since a website rejects a request by redirecting to its login page. */
 const rankOf = ({ isAccepted, status }: Exchange): number =>
   !isAccepted ? 0 : status >= 300 && status < 400 ? 1 : 2;
 
@@ -106,7 +106,7 @@ function lostPushes(one: Played, all: Played, main: number): LostPush[] {
   );
 }
 
-/** Equal for differences that are one finding. A session that one instance keeps fails every request alike. */
+/** The key that merges differences into one finding. All 401s (or 429s) merge, since per-instance state fails every route alike. */
 export function causeOf(difference: Difference): string {
   if ("table" in difference) return `${difference.rule}: ${difference.table}`;
   const { rule, got, expected } = difference;

@@ -1,4 +1,4 @@
-/** Brings a difference about again from a new start, and waits for it to end. */
+/** Reproduces a difference between instances on a fresh system, and measures how long it lasts. */
 import type { Exchange } from "./cluster.ts";
 import {
   type Difference,
@@ -15,21 +15,21 @@ import { areNumbers, differingFields, staleFields } from "./views.ts";
 
 export interface Duration {
   /**
-   * `heals`: the instance catches up. `expires`: it has not when the session or the data ends. `counter`: it stays, but is a number
-   * that each process keeps of its own work.
+   * `heals`: the instance catches up. `expires`: the difference lasts until the session or data expires. `counter`: the
+   * difference stays, but is only a per-process counter.
    */
   readonly end: "stays" | "heals" | "expires" | "counter";
-  /** When it was seen last, and when the last look was taken. */
+  /** When the difference was last seen. `waitedMs` is the time of the last check. */
   readonly seenMs: number;
   readonly waitedMs: number;
 }
 
-/** A little later than the usual times to live. */
+/** The times at which to check again, each a little after a common TTL. */
 const LOOKS_MS = [1, 6, 35, 65, 150, 360, 660, 960].map((seconds) => seconds * 1000);
-/** For looks that each need a new start. */
+/** A shorter schedule, for checks that each need a restart. */
 const FEW_LOOKS_MS = [6000, 360_000];
 
-/** Null if it does not come again. */
+/** Measures how long a difference lasts. Returns null if it cannot be reproduced. */
 export function durationOf(
   context: ScaleOutContext,
   script: Script,
@@ -47,7 +47,7 @@ function replay(context: ScaleOutContext, script: Script, writeCount: number): P
   return play(context, cut(script, writeCount), "all");
 }
 
-/** @param isOver gets the time since the last look, and since the difference began */
+/** @param isOver called with the time since the last check and the time since the difference began */
 async function watch(
   { patienceMs }: ScaleOutContext,
   looksMs: readonly number[],
@@ -75,14 +75,14 @@ async function ofAnswer(
     await replay(context, script, writeCount);
     return isOverAfter(ms);
   }
-  // A write that is accepted may be the reason why the next one is not.
+  // An accepted write cannot simply be repeated, since it may itself cause the next one to be rejected.
   const isRepeatable = isRead || rule === "refused-by-replica";
   if (isRepeatable) await replay(context, script, after);
   const duration = await (isRepeatable
     ? watch(context, LOOKS_MS, isOverAfter)
     : watch(context, FEW_LOOKS_MS, (_, waitedMs) => isOverAnew(after, waitedMs)));
   if (duration.end !== "heals" || rule === "refused-by-replica") return duration;
-  // A revoked token is refused at last since it has expired: also without the request that revokes it.
+  // Distinguish healing from expiry: an expired token is also rejected without the request that revokes it.
   return (await isOverAnew(script.main, duration.waitedMs)) ? { ...duration, end: "expires" } : duration;
 }
 

@@ -1,4 +1,4 @@
-/** Counts the effects that carry data of requests, under names that are equal from run to run. Heartbeats carry none. */
+/** Counts the effects that contain request data, under names that are stable across runs. This excludes heartbeats. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { type Effect, netOf } from "../../effects/effect.ts";
 import { isDistinctive } from "../aliases.ts";
@@ -6,15 +6,15 @@ import { changedRows } from "../evidence.ts";
 import { insertsIn, isTime, leavesOf } from "../outcome.ts";
 import type { Exchange } from "./cluster.ts";
 
-/** By a value that a request has sent, or by the id of a row that it has written: where that was. */
+/** Maps each value that a request sent, and the id of each row that it wrote, to the request's index and the value's path. */
 export type Marks = ReadonlyMap<string, string>;
 
 export interface EffectCount {
   readonly table: string;
-  /** Of a number that was changed. Null for new rows. */
+  /** The numeric field that changed, or null for new rows. */
   readonly field: string | null;
   readonly amount: number;
-  /** The marks in it. */
+  /** The request values (keys of `Marks`) that the row contains. */
   readonly values: readonly string[];
 }
 
@@ -22,13 +22,13 @@ export type EffectCounts = ReadonlyMap<string, EffectCount>;
 
 export interface Surplus extends EffectCount {
   readonly rule: "repeated-by-replica";
-  /** The amount with one instance. */
+  /** The amount when only one instance runs. */
   readonly expected: number;
 }
 
 export const isPush = ({ machine }: Effect): boolean => machine === CLIENTS;
 
-/** @param isOwn whether the request has made this effect, and not a timer that fired meanwhile */
+/** @param isOwn whether the request caused an effect, rather than a timer that fired meanwhile */
 export function marksOf<Write extends Pick<Exchange, "input" | "effects">>(
   writes: readonly Write[],
   isOwn: (effect: Effect, write: Write) => boolean,
@@ -45,7 +45,7 @@ export function marksOf<Write extends Pick<Exchange, "input" | "effects">>(
   return marks;
 }
 
-/** A value may be a part of a text, but not of a longer number. */
+/** Whether the row contains the value, possibly as a substring, but not as part of a longer number. */
 export function carries(row: Effect["row"], value: string): boolean {
   const isNumber = /^\d+$/.test(value);
   return leavesOf(row).some(([, leaf]) =>
@@ -58,7 +58,7 @@ function marksIn(row: Effect["row"], marks: Marks): { values: string[]; names: s
   return { values, names: [...new Set(values.map((value) => marks.get(value) as string))].sort() };
 }
 
-/** Equal for pushes of the same shape and with the same data. */
+/** Identifies a push to a client by its structure and the request data that it contains. */
 export function pushName({ table, row }: Effect, marks: Marks): string {
   return JSON.stringify([
     table,
@@ -67,7 +67,7 @@ export function pushName({ table, row }: Effect, marks: Marks): string {
   ]);
 }
 
-/** @param isShown whether clients see a field. Others may count the attempts of all instances */
+/** @param isShown whether clients can see a field. Hidden fields may legitimately count the attempts of all instances */
 export function countEffects(
   effects: readonly Effect[],
   marks: Marks,
@@ -92,7 +92,7 @@ export function countEffects(
   return counts;
 }
 
-/** Two that poll get to a recurring job a little sooner than one, so a few more rows are no surplus. A number must be a multiple. */
+/** Finds effects multiplied by running two instances. Slightly more rows are fine, since two pollers reach a recurring job sooner. */
 export function surplusOf(one: EffectCounts, all: EffectCounts): Surplus[] {
   return [...all].flatMap(([name, count]) => {
     const expected = one.get(name)?.amount ?? Infinity;

@@ -1,4 +1,4 @@
-/** Words a difference: which instance knew what, for how long, and where it keeps that. */
+/** Builds the report of a difference between instances: which instance had what data, for how long, and where it keeps it. */
 import { counted, listed } from "../../../engine/check/wording.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { type Damage, SCALES_OUT } from "../../../campaign/trials/trials.ts";
@@ -15,16 +15,16 @@ import { JOBS } from "./sequences.ts";
 import { whereaboutsOf } from "./whereabouts.ts";
 import { differingFields, viewOf } from "./views.ts";
 
-/** The run with two instances. */
+/** The requests and calls of the run with two instances. */
 export interface Scene {
-  /** Since the start of the programs. */
+  /** All calls since the programs started. */
   readonly calls: readonly LiveCall[];
   readonly before: readonly PlanOperation[];
   readonly listeners: readonly Exchange[];
   readonly writes: readonly Exchange[];
-  /** The index of the pair's request. Null for jobs. */
+  /** The index in `writes` of the request under test. Null when testing jobs. */
   readonly main: number | null;
-  /** The pair's request is a read like the others, and so causes nothing. */
+  /** Set if the request under test is itself a read, so it cannot have caused the difference. */
   readonly onlyReads?: boolean;
 }
 
@@ -94,7 +94,7 @@ export function findingOf(
   });
 }
 
-/** Those that lead to the difference, and show it. */
+/** The requests that lead to the difference, and the request that shows it. */
 function exchangesOf({ writes, main, listeners, onlyReads }: Scene, difference: Difference): Exchange[] {
   if (main === null) return [...writes];
   const own = writes[main] as Exchange;
@@ -154,7 +154,7 @@ function summaryOf(
   return `${isOfMain ? after : "With two instances"}, ${got.instance} answers ${label} with ${statusOf(got)}; a single instance answers with ${statusOf(expected)}. ${lasts}`;
 }
 
-/** Secrets are hidden while their fields have names, and before a value is shortened. */
+/** Describes the differing values. Hides secrets first, while they can still be recognized by field name and full value. */
 function valuesOf({ secrets }: TrialContext, { fields, got, expected }: StaleRead): string[] {
   const [stale, fresh] = [got, expected].map((each) => ({ ...each, body: secrets.hideIn(each.body) })) as [
     Exchange,

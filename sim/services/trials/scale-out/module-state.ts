@@ -1,4 +1,4 @@
-/** Finds the variables of a module that outlast a request, and that its statements have used. */
+/** Finds the module-level variables that keep state between requests and that a given request used. */
 import { readFileSync } from "node:fs";
 import { commandFolder, resolve } from "../../nodejs/host/paths.ts";
 import { forEachChild, type Node, parse } from "../../nodejs/program/transform/syntax.ts";
@@ -8,10 +8,10 @@ interface Variable {
   readonly line: number;
 }
 
-/** The methods by which `Map`, `Set` and `Array` change. */
+/** The mutating methods of `Map`, `Set` and `Array`. */
 const MUTATORS = new Set(["set", "add", "delete", "clear", "push", "unshift", "splice"]);
 
-/** @param lines those of the statements that have run, by file */
+/** @param lines the executed source lines, by file */
 export function variablesOf(
   lines: ReadonlyMap<string, ReadonlySet<number>>,
 ): (Variable & { readonly file: string })[] {
@@ -22,19 +22,19 @@ export function variablesOf(
         file,
       }));
     } catch {
-      // The file was only on a simulated disk, or is in another language.
+      // The file exists only on a simulated disk, or is in another language.
       return [];
     }
   });
 }
 
-/** The variables of the module, and the collections in fields of its classes, that some function changes and these statements name. */
+/** The module variables and class-field collections that some function mutates, and that a statement on the lines `ran` uses. */
 export function variablesIn(file: string, text: string, ran: ReadonlySet<number>): Variable[] {
   const { program } = parse(file, text, { sourceType: "unambiguous" });
   const lineOf = ({ start }: Node): number => text.slice(0, start).split("\n").length;
   const declared = new Map(program.body.flatMap(declarationsIn));
   const [changed, used] = [new Set<string | undefined>(), new Set<string>()];
-  /** @param statement the innermost. Null outside of functions */
+  /** @param statement the innermost enclosing statement, or null outside functions */
   function visit(node: Node, statement: Node | null): void {
     const name = rootOf(node) ?? "";
     if (statement !== null) changed.add(changedBy(node, declared));
@@ -68,7 +68,7 @@ function declarationsIn(node: Node): [name: string, value: Node][] {
   );
 }
 
-/** `a` for `a.b[c]`, and `this.a` for `this.a.b`. */
+/** The variable at the root of an expression: `a` for `a.b[c]`, and `this.a` for `this.a.b`. */
 function rootOf(node: Node): string | undefined {
   if (node.type === "MemberExpression")
     return node.object.type === "ThisExpression" ? `this.${rootOf(node.property)}` : rootOf(node.object);
@@ -79,7 +79,7 @@ function rootOf(node: Node): string | undefined {
       : undefined;
 }
 
-/** A client of Redis has a method `set` too, so only the language's own collections count. */
+/** Only built-in collections count, since a Redis client also has a `set` method. */
 const isCollection = (node: Node | undefined): boolean =>
   node?.type === "NewExpression"
     ? ["Map", "Set"].includes(rootOf(node.callee) ?? "")

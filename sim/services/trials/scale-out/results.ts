@@ -1,4 +1,3 @@
-/** How the trial of a sequence ends. */
 import { SCALES_OUT } from "../../../campaign/trials/trials.ts";
 import { reported, type TrialFinding, type TriedPair, UNTESTED } from "../results.ts";
 
@@ -11,7 +10,7 @@ const plain = (summary: string): TrialFinding => ({
   operations: [],
 });
 
-/** For a reason that the user can remove. */
+/** The result for a comparison that was skipped, for a reason that the user can fix. */
 export function notCompared(why: string): TriedPair {
   const warning = `One instance was not compared with two: ${why}.`;
   return { ...UNTESTED, suspect: { warning, describe: () => plain(warning) } };

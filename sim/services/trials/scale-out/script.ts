@@ -1,4 +1,4 @@
-/** Sends the sequence of one pair. Only writes alternate: each read goes to both instances, before the pair's request and after it. */
+/** Sends one request sequence. Each write goes to one instance; each read goes to both, before and after the request under test. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Sequence, TrialPair } from "../../../campaign/trials/trials.ts";
 import type { Effect } from "../../effects/effect.ts";
@@ -15,7 +15,7 @@ import { countEffects, type EffectCounts, type Marks, marksOf } from "./effect-c
 export interface ScaleOutContext extends TrialContext {
   readonly cluster: Cluster;
   readonly bookkeeping: readonly string[];
-  /** How long a difference may last. */
+  /** How long a difference between instances may last before it is a failure. */
   readonly patienceMs: number;
 }
 
@@ -29,11 +29,11 @@ export interface Script extends Pick<TrialPair, "settleMs" | "restarts"> {
   readonly listeners: readonly PlanOperation[];
   readonly reads: readonly PlanOperation[];
   readonly writes: readonly ScaleOutStep[];
-  /** The index of the pair's request among the writes. */
+  /** The index in `writes` of the request under test. */
   readonly main: number;
 }
 
-/** The answers of each instance. What the pair's request creates has none `before`. */
+/** Each instance's responses to one read. `before` is empty for a resource that the request under test creates. */
 export interface Reading {
   readonly request: PlanOperation;
   readonly before: Exchange[];
@@ -65,13 +65,12 @@ export function scriptOf({ requestOf, isIgnored, labelOf }: TrialContext, pair: 
   };
 }
 
-/** The same, with only so many writes. */
 export const cut = (script: Script, count: number): Script => ({
   ...script,
   writes: script.writes.slice(0, count),
 });
 
-/** A single instance is read twice after the request, which shows what differs anyway. @throws NotReadyError */
+/** Runs the script. A single instance is read twice after the request, to reveal fields that vary anyway. @throws NotReadyError */
 export async function play(context: ScaleOutContext, script: Script, size: Size): Promise<Played> {
   const { cluster, runner } = context;
   await cluster.begin(size, script.before);
@@ -87,7 +86,7 @@ export async function play(context: ScaleOutContext, script: Script, size: Size)
       for (const each of size === "one" ? [0] : [0, 1]) before.push(await cluster.read(read, each));
     const write = await cluster.write(request, instance, script.settleMs);
     writes.push(write);
-    // The first write may create the resource with which dependent requests warm an instance.
+    // Also remember the first write, which may create the resource that the warm-up requests refer to.
     if (at === script.main || at === 0) runner.requester.outputs.set(LATEST, write.output);
     for (const { request: read, before, after } of write.isAccepted ? own : []) {
       const first = await cluster.read(read, 0);
@@ -109,7 +108,7 @@ export async function play(context: ScaleOutContext, script: Script, size: Size)
   };
 }
 
-/** Each instance has a disk of its own, and may keep a log or a copy there. */
+/** Whether the effect is on shared state. Local disks do not count, since each instance may keep its own log or copy there. */
 export const isShared = (
   { runner, isIgnored }: TrialContext,
   { machine, table, isTemporary }: Effect,

@@ -1,4 +1,4 @@
-/** The scenario `scale-out`: a service with one instance is the specification of the same with two. Only its plans load this. */
+/** The `scale-out` scenario checks that a service behaves the same with two instances as with one. Loaded only for its plans. */
 import type { TrialPair, Trials } from "../../../campaign/trials/trials.ts";
 import type { TriedPair, TryPair } from "../results.ts";
 import type { ScaleOutSettings } from "../settings.ts";
@@ -11,7 +11,7 @@ import { JOBS } from "./sequences.ts";
 import { tryJobs } from "./try-jobs.ts";
 import { type Specification, specify, tryRequest } from "./try-request.ts";
 
-/** Outlasts a time to live of half an hour. */
+/** Just longer than a 30-minute TTL. */
 const PATIENCE_MS = 31 * 60_000;
 
 export function searchScaleOut(
@@ -25,7 +25,7 @@ export function searchScaleOut(
 
   async function tryPair(pair: TrialPair, confirms: boolean): Promise<TriedPair> {
     if (pair.sequence?.kind === JOBS) return tryJobs(context, scriptOf(context, pair), confirms);
-    // All go to one instance first, since each change of size costs a start.
+    // Run all sequences on one instance first, since changing the instance count requires a restart.
     for (const each of pairs)
       if (each.sequence?.kind === "request" && !specifications.has(each))
         specifications.set(each, await specify(context, scriptOf(context, each)));

@@ -1,4 +1,4 @@
-/** Lists the sequences of requests that `scale-out` compares. It sends nothing, so the survey takes no longer for it. */
+/** Lists the request sequences that the `scale-out` scenario compares. Listing sends no requests. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Sequence } from "../../../campaign/trials/trials.ts";
 import { sumOf } from "../../../engine/kernel/collections.ts";
@@ -17,7 +17,7 @@ import {
 
 export const JOBS = "jobs";
 
-/** Finds a limit of up to ten requests. */
+/** Enough repeats to exceed a limit of up to ten requests. */
 const REPEATS = 11;
 
 type Parts = Partial<Record<"earlier" | "later" | "reads" | "listeners", readonly PlanOperation[]>>;
@@ -25,7 +25,7 @@ type Parts = Partial<Record<"earlier" | "later" | "reads" | "listeners", readonl
 const deletes = ({ seen }: Surveyed): boolean =>
   sumOf(seen.effects, ({ count, isTemporary }) => (isTemporary === true ? 0 : count)) < 0;
 
-/** Ids from the survey would depend on whether it has listed races, and a seed must always give one plan. So it makes its own. */
+/** Assigns its own request ids, so that a seed always gives the same plan. `Survey` ids depend on whether races were listed. */
 export function listSequences(
   { operations, ofTests }: Pick<Survey, "operations" | "ofTests">,
   sources: readonly RequestSource[],
@@ -51,7 +51,7 @@ export function listSequences(
     });
   }
 
-  /** The others fill the memory of the first instance, and then depend on it. */
+  /** Sends the other writes before and after the request, so that they fill the first instance's memory and then rely on it. */
   function amongOthers(of: Surveyed): ListedPair[] {
     const rest = keeping.filter(
       (each) =>
@@ -82,7 +82,7 @@ export function listSequences(
     return all.length === 0 ? [] : [listed(JOBS, all, { earlier, reads: readsIn(checkpoint) })];
   }
 
-  // Each request of a test suite has a state of its own.
+  // In a recorded test suite, each request has its own state, so requests cannot be combined.
   if (ofTests !== undefined) return writes.map(repeated);
   const others = operations.filter((each) => !isPlainRead(each));
   return [
@@ -97,7 +97,7 @@ export function listSequences(
   ];
 }
 
-/** @param operations the first is the request of the pair */
+/** @param operations the operations involved, starting with the one under test */
 function listed(
   kind: Sequence["kind"],
   operations: readonly Surveyed[],
@@ -114,7 +114,7 @@ function listed(
   return { ...own, requests: [...before, request, ...earlier, ...later, ...reads, ...listeners] };
 }
 
-/** The reads of an existing resource, aimed at the one that this request creates. */
+/** Retargets the reads of an existing resource at the resource that this request creates. */
 function readsOfCreated(
   of: Surveyed,
   reads: readonly Surveyed[],

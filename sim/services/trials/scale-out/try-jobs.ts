@@ -1,4 +1,4 @@
-/** Sends writes, lets timers and schedules fire, and counts what these do with the data. */
+/** Sends writes, lets timers and schedules fire, and counts their effects on the written data. */
 import type { Effect } from "../../effects/effect.ts";
 import { type TriedPair, UNTESTED } from "../results.ts";
 import type { Size } from "../site.ts";
@@ -11,10 +11,10 @@ import { counted, type Played, type ScaleOutContext, type Script } from "./scrip
 
 const MINUTE_US = 60e6;
 const DAY_US = 1440 * MINUTE_US;
-/** Time passes for a day, unless the programs are so busy that it takes more events. */
+/** Wait up to a day of virtual time, but stop earlier if that takes too many simulator events. */
 const WAIT = { minUs: 6 * MINUTE_US, maxUs: DAY_US + MINUTE_US, eventsMax: 40_000 };
 
-/** From the start of the programs to the last effect that counts. */
+/** The observation window, from the programs' start to the last effect that is counted. */
 interface Span {
   readonly fromUs: number;
   readonly toUs: number;
@@ -43,7 +43,7 @@ async function compare(
   confirms: boolean,
 ): Promise<TriedPair> {
   const { runner } = context;
-  // Without marks, no effect could have counted.
+  // If no write contained a traceable value, no effect can be counted.
   if (all.marks.size === 0 || !all.writes.some(({ isAccepted }) => isAccepted)) return UNTESTED;
   if ([...all.counts.values()].every(({ field, amount }) => field === null && amount < 2)) return HELD;
   const calls = runner.requester.callsSince(all.span.fromUs);
@@ -63,7 +63,7 @@ async function compare(
   return confirmed(findingOf(context, scene, difference, { end: "stays", seenMs: waitedMs, waitedMs }), true);
 }
 
-/** The same times on the next day that is left, so that the same schedules are due. */
+/** Shifts a window to the same time on the next available day, so that the same schedules fire. */
 function onAnotherDay({ fromUs, toUs }: Span, nowUs: number): Span {
   const shiftUs = Math.ceil((nowUs + MINUTE_US - fromUs) / DAY_US) * DAY_US;
   return { fromUs: fromUs + shiftUs, toUs: toUs + shiftUs };
@@ -78,7 +78,7 @@ async function watchJobs(
   const { cluster, runner } = context;
   const { site } = runner;
   const given = like && onAnotherDay(like, site.nowUs());
-  // Schedules fire at full minutes, so neither the requests nor the end fall on one.
+  // Schedules fire on the minute, so keep both the requests and the window's end off it.
   const fromUs = given?.fromUs ?? Math.ceil(site.nowUs() / MINUTE_US) * MINUTE_US + 7e6;
   runner.requireRestart();
   await cluster.begin(size, script.before, fromUs);
@@ -92,13 +92,13 @@ async function watchJobs(
   if (given === undefined) while (goesOn(site.nowUs() - sentUs)) await site.driver.wait(MINUTE_US / 1000);
   const toUs = given?.toUs ?? Math.ceil(site.nowUs() / MINUTE_US) * MINUTE_US + 47e6;
   const late = await cluster.wait(Math.max(0, toUs - site.nowUs()) / 1000);
-  // Rows count whenever they were added, and numbers from where the requests have left them.
+  // Count all new rows, but only the numeric changes made after the requests finished.
   const rows = counted(context, writes, reads, [...writes.flatMap(({ effects }) => effects), ...late]);
   const numbers = [...counted(context, writes, reads, late).counts].filter(([, { field }]) => field !== null);
   return { writes, marks: rows.marks, counts: new Map([...rows.counts, ...numbers]), span: { fromUs, toUs } };
 }
 
-/** Of an instance that gets no request. A value of a request, such as `production`, may be in its heartbeats by chance. */
+/** The effects of an instance that gets no requests. Its heartbeats may contain a request value, such as `production`, by chance. */
 async function idleEffects({ runner }: ScaleOutContext, like: Span): Promise<Effect[]> {
   const { site } = runner;
   const { fromUs, toUs } = onAnotherDay(like, site.nowUs());

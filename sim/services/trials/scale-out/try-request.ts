@@ -1,4 +1,4 @@
-/** Tries a sequence in which one request goes to the second instance. A search only nominates, and new starts decide. */
+/** Tests a sequence in which one request goes to the second instance. Suspected differences are confirmed on a fresh system. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { type TriedPair, UNTESTED } from "../results.ts";
@@ -9,7 +9,7 @@ import { confirmed, HELD, nominated, notCompared } from "./results.ts";
 import { play, type Played, type ScaleOutContext, type Script, type ScaleOutStep } from "./script.ts";
 import { differingFields } from "./views.ts";
 
-/** What a single instance does, and the script with only what is worth sending to two. */
+/** The behavior of a single instance, and the script reduced to the requests worth sending to two instances. */
 export interface Specification {
   readonly script: Script;
   readonly one: Played;
@@ -17,13 +17,13 @@ export interface Specification {
 
 const onlyReads = ({ writes }: Script): boolean => writes.length === 1;
 
-/** Null if a single instance refuses the pair's request. */
+/** Runs the script on a single instance. Returns null if that instance rejects the request under test. */
 export async function specify(context: ScaleOutContext, script: Script): Promise<Specification | null> {
   const { cluster, runner } = context;
   const { startedUs } = cluster;
   const one = await play(context, script, "one");
   const isAccepted = one.writes[script.main]?.isAccepted === true;
-  // Sessions expire, and earlier sequences use up limits.
+  // Retry on a fresh system, since a session may have expired or earlier sequences may have used up a limit.
   if (
     startedUs === cluster.startedUs &&
     (!isAccepted || one.readings.some(({ before }) => before[0]?.isAccepted === false))
@@ -31,7 +31,7 @@ export async function specify(context: ScaleOutContext, script: Script): Promise
     runner.requireRestart();
     return specify(context, script);
   }
-  // One of the earlier writes has done what it does, or forbids it.
+  // An earlier write may have done the same thing or may forbid this request, so drop the first one and retry.
   if (!isAccepted)
     return script.main === 0
       ? null
@@ -90,7 +90,7 @@ function differencesByCause(
   );
 }
 
-/** A single instance gets the very same requests once more, so that chance is not taken for a difference. */
+/** Reruns the same requests on a single instance, so that random variation is not mistaken for a difference. */
 async function confirm(
   context: ScaleOutContext,
   script: Script,

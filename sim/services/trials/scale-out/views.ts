@@ -1,4 +1,4 @@
-/** What a read shows, field by field. */
+/** Flattens and compares read responses field by field. */
 import { pushTo } from "../../../engine/kernel/collections.ts";
 import type { TrialResponse } from "../observation.ts";
 import { type Fields, isTime, leavesOf } from "../outcome.ts";
@@ -7,7 +7,7 @@ type Shown = Pick<TrialResponse, "status" | "isAccepted" | "body">;
 
 export const STATUS = "the status";
 
-/** A page has a field for each text between its tags, so that a token in it does not hide the rest. */
+/** Splits an HTML page into one field per text between tags, so that a changing token does not hide the rest. */
 export function viewOf({ status, isAccepted, body }: Shown): Fields {
   const fields = new Map([[STATUS, [isAccepted || status >= 400 ? String(status) : "an error"]]]);
   if (isAccepted && typeof body === "string") {
@@ -28,8 +28,8 @@ export function differingFields(first: Shown, second: Shown): string[] {
 }
 
 /**
- * Those of the fields in which an instance shows what it did before a write, and the other shows something else. A host name is in no
- * field that a write changes, and an uptime never stays as it was.
+ * The fields in which an instance still returns its old value while the other instance returns a different one. Host names and
+ * uptimes cause no false positives: no write changes the former, and the latter never stays the same.
  */
 export function staleFields(
   fields: readonly string[],

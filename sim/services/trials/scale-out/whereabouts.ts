@@ -1,4 +1,4 @@
-/** Finds the line behind a difference. It explains a finding, and decides nothing. */
+/** Finds the source line behind a difference between instances. It only explains a finding, and does not affect the verdict. */
 import { listed } from "../../../engine/check/wording.ts";
 import type { SourceLine } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
@@ -18,12 +18,12 @@ interface Whereabouts {
   readonly note?: string;
 }
 
-/** More than these tell nothing. */
+/** A longer list of candidate variables would not help the user. */
 const VARIABLES_MAX = 3;
 
 const at = (place: Place | undefined): string => (place ? ` at ${basename(place.file)}:${place.line}` : "");
 
-/** @param calls since the start of the programs @param exchanges the last one shows the difference */
+/** @param calls all calls since the programs started @param exchanges the requests, of which the last shows the difference */
 export function whereaboutsOf(
   { secrets }: TrialContext,
   calls: readonly LiveCall[],
@@ -66,7 +66,7 @@ export function whereaboutsOf(
   };
 }
 
-/** The call by which the instance has last read what another has written since, if it does without that call now. */
+/** Finds the instance's last read of a table that another instance has since written, and that it no longer reads. */
 function lastLoad(
   calls: readonly LiveCall[],
   own: readonly LiveCall[],
@@ -81,7 +81,7 @@ function lastLoad(
   const unread = new Set(
     writes.flatMap(({ request }) => request.access?.writes ?? []).filter((table) => !readNow.has(table)),
   );
-  // By an earlier request of this kind, or by none, as at the start.
+  // The read must come from an earlier request of the same kind, or from no request, as at startup.
   return calls.findLast(
     ({ from, activity, sentAt, request: { access } }) =>
       from === instance &&
