@@ -1,6 +1,6 @@
 /** The simulator's library entry point, which lists every public export. */
 export { simulate } from "../library/simulate.ts";
-export { program } from "../../services/machine-file/service-system.ts";
+export { program } from "../library/program-machine.ts";
 export type { SimulateOptions } from "../../cache/script/script-setup.ts";
 export type { SimulationFailure } from "../../campaign/script/script-failure.ts";
 export type { SimulationCoverage } from "../../campaign/script/coverage.ts";

@@ -4,7 +4,6 @@ export {
   type Environment,
   type Machine,
   type NamedMachine,
-  program,
   type Restart,
   type ServiceCall,
   type ServiceInvariant,
@@ -14,6 +13,7 @@ export {
   type ServiceSystem,
   type ServiceVariant,
 } from "../../services/machine-file/service-system.ts";
+export { program } from "../library/program-machine.ts";
 export { cache, type CacheSettings } from "../library/cache-machine.ts";
 export { objectsOf, s3, type S3Machine } from "../../services/backends/s3/s3-machine.ts";
 export type { S3Settings } from "../../services/backends/s3/s3-server.ts";

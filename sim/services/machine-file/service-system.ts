@@ -213,8 +213,3 @@ export function defineSystem<Inputs extends Readonly<Record<string, unknown>>>(
 ): ServiceSystem<Inputs> {
   return (system.operations === undefined ? { ...system, operations: {} } : system) as ServiceSystem<Inputs>;
 }
-
-/** Declares a machine that runs a file or an npm package's command, with the given settings. */
-export function program(file: string, settings: Omit<ServiceProgram, "program"> = {}): ServiceProgram {
-  return { program: file, ...settings };
-}
