@@ -57,7 +57,7 @@ test("a middleware, a branch that only an overlap reaches, and a worker's job, a
   edit("server.mjs", "(latest = latest.then(handler, handler))", "handler()");
   edit("server.mjs", 'add("seats", seen)', 'write("seats", seen + 1)');
   edit("worker.mjs", "set n = n + 1 where n >= $1", "set n = $1::int + 1");
-  expect(await search()).toMatchObject({ code: 1, unchanged: 1, failed: ["mails", "seats", "stock"] });
+  expect(await search()).toMatchObject({ code: 1, unchanged: 5, failed: ["mails", "seats", "stock"] });
 });
 
 test.runIf(isFull)("a failure stays while nothing changes", async () => {
