@@ -8,6 +8,14 @@ function search(scenario: string, variant: string, ...flags: string[]) {
   return cli([...args, "--reports", emptyFolder(), ...flags], { cwd: join(root, "test/fixtures/twins") });
 }
 
+// This test comes first, because a survey that is already on disk is used whole.
+test("--fail-fast reports a first pair before the others are listed, and says so", async () => {
+  const { code, stdout } = await search("races", "buggy", "--fail-fast");
+  expect(code).toBe(1);
+  expect(stdout).toContain("--seed 1");
+  expect(stdout).toContain("PARTIAL, stopped early by --max-failures or --fail-fast");
+});
+
 test.each([
   {
     scenario: "races",
@@ -30,11 +38,4 @@ test.each([
   expect(fixed.stdout).toMatch(new RegExp(`^${scenario} +fixed +\\d+ +clean$`, "m"));
   expect(fixed.stdout).not.toContain("Warning");
   expect(fixed.code).toBe(0);
-});
-
-test("--fail-fast reports a first pair before the others are listed, and says so", async () => {
-  const { code, stdout } = await search("races", "buggy", "--fail-fast");
-  expect(code).toBe(1);
-  expect(stdout).toContain("--seed 1");
-  expect(stdout).toContain("PARTIAL, stopped early by --max-failures or --fail-fast");
 });
