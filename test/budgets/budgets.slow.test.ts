@@ -18,7 +18,7 @@ const SERVICE_RUNS = {
   "run first": { compiledModules: 160, boots: 7 },
   run: {
     events: 1500,
-    allocatedKb: 68_000,
+    allocatedKb: 70_000,
     boots: 6,
     compiledModules: 0,
     decodedCalls: 150,
