@@ -33,8 +33,7 @@ export class Body {
 
   bytes(encoding = ""): Buffer {
     const decompress = Reflect.get(zlib, DECOMPRESS[encoding.toLowerCase()] ?? "") as
-      | typeof zlib.unzipSync
-      | undefined;
+      typeof zlib.unzipSync | undefined;
     const bytes = Buffer.concat(this.chunks);
     try {
       return decompress?.(bytes, { maxOutputLength: this.bytesMax }) ?? bytes;

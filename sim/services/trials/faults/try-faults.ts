@@ -38,8 +38,7 @@ export interface FaultSettings extends PartialFailureSettings {
 
 /** One test case: either a fault at a call, or a fault-free duplicate or reordered delivery. */
 type Case =
-  | { readonly point: Point; readonly fault: Fault }
-  | { readonly fault: null; readonly isReordered: boolean };
+  { readonly point: Point; readonly fault: Fault } | { readonly fault: null; readonly isReordered: boolean };
 
 type Tried = Case & Pick<Attempt, "identity">;
 
