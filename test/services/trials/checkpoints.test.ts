@@ -729,5 +729,5 @@ test("a change of the password sends another password than the current one", () 
   );
   const input = fieldsOf(defined(request).input);
   expect(input).toEqual({ new: expect.any(String) });
-  expect(input["new"]).not.toBe(MADE_UP_PASSWORD);
+  expect(defined(input["new"])).not.toBe(MADE_UP_PASSWORD);
 });
