@@ -81,9 +81,9 @@ const longer = (name: string, include: string, ...exclude: string[]) =>
     ...PATIENCE,
   });
 
-/** The slow tests that start services, commands, server processes or studies. They run in the second job of CI. */
+/** The slow tests that start services, commands, servers, studies or fuzzers. They run in the second job of CI. */
 const INTEGRATION =
-  "{test/cli,test/services,test/docs,test/cache/processes,test/experiments,examples}/**/*.slow.test.ts";
+  "{test/cli,test/services,test/docs,test/cache/{processes,server,redis-clients},test/{experiments,fuzz},examples}/**/*.slow.test.ts";
 
 /** Names the file to which the CPU time of each test file is written. It needs Linux. */
 const CPU_TIMES = process.env["CPU_TIMES"];
