@@ -160,7 +160,7 @@ async function paste(command: string, cwd: string, columns: number, isOutputShow
   const line = bare
     .replace(...OLD_RELEASE)
     .replace(" record -- ", " record --yes -- ")
-    .replace(/^node --test$/, "$& --test-reporter=spec");
+    .replace(/^node --test(?= [^-]|$)/, "$& --test-reporter=spec");
   const ended = await runLine(line, { cwd, env: { COLUMNS: String(columns), NO_COLOR: "1" } });
   // 1 is a finding, as many pages want to show one. A test runner may fail only if its output is compared.
   const mayFail = line.startsWith("npx cache-sim") || isOutputShown;
