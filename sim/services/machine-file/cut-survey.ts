@@ -7,6 +7,8 @@ import type { Surveyor } from "./surveyor.ts";
 const SHARE = 0.3;
 /** Stop listing races when only this share of the time budget is left, so that there is time to search the pairs found so far. */
 const SEARCH_SHARE = 0.25;
+/** With a real database, a search needs about this long to start the system and finish one pair. A short budget reserves it too. */
+const SEARCH_MS_MIN = 10_000;
 /** Searching the first races early means repeating the survey, so do it only if the survey took at most this share of the budget. */
 const REPEATED_SHARE = 0.1;
 /** If the time budget has grown by this factor, saved progress is discarded and all operations are tried again. */
@@ -33,7 +35,7 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
     const catalogs = await surveyor(site, {
       ...options,
       hasTimeToRepeat: () => leftOut.length === 0 && leftMs() > (1 - REPEATED_SHARE) * limitMs,
-      isOutOfTime: () => leftMs() < SEARCH_SHARE * limitMs,
+      isOutOfTime: () => leftMs() < Math.max(SEARCH_SHARE * limitMs, SEARCH_MS_MIN),
       *choose(operations, survey) {
         // Save a halved share up front, so that the next command tries fewer operations if this one runs out of time.
         writeEntry(key, { done, share: share / 2, limitMs } satisfies Progress);

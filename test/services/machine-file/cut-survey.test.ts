@@ -10,8 +10,8 @@ import { listing, type Routes, scriptedSite, sourceOf } from "../trials/scripted
 
 const TABLES = ["a", "b", "c"];
 
-/** Each write takes 100 ms when it is first sent. */
-async function survey(key: string, limitMs: number) {
+/** Each write takes 100 seconds when it is first sent. */
+async function survey(key: string, limitSeconds: number) {
   const sent = new Set<string>();
   const routes: Routes = { "GET /all": listing(...TABLES) };
   for (const table of TABLES)
@@ -29,7 +29,7 @@ async function survey(key: string, limitMs: number) {
   const catalogs = await cutShort(
     findPairs,
     [key],
-    () => limitMs - 100 * sent.size,
+    () => 1000 * (limitSeconds - 100 * sent.size),
   )(scriptedSite(routes), options);
   const {
     isCut = false,
@@ -40,8 +40,8 @@ async function survey(key: string, limitMs: number) {
   return { sent: [...sent], isCut, leftOut: skipped.map(({ request }) => request) };
 }
 
-/** A service whose writes lose updates. Each write takes 1 ms of the budget. */
-async function racesOf(limits: { limitMs?: number; onlyFirstPairs?: boolean }) {
+/** A service whose writes lose updates. Each write takes `writeMs` of the budget, by default a second. */
+async function racesOf(limits: { writesMax?: number; writeMs?: number; onlyFirstPairs?: boolean }) {
   let sentCount = 0;
   const routes: Routes = { "GET /all": listing(...TABLES) };
   for (const table of TABLES)
@@ -49,9 +49,11 @@ async function racesOf(limits: { limitMs?: number; onlyFirstPairs?: boolean }) {
       sentCount++;
       await write({ [table]: { count: (await read(table)).length } });
     };
-  const { limitMs, onlyFirstPairs } = limits;
+  const { writesMax, writeMs = 1000, onlyFirstPairs } = limits;
   const surveyor =
-    limitMs === undefined ? findPairs : cutShort(findPairs, [randomUUID()], () => limitMs - sentCount);
+    writesMax === undefined
+      ? findPairs
+      : cutShort(findPairs, [randomUUID()], () => writeMs * (writesMax - sentCount));
   const options = {
     sources: [sourceOf(routes)],
     readyMs: 0,
@@ -75,8 +77,8 @@ test("the first pairs need fewer requests, and have the same seeds as in the who
 
 test("with a time budget, the listing stops after the first pairs only if there is time to repeat their survey", async () => {
   const { sentCount } = await racesOf({ onlyFirstPairs: true });
-  const ample = await racesOf({ onlyFirstPairs: true, limitMs: 20 * sentCount });
-  const tight = await racesOf({ onlyFirstPairs: true, limitMs: 8 * sentCount });
+  const ample = await racesOf({ onlyFirstPairs: true, writesMax: 20 * sentCount });
+  const tight = await racesOf({ onlyFirstPairs: true, writesMax: 8 * sentCount });
   expect([ample.isFirstStage, tight.isFirstStage]).toEqual([true, undefined]);
   expect(tight.pairs.length).toBeGreaterThanOrEqual(ample.pairs.length);
 });
@@ -99,9 +101,19 @@ test("the results of the first pairs count towards the obligations of the whole 
   ]);
 });
 
+test("a budget of 12 seconds ends the listing early, to leave the search 10 of them", async () => {
+  const writesMax = 2 * (await racesOf({})).sentCount;
+  const [short, long] = [
+    await racesOf({ writesMax, writeMs: 12_000 / writesMax }),
+    await racesOf({ writesMax }),
+  ];
+  expect([short.isCut, long.isCut]).toEqual([true, undefined]);
+  expect(short.pairs.length).toBeGreaterThan(0);
+});
+
 test("a budget that ends during the listing keeps the pairs so far, and names the unfinished routes", async () => {
   const whole = await racesOf({});
-  const cut = await racesOf({ limitMs: whole.sentCount - 1 });
+  const cut = await racesOf({ writesMax: whole.sentCount - 1 });
   expect(cut.sentCount).toBeLessThan(whole.sentCount);
   expect(cut.isCut).toBe(true);
   expect(cut.pairs.slice(0, 3)).toEqual(whole.pairs.slice(0, 3));
