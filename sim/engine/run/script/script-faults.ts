@@ -107,6 +107,9 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
     const events = active.get(fault);
     if (events === undefined) return;
     active.delete(fault);
+    // The only step of a stale-dns fault restarts its machine, so it must still happen if the fault ends early.
+    const [restart] = fault.kind === "stale-dns" ? events : [];
+    if (restart !== undefined && restart.place >= 0) loop.outside(() => restart.fire());
     for (const event of events) kernel.cancel(event);
     fault.endMs = kernel.nowUs / 1000;
     loop.outside(() => switchFault(simulation, fault, "stop"));
