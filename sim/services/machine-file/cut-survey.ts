@@ -3,13 +3,16 @@ import { type EntryKey, readEntry, writeEntry } from "../../engine/files/disk-ca
 import { noteOf } from "../workloads/generated-workload.ts";
 import type { Surveyor } from "./surveyor.ts";
 
-/** The share of the time left after setup that is spent trying operations. The rest is needed to list their pairs and search them. */
+/** The share of the time left after setup that is spent probing operations. The rest is needed to list their pairs and search them. */
 const SHARE = 0.3;
 /** Stop listing races when only this share of the time budget is left, so that there is time to search the pairs found so far. */
 const SEARCH_SHARE = 0.25;
 /** With a real database, a search needs about this long to start the system and finish one pair. A short budget reserves it too. */
 const SEARCH_MS_MIN = 10_000;
-/** Searching the first races early means repeating the survey, so do it only if the survey took at most this share of the budget. */
+/**
+ * Searching the first races early means probing the operations again, so do it only if probing took at most this share of the
+ * budget.
+ */
 const REPEATED_SHARE = 0.1;
 /** If the time budget has grown by this factor, saved progress is discarded and all operations are tried again. */
 const MORE_TIME = 1.5;

@@ -28,7 +28,7 @@ const isStatus = (value: unknown): boolean =>
 const LONGEST_MS = 6000;
 const LATE_WORK_MS = [200, 1500, LONGEST_MS];
 
-/** The maximum age of the setup when a trial begins, plus the duration of the longest trial. */
+/** How long the setup (logins and test data) must stay valid to be reused: its maximum age, plus the longest test. */
 const KEPT_SETUP_MS = SETUP_AGE_MS + 120_000;
 
 export class AfterEffects {
@@ -101,7 +101,8 @@ export class AfterEffects {
 
   private async addRead(first: Surveyed, reads: readonly PlanOperation[]): Promise<void> {
     const { request } = first;
-    // Undoing a trial removes cached values from a store, so only the second of two reads in one trial finds them.
+    // A rollback also removes memoized values from Redis, so only the second of two reads without a rollback between them
+    // finds those.
     const { reads: twice, ...rest } = await this.observe([], [...reads, ...reads]);
     const one = { ...rest, reads: twice.slice(0, 1) };
     this.variation.learn(one, { ...rest, reads: twice.slice(1) });

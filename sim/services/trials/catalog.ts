@@ -1,4 +1,4 @@
-/** Starts a system, finds the requests that it accepts, and lists the test cases (trials) of each scenario. */
+/** Starts a system, finds the requests that it accepts, and lists the test cases of each search. */
 import { isCauseText } from "../../campaign/trials/trial-cause.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -41,7 +41,7 @@ import type { Site } from "./site.ts";
 import { Survey } from "./survey.ts";
 import { isMessage } from "../workloads/sockets/methods.ts";
 
-/** Limited because probing an operation takes about 30 requests, and the number of pairs grows quadratically. */
+/** The maximum number of operations to probe. Each takes about 30 requests, and the number of pairs grows quadratically. */
 const OPERATIONS_MAX = 100;
 /** The setup's work is assumed to end within `SETTLE_MS`. Writes during the following `IDLE_MS` count as background work. */
 const [SETTLE_MS, IDLE_MS] = [6000, 12_000];
@@ -122,7 +122,7 @@ export async function findPairs(
   const leftOut = {
     [RACES]: leftOutOf(found, "races", races),
     [PARTIAL_FAILURES]: leftOutOf(found, "partialFailures", partialFailures),
-    // Ignore no tables here: scheduled jobs write to exactly the tables that the other scenarios ignore.
+    // Ignore no tables for scale-out: scheduled jobs write to exactly the tables that the other scenarios ignore.
     [SCALE_OUT]: { ignoredTables: [], bookkeeping: [...found.bookkeeping], notes: [] },
   };
   const { isIgnored } = stateFilter(leftOut[PARTIAL_FAILURES].ignoredTables);

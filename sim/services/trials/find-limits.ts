@@ -210,7 +210,7 @@ function isBreakdown(seen: Observation): boolean {
   return answersOf(seen).some((answer) => answer.status === 0 || (hasFailed(answer) && hasBackendError));
 }
 
-/** Sends variants of a request in one trial, up to the first rejection. */
+/** Sends variants of a request one after the other, up to the first rejection, and then undoes them. */
 async function sendInTurn(survey: Survey, of: Surveyed, changes: readonly Change[]) {
   const requests = changes.map((change) =>
     survey.planned(of.source.request(of.request.f, { ...of.choice, ...change }) as TrialRequest),

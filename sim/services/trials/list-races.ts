@@ -10,7 +10,7 @@ import { PairList } from "./races/pairs.ts";
 import { isRepeat } from "./repeated-requests.ts";
 import type { Survey } from "./survey.ts";
 
-/** Kept small, because only one worker searches the first pairs while the others wait for the rest of the listing. */
+/** The size of the first stage. It is small, because only one worker searches these pairs while the others wait for the rest. */
 const FIRST_PAIRS_MAX = 8;
 
 export interface ListingLimits {

@@ -13,7 +13,7 @@ export interface ListedPair extends Omit<CatalogPair, "setup"> {
 
 export const idsOf = (requests: readonly PlanOperation[]): string[] => requests.map(({ id }) => id);
 
-/** Groups pairs by their checkpoints, the latest first: going back to an earlier checkpoint sends no request. */
+/** Sorts pairs by how much of the recording precedes them, the most first, because going back in the recording sends no request. */
 export function latestFirst(pairs: readonly ListedPair[]): ListedPair[] {
   const depthOf = ({ candidates: [first] }: ListedPair): number =>
     first?.before.filter(isReplayed).length ?? 0;

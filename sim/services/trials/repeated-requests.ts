@@ -24,7 +24,7 @@ import type { TrialRunner } from "./trial-runner.ts";
 export const REPEATED_MAX = 200;
 /** The value sets to probe with: the same request twice, then as many variants as the limit search sends. */
 const PROBE_VALUES = [0, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
-/** How many reads of other rows to send after a trial, in addition to the first read of each kind. */
+/** How many reads of other rows to send after the tested requests, in addition to the first read of each kind. */
 const OTHER_ROWS_MAX = 4;
 
 export const isRepeat = ({ source, request }: Surveyed): boolean => source.repeats?.has(request.f) === true;
@@ -140,7 +140,7 @@ export class RepeatedWrites {
 }
 
 /**
- * Adds reads of other rows to the reads sent after a trial, preferring those that name a row that the writes change.
+ * Adds reads of other rows to the reads that observe a test, preferring those that name a row that the writes change.
  *
  * @param ranked all reads that may show the writes, most relevant first
  */

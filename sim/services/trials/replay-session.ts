@@ -3,7 +3,7 @@ import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { RecordedSession, Replay, TrialRequest } from "../workloads/request-source.ts";
 import type { TrialRunner } from "./trial-runner.ts";
 
-/** A person is slower than the replay, so a request may rely on background work of an earlier one. */
+/** The wait before a replayed request that may rely on background work of an earlier one. A person is slower than the replay. */
 const PAUSE_MS = 6000;
 
 type Planner = (request: TrialRequest) => PlanOperation;
@@ -20,8 +20,9 @@ export function replayOn(runner: TrialRunner, plan: Planner): Replay {
 }
 
 /**
- * Replays with new row ids, so that trials can move between checkpoints without a restart. That relies on the inferred references
- * between requests. If a request fails, a second replay keeps the original ids and all reads, and the better replay is used.
+ * Replays with new row ids, so that tests can move between recorded states without a restart. That relies on the inferred
+ * references between requests. If a request fails, a second replay keeps the original ids and all reads, and the better replay is
+ * used.
  */
 export async function replaySession(
   runner: TrialRunner,

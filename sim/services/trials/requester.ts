@@ -1,4 +1,4 @@
-/** Sends the requests of trials, and waits for their responses and for the calls that they cause. */
+/** Sends the searches' requests, and waits for their responses and for the backend calls that they cause. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";

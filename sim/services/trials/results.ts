@@ -1,4 +1,4 @@
-/** The result types of trials, and wording shared by the findings of all searches. */
+/** The result types of the race, partial-failure and scale-out searches, and the wording that their findings share. */
 import type { SourceLine } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { isCauseText, isCoveredBy } from "../../campaign/trials/trial-cause.ts";
@@ -43,14 +43,14 @@ export interface PairResult {
   readonly evidence?: Evidence;
 }
 
-/** The calls and rows of a failed trial, for the run's report page. They may contain secrets. */
+/** The calls and rows of a failed test, for the run's report page. They may contain secrets. */
 export interface Evidence {
   /** The calls, identified by `sentAt.order`. `mark` names the fault that hit the call, or is `again` for a call of the retry. */
   readonly calls: readonly { readonly order: number; readonly mark: string }[];
   readonly rows: readonly ChangedRow[];
 }
 
-/** A stored row before and after a whole trial. */
+/** A stored row before and after all requests of a test. */
 export interface ChangedRow {
   readonly table: string;
   readonly keyFields: readonly string[];
@@ -125,7 +125,7 @@ export function trialFinding({ source, notes, repairs, accept, ...rest }: Findin
 export const settingText = (field: string, name: string, list = "accept"): string =>
   `${field}: { ${list}: [${JSON.stringify(name)}] }`;
 
-/** @param subject names the trial in the warning shown if the confirmation run does not fail */
+/** @param subject names what was tested, for the warning that is shown if the confirmation run does not fail */
 export function reported(finding: TrialFinding, isFailure: boolean, subject?: string): TriedPair {
   const { cause = "", rule, summary } = finding;
   const suspicion = `${subject} broke the rule ${rule} in a search, but not in a run of its own.`;
@@ -140,7 +140,7 @@ export function reported(finding: TrialFinding, isFailure: boolean, subject?: st
 export const unconfirmedText = (name: string, rule: string): string =>
   `A trial of ${name} broke the rule ${rule}, but the run from boot did not. So it is neither a finding nor clean.`;
 
-/** Builds the counts for a single trial. @param verdict null if the trial passed */
+/** Builds the counts for a single injected fault. @param verdict null if the service handled the fault correctly */
 export function faultCount(
   request: string,
   fault: TrialFault,

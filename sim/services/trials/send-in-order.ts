@@ -1,4 +1,4 @@
-/** Sends a trial's requests as scheduled: in sequence, in a burst, or with one paused at a call. */
+/** Sends the requests of one test as scheduled: in sequence, in a burst, or with one paused at a call. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { HoldPoint } from "../../campaign/trials/trials.ts";
 import { holdKindOf, inSequence, type Order } from "./observation.ts";

@@ -1,4 +1,4 @@
-/** Formats a trial's calls and values for a finding. */
+/** Formats calls and values as the lines of a finding. */
 import { counted } from "../../engine/check/wording.ts";
 import type { Call, CallMessage } from "../../engine/contract/call.ts";
 import { shortened } from "../../engine/text/shortened.ts";

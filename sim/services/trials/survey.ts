@@ -28,7 +28,7 @@ import type { TrialRunner } from "./trial-runner.ts";
 import { type TrialResponse, sentCallsIn } from "./observation.ts";
 import { conflict, profileOf } from "./orders.ts";
 
-/** The maximum number of reads sent after a trial to observe its result. */
+/** The maximum number of reads sent after the tested requests to observe their result. */
 const READS_MAX = 4;
 
 export class Survey {
@@ -157,8 +157,7 @@ export class Survey {
   /**
    * Probes a request of a recorded session or test in its recorded state.
    *
-   * @param places other resources and users, which are tried last
-   * @returns the rejection, or undefined if the request is accepted
+   * @param places choices of other resources and users, which are tried last
    */
   private async addRecorded(
     source: RequestSource,

@@ -1,4 +1,4 @@
-/** Types and helpers for the operations that `Survey` has probed. */
+/** Types and helpers for operations whose requests have been sent once without faults, to learn what they do. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import {
   isReplayed,

@@ -1,4 +1,4 @@
-/** Types for the catalog: the test cases (trials) found by probing a system, before any of them runs. */
+/** Types for the catalog: the test cases that are found by probing a system, before any of them runs. */
 import type { Untested } from "../../engine/check/untested.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
 import type { SuspectTrial, TrialPair, Trials, TrialScenario } from "../../campaign/trials/trials.ts";
@@ -46,7 +46,7 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly skipped?: readonly SkippedRequest[];
   /** The write statements in the code that no probed request reached. See `unreachedWrites`. */
   readonly unreached?: readonly string[];
-  /** The data on database servers whose changes the trials cannot see. */
+  /** The data on database servers whose changes the searches cannot see. */
   readonly uncaptured?: readonly string[];
   /** The routes that read and change a stored amount, but never reached a limit when repeated. */
   readonly untestedLimits?: readonly string[];
@@ -79,7 +79,7 @@ export interface SurveyedRequests {
   readonly worked: readonly string[];
   /** The labels of all known writes, such as `POST /orders`. */
   readonly writes: readonly string[];
-  /** The labels of the writes that were accepted and had an effect. Each of them gets a trial. */
+  /** The labels of the writes that were accepted and had an effect. Each of them is tested. */
   readonly searchable: readonly string[];
   /** The labels of the writes that were seen to change stored data or memory. */
   readonly effective?: readonly string[];

@@ -1,4 +1,4 @@
-/** The context shared by all trials of one run. */
+/** The context shared by all tests of one run. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
 import type { TrialRunner } from "./trial-runner.ts";

@@ -1,4 +1,7 @@
-/** Builds the jobs for trial scenarios. These have no scenario file: their plans come from the requests that a system accepts. */
+/**
+ * Builds the jobs for the race, partial-failure and scale-out searches. They have no scenario file: their plans come from the
+ * requests that a system accepts.
+ */
 import { TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
 import type { FailedSurvey, SurveyOptions, TrialCatalog, TrialSearch } from "./trial-catalog.ts";
 import { valueOf } from "../../engine/plan/load/load-problem.ts";

@@ -1,4 +1,7 @@
-/** Builds the plans for trials. They contain no random choices: a seed is just the number of a request pair. */
+/**
+ * Builds the plans for the race, partial-failure and scale-out searches. They contain no random choices: a seed is just the
+ * number of a request pair.
+ */
 import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../engine/contract/plan.ts";
 import type { SystemMachines } from "../../engine/contract/system.ts";
 import {
@@ -13,7 +16,7 @@ import type { TrialCatalog, TrialSubject } from "./trial-catalog.ts";
 
 /** A request without a response after this time counts as hung. */
 const DEADLINE_MS = 30_000;
-/** A nominal end time, since trials end when they are done. It only signals to checks that no audit phase follows. */
+/** A nominal end time, since a search ends when it is done. It only signals to checks that no audit phase follows. */
 const END_MS = 86_400_000;
 
 export const TRIAL_CLIENTS = ["setup", "A", "B", "reader"] as const;

@@ -29,7 +29,7 @@ const ACCEPTED: Conclusion = {
     "the machine file accepts a failure of these requests, which is still there: remove it from `accept`",
 };
 
-/** The words that each scenario uses for its trials and pairs in the output. */
+/** The words that each scenario uses in the output for what it has tested. */
 const UNITS = {
   [RACES]: { trial: "order", within: "in", pair: "pair", scope: "of requests with the finding's operations" },
   [PARTIAL_FAILURES]: {
@@ -86,7 +86,7 @@ export async function verifyTrials(runs: VerificationRuns): Promise<Conclusion> 
   return { verdict: "repaired", plan: gaps.phrases.length === 0 ? saved : (same.plan ?? saved) };
 }
 
-/** The sorted operation names of a pair. A startup or job-kill trial has no operation, and uses its own name. */
+/** The sorted operation names of a pair. A test of startup or of a killed job has no operation, and uses its own name. */
 function kindsOf(pair: TrialPair, { operations }: Pick<TrialCatalog, "operations">): string[] {
   const own = ownNameOf(pair);
   if (own !== undefined) return [`(${own})`];

@@ -1,9 +1,9 @@
 /**
  * Tracks which functions of the user's code run for which requests, in one run.
  *
- * The run is divided into stretches. A new stretch begins when a request is sent while no other is in flight, so it includes its
- * requests' background work. Unrelated code that runs in a stretch is attributed to them too, which can only make a later search
- * larger.
+ * The run is divided into periods, called stretches. A new one begins when a request is sent while no other is in flight, so it
+ * includes its requests' background work. Unrelated code that runs in that period is attributed to them too, which can only make
+ * a later search larger.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { SentOperation } from "../../../engine/contract/host.ts";

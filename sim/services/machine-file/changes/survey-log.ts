@@ -1,4 +1,4 @@
-/** Logs the results of a survey's trials (its fault-free test requests), and replays some later to see if the results still match. */
+/** Logs the fault-free requests that were sent to list the request pairs, and replays some later to see if the results still match. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { hashOf } from "../../../engine/files/disk-cache.ts";
@@ -26,7 +26,7 @@ export interface SurveyLog {
   readonly trials: (LoggedTrial & { readonly refusals: ReadonlyMap<string, number> })[];
 }
 
-/** Patches the runner so that its setup steps and trials are appended to the log. */
+/** Patches the runner so that its setup steps and the requests that it observes are appended to the log. */
 export function logSurvey(runner: TrialRunner, { setup, trials }: SurveyLog): void {
   const keep = runner.keep.bind(runner);
   const idle = runner.idle.bind(runner);
@@ -47,7 +47,7 @@ export function logSurvey(runner: TrialRunner, { setup, trials }: SurveyLog): vo
   };
 }
 
-/** Replays the logged trials that use these operations, and returns whether the results match. False if an operation has no trial. */
+/** Replays the log entries that use these operations, and returns whether the results match. False if an operation has no entry. */
 export async function showsTheSame(
   runner: TrialRunner,
   { setup, trials }: SurveyLog,

@@ -24,7 +24,7 @@ interface SurveyCode {
 export interface Tracked {
   readonly code: SurveyCode;
   readonly log: SurveyLog;
-  /** The survey's inputs as JSON, to detect when they change. */
+  /** The startup time and the operations that were probed, as JSON, to detect when they change. */
   readonly given: string;
   readonly isRenewed?: boolean;
 }
@@ -80,7 +80,7 @@ export async function trackSurvey(
   return { found, tracked: { log, given, code: { ...code, shared: union(code.shared, ofFirstStart) } } };
 }
 
-/** Revalidates a stored survey result after source edits. Returns undefined if the whole survey must be repeated. */
+/** Checks whether the stored request pairs are still valid after source edits. Returns undefined if they must be listed again. */
 export async function renewSurvey(
   run: RunSurvey,
   { found, tracked }: TrackedSurvey,

@@ -24,7 +24,7 @@ export function withInventory(
     ...surveyed.worked,
     ...[...labels].flatMap(([f, label]) => (working.includes(label) ? f : [])),
   ];
-  // Trust `surveyed.effective` too: that pass rolls back each write, so it also sees effects that occur only once.
+  // Also trust `surveyed.effective`: probing rolls back each write, so it also sees effects that occur only once.
   const routes = names
     .map((f) => labels.get(f) ?? f)
     .filter((label) => !withoutEffect.includes(label) || surveyed.effective?.includes(label) === true);

@@ -6,7 +6,7 @@ import type { Site } from "../site.ts";
 import { type Fault, FAULTS, isMail, isOfJournal, isOnDisk, nameOf, RESPONSE } from "./points.ts";
 
 export interface ArmedFault {
-  /** Null until the fault has happened. */
+  /** The call that the fault hit, and when the fault ends. Null until the fault has been injected. */
   readonly hit: { readonly call: LiveCall; readonly untilUs: number } | null;
   readonly disarm: () => void;
 }

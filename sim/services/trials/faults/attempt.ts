@@ -30,11 +30,11 @@ export interface Attempt {
   readonly waitedMs: number;
   /** Whether the programs were restarted before the reads, because in-memory state hid the stored data. */
   readonly isReadAfterRestart?: boolean;
-  /** Whether the stuck values remain after the clock skips ahead by a day. */
+  /** Whether unfinished work, such as a status of `running`, is still there after the clock skips ahead by a day. */
   readonly outlastsDay?: boolean;
-  /** Whether the service treats the step after the fault as optional. Undefined until a rule needs it. */
+  /** Whether the service reports success even without the write that follows the failed call. Measured only if a rule needs it. */
   readonly isRestOptional?: boolean;
-  /** The fields whose writes can fail while the service still reports success. Unknown until a rule needs them. */
+  /** The fields whose writes can fail while the service still reports success. Measured only if a rule needs them. */
   readonly bestEffortFields?: readonly string[];
   /** The tables that the request appends to like a ledger. */
   readonly appendedTables?: readonly string[];

@@ -21,7 +21,7 @@ const AWAY_MS = 45_000;
 const EXITS_MAX = 2;
 /** A cluster may respawn crashed workers thousands of times. A cluster with a retry limit probably reaches it before this count. */
 const WORKER_CRASHES_MAX = 20;
-/** Most programs recover within this time. The rest are tested again with a longer wait. */
+/** Most programs recover within this time after the database is back. The others are tested again with a longer wait. */
 const FIRST_LOOK_MS = 15_000;
 const REQUESTS_MAX = 12;
 
@@ -74,7 +74,11 @@ class AwayTrials {
     return sendProbes(this.context, requests, this.pair.settleMs);
   }
 
-  /** Probes after the outage. Null if the service is not listening. @param isControl start the programs only once the store is back */
+  /**
+   * Starts the programs during the outage, and sends the probe requests after it. Returns null if the service is not listening.
+   *
+   * @param isControl start the programs only once the database is back
+   */
   async afterStart(recoveryMs: number, isControl = false): Promise<Probe[] | null> {
     const { runner, requestOf } = this.context;
     try {

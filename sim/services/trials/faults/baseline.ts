@@ -48,7 +48,7 @@ interface Moment {
   readonly long?: LongControls | undefined;
   readonly fault?: Fault | null;
   readonly isRetry?: boolean;
-  /** The results of the same reads, sent immediately after a fault-free request. */
+  /** The results of the same reads, sent immediately after the request ran without a fault. */
   readonly calm?: Observation | null;
 }
 
@@ -114,7 +114,7 @@ export class Baseline {
     );
     this.appendedTables = appendedTablesIn(all.soon);
     this.answers = [all, again].map(({ soon }) => soon.answers[0] as TrialResponse);
-    // Both control runs behaved alike, so they left no state in memory.
+    // Both fault-free runs behaved alike, so the request leaves no state in the programs' memory.
     runner.isFresh = wasFresh && this.pair.restarts !== true;
     await this.learnCritical();
     return true;
@@ -156,8 +156,8 @@ export class Baseline {
   }
 
   /**
-   * Observes the state after a trial. If an earlier trial stored the same data, reads that depend only on that data reuse its
-   * responses.
+   * Observes the stored data and sends the reads. If an earlier run stored the same data, reads that depend only on that data
+   * reuse its responses.
    *
    * @param fault the fault just injected, if any. The first read is then always sent, and the others too if its response is
    * unusual
@@ -193,7 +193,7 @@ export class Baseline {
     return { ...seen, reads: this.inOrder([...seen.reads, ...rest]) };
   }
 
-  /** Call after a failure. Restarts the programs unless a fault-free request still behaves as before. */
+  /** Sends the request without a fault, and restarts the system if an earlier failure has changed how it behaves. */
   async restartUnlessUsual(): Promise<void> {
     const { runner } = this.context;
     if (runner.willRestart) return;
@@ -258,7 +258,10 @@ export class Baseline {
     }
   }
 
-  /** Records the normal intermediate states, so that `pending` is not taken for damage. @returns false if already recorded */
+  /**
+   * Records the states between the request's writes, so that a status like `pending` is not taken for damage. @returns false if
+   * already recorded
+   */
   async learnSteps(): Promise<boolean> {
     if (this.steps !== null) return false;
     const stepThrough = (isFresh: boolean): Promise<Observation[]> =>

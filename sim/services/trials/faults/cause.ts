@@ -24,7 +24,7 @@ export function routeCauseOf({ verdict }: Suspect, name: string): string {
   return `${name}: ${["lost", "unfinished"].includes(verdict.kind) ? "incomplete" : verdict.kind}`;
 }
 
-/** The classes need different repairs: a `catch` can compensate for a failed call, but not for a kill. */
+/** Groups faults by the repair that they need: a `catch` can compensate for a failed call, but not for a kill. */
 function classOf(fault: Fault | null): string {
   if (fault === null || FAULTS[fault].column === "redelivery") return "a redelivery";
   if (endsProcess(fault)) return "a kill";
@@ -37,7 +37,7 @@ function damagedRows({ kind, stage: { diff } }: Verdict): readonly RowChange[] {
   return diff.missing.length > 0 ? diff.missing : diff.extra;
 }
 
-/** The table of an insert or a deletion, or the columns of an update. */
+/** Names what a row change affects: the table for an insert or a deletion, or the columns for an update. */
 function placesOf({ table, before, after }: RowChange): string[] {
   if (before === null || after === null) return [table];
   return [...new Set([...before.keys(), ...after.keys()])]

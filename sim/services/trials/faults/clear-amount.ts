@@ -9,7 +9,7 @@ import type { Candidate, Surveyed } from "../surveyed.ts";
 import { changesIn } from "../updates.ts";
 import { isWrite } from "./points.ts";
 
-/** Small enough for most balances. There are two because one of them may also equal an id. */
+/** The amounts to try instead of the recorded one. Both are small enough for most balances, and at most one can equal a given id. */
 const OTHER_AMOUNTS = [2, 7];
 
 const stepsOf = ({ seen }: Candidate): number[] =>

@@ -19,11 +19,11 @@ interface Target {
   readonly call?: string;
 }
 
-/** Limited because each tested call requires a restart of the programs. */
+/** The maximum number of initialization calls to test. Each one requires a restart of the programs. */
 const PLACES_MAX = 8;
 /** How many later requests to compare with. One is not enough, since it may also have been the first after a restart. */
 const REPEATS_MAX = 6;
-/** Most services have recovered by then. The others get a second trial with the full wait. */
+/** Most services recover within this time after the fault. The others are tested again with the full wait. */
 const FIRST_LOOK_MS = 3000;
 
 /** Finds lazy initialization in the call log: calls that the first request to a route made, but a later one did not. */

@@ -13,7 +13,7 @@ export class UsualValues {
   private readonly whole: readonly RowChange[];
   private readonly passing: readonly RowChange[];
 
-  /** @param passing the intermediate rows between the request's steps, and the rows that change without the request */
+  /** @param passing the rows as they are between the request's writes, and the rows that change without the request */
   constructor(whole: readonly RowChange[], passing: readonly RowChange[]) {
     this.whole = whole;
     this.passing = passing;

@@ -150,7 +150,7 @@ export async function listPlaces(
       () => site.roleOf(runningInstance()?.machine.id ?? CLIENTS) === "program",
     );
     let isRead = false;
-    // Do not wait first: the variant's background work would finish outside the trial and never be undone.
+    // Do not wait before observing: the background work of the request just sent would finish unobserved, and never be undone.
     const seen = await observe(of, [request], of.settleMs, { waitsFirst: false }).finally(
       () => (isRead = stop()),
     );

@@ -51,12 +51,12 @@ export interface Point {
   readonly faults: readonly Fault[];
 }
 
-/** The name of the fault point at the response to the client. */
+/** The name under which a fault targets the response to the client, rather than a backend call. */
 export const RESPONSE = "response";
 const NAME_LENGTH_MAX = 200;
-/** Test only the first repeats of a call, since a loop makes the same call many times. */
+/** How many occurrences of the same write get faults. A loop makes the same call many times. */
 const REPEATS_MAX = 2;
-/** Higher for disks, because all writes to one folder or SQLite database share a name. */
+/** The same limit for disk writes. It is higher, because all writes to one folder or SQLite database share a name. */
 const DISK_REPEATS_MAX = 8;
 
 export const commitsTransaction = ({ request, transaction }: LiveCall): boolean =>

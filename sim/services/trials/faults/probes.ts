@@ -32,7 +32,7 @@ export function harmIn(
   return null;
 }
 
-/** Undoes each request before the next. */
+/** Sends each request and records what it changed, undoing its effects before the next one. */
 export async function sendProbes(
   { runner, variation }: TrialContext,
   requests: readonly PlanOperation[],

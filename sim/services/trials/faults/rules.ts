@@ -47,7 +47,7 @@ const changesOldRow = (rows: readonly Left[]): boolean => rows.some(({ before })
 /** Whether reads show some, but not all, of the request's effect. */
 const isVisible = ({ unlikeAll, unlikeNone }: EffectDiff): boolean =>
   unlikeAll !== null && unlikeNone !== null;
-/** Whether a provider call failed while the service was running and could handle the error. */
+/** Whether a call to an external service failed while the program was running and could handle the error. */
 const hasSeenProviderFail = ({ hitsProvider, fault }: Attempt): boolean =>
   hitsProvider && fault !== null && !endsProcess(fault);
 /** Exiting on a disk error is a legitimate design. Writes acknowledged before the exit are still checked. */
@@ -60,11 +60,14 @@ const isFinished = (retry: Stage): boolean => lastAnswerOf(retry).isAccepted && 
 const last: Finder = ({ first, retry }) => retry ?? first;
 const readAtOnce: Finder = ({ fault, isAcknowledged, first }) =>
   fault === "slow-commit" && isAcknowledged && first;
-/** The fault delays a worker until after the commit. In this case, the fault-free run is the one that goes wrong. */
+/**
+ * The fault delays a worker until after the commit. This order is the correct one, and the run without the delay is what goes
+ * wrong.
+ */
 const workerHeld: Finder = ({ fault, isAcknowledged, first }) =>
   fault === "slow-worker" && isAcknowledged && first;
 const reordered: Finder = ({ isReordered, first }) => isReordered && first.diff.extent !== "more" && first;
-/** The general case: no slow commit, delayed worker or reordering. All finders below build on it. */
+/** Matches every attempt except a slow commit, a delayed worker or a reordered delivery. */
 const ordinary: Finder = (attempt) =>
   attempt.fault !== "slow-commit" && !workerHeld(attempt) && !reordered(attempt) && attempt.first;
 
@@ -263,7 +266,7 @@ export const FAILURES = {
     (attempt) => either(unrepaired("none"), recordedAsFailed)(attempt) && attempt.retry,
     (_, attempt) => !retryOf(attempt).isAccepted && !isTurnedAway(retryOf(attempt)),
   ),
-  // This is a failure because the client need not retry. Extra new rows, such as an article's tags, do no harm.
+  // Damage that only a retry repairs is a failure, because a client need not retry. Extra new rows, such as tags, do no harm.
   "wrong-until-retried": rule(
     "repaired",
     repaired,

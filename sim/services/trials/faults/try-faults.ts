@@ -27,9 +27,9 @@ import { splitsAmounts } from "./split-amounts.ts";
 import { warningText } from "./summary.ts";
 import { checkOf, judge, type Suspect, type Verdict } from "./verdict.ts";
 
-/** BullMQ finds a stalled job within this time. */
+/** How long a search waits for the system to recover from a fault. BullMQ finds a stalled job within this time. */
 const SEARCH_SETTLE_MS = 100_000;
-/** Long enough for a job that looks each minute for what is older than five. */
+/** How long a confirmation waits for recovery. A cleanup job that runs each minute and takes rows older than five has run by then. */
 export const SETTLE_MS = 360_000;
 
 export interface FaultSettings extends PartialFailureSettings {
@@ -38,7 +38,8 @@ export interface FaultSettings extends PartialFailureSettings {
 
 /** One test case: either a fault at a call, or a fault-free duplicate or reordered delivery. */
 type Case =
-  { readonly point: Point; readonly fault: Fault } | { readonly fault: null; readonly isReordered: boolean };
+  | { readonly point: Point; readonly fault: Fault }
+  | { readonly fault: null; readonly isReordered: boolean };
 
 type Tried = Case & Pick<Attempt, "identity">;
 
@@ -50,7 +51,10 @@ interface Judged {
 interface Attempted {
   /** Compares the observations with the long-wait controls if given, and otherwise with the short-wait ones. */
   readonly record: (long: LongControls | undefined) => Attempt;
-  /** Whether data was stored during a long wait. That may be late setup work, which only a fresh start reproduces. */
+  /**
+   * Whether data was stored during the long wait. It may come from a background job of the setup, which only a fresh start
+   * reproduces.
+   */
   readonly hasLateWork: boolean;
   /** Whether any timer is pending. If not, the programs will do nothing more on their own. */
   readonly hasTimers: boolean;
@@ -381,7 +385,7 @@ class FaultTrials {
   }
 }
 
-/** Counts the results by fault type. The retry after a fault counts as a separate trial. */
+/** Counts the results by fault type. The retry after a fault gets a count of its own. */
 function countsOf(
   request: string,
   { fault, retry, identity }: Attempt,

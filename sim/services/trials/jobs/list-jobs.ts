@@ -1,4 +1,4 @@
-/** Finds states in which a scheduled job has something to do, and lists its trials: kills, and overlaps with requests. */
+/** Finds states in which a scheduled job has work to do, and lists its tests: killing it, and overlapping it with requests. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { CallPoint, TrialJob, TrialPair } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -18,7 +18,7 @@ import type { Schedule, Scheduled } from "./schedule.ts";
 
 /** Row ages to try, since a job may process only old rows. The smallest age that works is best, because tokens expire too. */
 const AGES_MS = [0, 6 * 60_000, 26 * 60_000, TIMER_MS_MAX];
-/** Limited because each state requires a restart of the system. */
+/** The maximum number of states in which to run a job. Each one requires a restart of the system. */
 const STATES_MAX = 5;
 const HOLDS_MAX = 4;
 const RUN_MS_MIN = 3000;

@@ -5,7 +5,7 @@ import type { TrialRunner } from "../trial-runner.ts";
 import type { LimitCounts } from "./controls.ts";
 import type { PairRuns } from "./pair-runs.ts";
 
-/** Enough for the common limit of 100. */
+/** The maximum number of repeats: enough for the common limit of 100 requests. */
 const REPEATS_MAX = 120;
 
 /** Counts the requests accepted before the limit, or returns null if none is reached. @param isFromBoot restart for each count */

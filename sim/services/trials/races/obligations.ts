@@ -1,7 +1,7 @@
 /**
- * A route and a table in which it reads a row and then writes it, or checks before an insert. The search must pair the route with
- * each competing request (rival) for that row: the same route for another parent resource or user, and other routes that write
- * the row. A pair counts only if both requests change the row.
+ * A duty of the race search: a route reads a row of this table and then writes it, or checks before an insert. The search must
+ * pair the route with each competing request (rival) for that row: the same route for another parent resource or user, and other
+ * routes that write the row. A pair counts only if both requests change the row.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
@@ -47,7 +47,7 @@ function isReadFirst({ calls }: Candidate, row: TouchedRow): boolean {
   return readAt >= 0 && calls.slice(readAt + 1).some((call) => accesses(call, "writes", row));
 }
 
-/** Whether obligations cover all of a write's changes. They do not cover blind writes, in-memory state, or rows of unknown origin. */
+/** Whether the write reads each row before changing it, so that `meetObligations` finds all of its competing requests. */
 export function owesEveryRow(of: Surveyed, isIgnored: RivalOptions["isIgnored"]): boolean {
   const rows = [...of.rows.values()].filter(({ effect }) => !isIgnored(effect.table));
   return (

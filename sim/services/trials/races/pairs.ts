@@ -52,7 +52,7 @@ async function withOtherValues(
   return of.source.numbersOf === undefined ? null : survey.variant(of, { ...change, values: 1, offset: 0 });
 }
 
-/** Excludes repeated reads that store nothing. They serve only to observe a trial's outcome. */
+/** Excludes repeated reads that store nothing. They serve only to observe the outcome of other requests. */
 const isRacing = (of: Surveyed): boolean => !(of.isRead && isRepeat(of) && of.writes.size === 0);
 
 type PairOptions = Omit<RivalOptions, "pairs" | "add"> & { readonly bookkeeping?: readonly string[] };
@@ -67,7 +67,7 @@ export class PairList {
     [this.survey, this.options] = [survey, options];
   }
 
-  /** Pairs two operations, or one with itself, without variants. @returns the new pairs */
+  /** Pairs two operations, or one with itself, using the requests that were first accepted. @returns the new pairs */
   async addAsSurveyed(a: Surveyed, b: Surveyed): Promise<ListedPair[]> {
     const from = this.pairs.length;
     if (a !== b) {

@@ -66,7 +66,7 @@ async function tryOrders(
     const runs = new PairRuns(context, shared, { ...pair, restarts });
     const tried = await tryRuns(context, runs, confirms);
     if (tried !== UNRELIABLE) return tried;
-    // Restart, since the programs may remember earlier trials or be rate limiting.
+    // Restart, since the programs may remember earlier requests or be rate limiting.
     context.runner.requireRestart();
     shared.clear();
   }

@@ -13,7 +13,7 @@ export interface Suspect {
   readonly controls: Controls;
 }
 
-/** Long enough for short TTLs to expire and for jobs to be retried. */
+/** How long a confirmation waits after the responses: long enough for short TTLs to expire and for jobs to be retried. */
 export const LONG_SETTLE_MS = 35_000;
 
 export const isWarning = (verdict: Verdict): boolean =>

@@ -24,9 +24,9 @@ export interface Duration {
   readonly waitedMs: number;
 }
 
-/** The times at which to check again, each a little after a common TTL. */
+/** How long after the request to check the difference again. Each time is a little after a common TTL. */
 const LOOKS_MS = [1, 6, 35, 65, 150, 360, 660, 960].map((seconds) => seconds * 1000);
-/** A shorter schedule, for checks that each need a restart. */
+/** Fewer times than `LOOKS_MS`, for checks that each need a restart. */
 const FEW_LOOKS_MS = [6000, 360_000];
 
 /** Measures how long a difference lasts. Returns null if it cannot be reproduced. */

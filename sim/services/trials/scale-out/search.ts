@@ -11,7 +11,7 @@ import { JOBS } from "./sequences.ts";
 import { tryJobs } from "./try-jobs.ts";
 import { type Specification, specify, tryRequest } from "./try-request.ts";
 
-/** Just longer than a 30-minute TTL. */
+/** How long a difference between instances may last by default: just longer than a 30-minute TTL. */
 const PATIENCE_MS = 31 * 60_000;
 
 export function searchScaleOut(

@@ -17,7 +17,7 @@ import {
 
 export const JOBS = "jobs";
 
-/** Enough repeats to exceed a limit of up to ten requests. */
+/** How often a request is repeated: enough to exceed a limit of up to ten requests. */
 const REPEATS = 11;
 
 type Parts = Partial<Record<"earlier" | "later" | "reads" | "listeners", readonly PlanOperation[]>>;
@@ -25,7 +25,10 @@ type Parts = Partial<Record<"earlier" | "later" | "reads" | "listeners", readonl
 const deletes = ({ seen }: Surveyed): boolean =>
   sumOf(seen.effects, ({ count, isTemporary }) => (isTemporary === true ? 0 : count)) < 0;
 
-/** Assigns its own request ids, so that a seed always gives the same plan. `Survey` ids depend on whether races were listed. */
+/**
+ * Lists the request sequences. They get ids of their own, since the ids from `Survey` depend on whether races were listed, and a
+ * seed must always give the same plan.
+ */
 export function listSequences(
   { operations, ofTests }: Pick<Survey, "operations" | "ofTests">,
   sources: readonly RequestSource[],
@@ -72,7 +75,7 @@ export function listSequences(
   }
 
   function beforeJobs(all: readonly Surveyed[]): ListedPair[] {
-    // A recorded session is sent again from the first of these writes to the last.
+    // Replay a recorded session from the first of these writes to the last.
     const checkpoint = all[0]?.before.filter(isReplayed) ?? [];
     const replayed = new Set(all.flatMap(({ before }) => before.filter(isReplayed).map(({ f }) => f)));
     const sent = all.flatMap(({ before, request }) =>
@@ -131,7 +134,7 @@ function readsOfCreated(
   });
 }
 
-/** A request of a recorded session differs from one checkpoint to the next, so its id must too. */
+/** A recorded request differs with the recorded requests that precede it, so its id names the last of those. */
 const suffixOf = (before: readonly PlanOperation[]): string =>
   before.some(isReplayed) ? `-after-${before.findLast(isReplayed)?.id}` : "";
 

@@ -18,7 +18,7 @@ interface Whereabouts {
   readonly note?: string;
 }
 
-/** A longer list of candidate variables would not help the user. */
+/** The maximum number of suspected variables to name. A longer list would not help the user. */
 const VARIABLES_MAX = 3;
 
 const at = (place: Place | undefined): string => (place ? ` at ${basename(place.file)}:${place.line}` : "");
