@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import type { Data } from "../../sim/engine/contract/history.ts";
 import { serverProblem } from "../../sim/services/backends/installed/software.ts";
 import { NEEDS } from "../../sim/services/backends/needs.ts";
-import type { Effect } from "../../sim/services/effects/effect.ts";
+import type { Effect } from "../../sim/services/stores/effect.ts";
 import { ordersCommands, ordersSql, storeFile } from "../support/large-stores.ts";
 import { withRunningStore } from "../support/observe-effects.ts";
 import { treeCpuMs } from "./process-cpu.ts";

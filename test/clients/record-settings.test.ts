@@ -5,7 +5,7 @@ import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Data } from "../../sim/engine/contract/history.ts";
 import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
 import { copyStore } from "../../sim/services/record/stores/copy-store.ts";
-import type { Peer, StoreProtocol } from "../../sim/services/record/stores/peer.ts";
+import type { Peer, StoreProtocol } from "../../sim/services/databases/live/peer.ts";
 import { defined } from "../support/defined.ts";
 import { isFull } from "../support/depth.ts";
 import { outputOf } from "../support/long-call.ts";

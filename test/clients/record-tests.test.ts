@@ -2,7 +2,7 @@
 import { appendFileSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { StoreProtocol } from "../../sim/services/record/stores/peer.ts";
+import type { StoreProtocol } from "../../sim/services/databases/live/peer.ts";
 import { bin, execute } from "../support/cli.ts";
 import { isFull } from "../support/depth.ts";
 import { PASSWORD, startStore } from "../support/real-stores.ts";

@@ -38,7 +38,7 @@ const ENGINE = layers(
 );
 const SERVICES = layers(
   "sim/services",
-  "nodejs wire backends calls effects workloads trials explain machine-file script search report real init record",
+  "nodejs wire backends stores databases calls effects workloads trials explain machine-file script search report real init record",
 );
 const CAMPAIGN = layers("sim/campaign", "trials explain search report testing script");
 const EXPERIMENTS = layers("sim/experiments", "real orders compare study report");

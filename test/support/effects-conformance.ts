@@ -1,6 +1,6 @@
 /** What `SystemEffects` promises for every kind of store. */
 import { beforeAll, describe, expect, test } from "vitest";
-import type { Effect } from "../../sim/services/effects/effect.ts";
+import type { Effect } from "../../sim/services/stores/effect.ts";
 import { type Observed, observeEffects, type StoreUnderTest } from "./observe-effects.ts";
 
 export interface ExpectedStore extends StoreUnderTest {

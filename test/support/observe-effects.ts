@@ -6,7 +6,7 @@ import { operationCause } from "../../sim/engine/kernel/cause.ts";
 import { type Kernel, WORLD_LANE } from "../../sim/engine/kernel/kernel.ts";
 import { planOf } from "../../sim/engine/registry/registry.ts";
 import { run } from "../../sim/engine/run/run.ts";
-import type { Effect } from "../../sim/services/effects/effect.ts";
+import type { Effect } from "../../sim/services/stores/effect.ts";
 import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
 import type { ServiceHost } from "../../sim/services/machine-file/service-host.ts";
 import { loadedScenario } from "./scenario-files.ts";

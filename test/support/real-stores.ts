@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { findProgram } from "../../sim/services/backends/installed/software.ts";
 import { NEEDS } from "../../sim/services/backends/needs.ts";
-import type { StoreProtocol } from "../../sim/services/record/stores/peer.ts";
+import type { StoreProtocol } from "../../sim/services/databases/live/peer.ts";
 import { TEST_IDENTITY } from "./certificates.ts";
 
 export const PASSWORD = "p@ss wörd/1";

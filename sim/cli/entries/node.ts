@@ -24,14 +24,10 @@ export {
   mongodb,
   type MongodbMachine,
   type MongodbSettings,
-} from "../../services/backends/installed/servers/mongodb-machine.ts";
-export {
-  mysql,
-  type MysqlMachine,
-  type MysqlSettings,
-} from "../../services/backends/installed/servers/mysql-machine.ts";
-export { documentsOf, replyOf, rowsOf } from "../../services/backends/final-state/final-state.ts";
-export type { Effect } from "../../services/effects/effect.ts";
+} from "../../services/databases/mongodb/machine.ts";
+export { mysql, type MysqlMachine, type MysqlSettings } from "../../services/databases/mysql/machine.ts";
+export { documentsOf, replyOf, rowsOf } from "../../services/databases/final-state.ts";
+export type { Effect } from "../../services/stores/effect.ts";
 export { effectsOf } from "../../services/effects/effects-of.ts";
 export type { Trouble } from "../../services/backends/trouble.ts";
 export { http, type HttpMachine } from "../../services/backends/http/http-machine.ts";
@@ -46,12 +42,8 @@ export {
   postgres,
   type PostgresMachine,
   type PostgresSettings,
-} from "../../services/backends/postgres/postgres-machine.ts";
-export {
-  redis,
-  type RedisMachine,
-  type RedisSettings,
-} from "../../services/backends/installed/servers/redis-machine.ts";
+} from "../../services/databases/postgres/machine.ts";
+export { redis, type RedisMachine, type RedisSettings } from "../../services/databases/redis/machine.ts";
 export {
   type GeneratedOperations,
   openapi,

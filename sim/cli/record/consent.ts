@@ -3,7 +3,7 @@ import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { STORE_BYTES_MAX, type User } from "../../services/record/session.ts";
 import type { StoreSize } from "../../services/record/stores/copy-store.ts";
-import { addressOf, type Peer } from "../../services/record/stores/peer.ts";
+import { addressOf, type Peer } from "../../services/databases/live/peer.ts";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { wildcardOf } from "../../services/workloads/generated-workload.ts";
 import type { RecordFlags } from "../routes/record.ts";

@@ -19,7 +19,7 @@ import {
 } from "../../services/record/recording.ts";
 import { sendRequests, variablesIn } from "../../services/record/send.ts";
 import { Session } from "../../services/record/session.ts";
-import { isStore, storeKey } from "../../services/record/stores/peer.ts";
+import { isStore, storeKey } from "../../services/databases/live/peer.ts";
 import { STARTUP_MS } from "../../services/workloads/listening.ts";
 import { matching } from "../../services/workloads/recorded/load-recorded.ts";
 import { readScript } from "../../services/workloads/recorded/read-script.ts";

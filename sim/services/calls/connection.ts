@@ -13,13 +13,13 @@ import {
   type Side,
   type Substituter,
   withBody,
-} from "./decoder.ts";
+} from "../wire/decoder.ts";
 import { Input } from "../../engine/wire/input.ts";
 import { type Attribution, canFail, type LiveCall } from "./live-call.ts";
 import { detect } from "./protocols/detect.ts";
-import { prolongPostgres } from "./protocols/real-errors.ts";
+import { prolongPostgres } from "../databases/real-errors.ts";
 import type { Sender, StepNames } from "./steps.ts";
-import { bytesText } from "./values.ts";
+import { bytesText } from "../wire/values.ts";
 
 /** Called before a request or response is sent. */
 export type CallListener = (call: LiveCall, isAnswer: boolean, message: Outgoing | undefined) => void;

@@ -10,7 +10,7 @@ import type {
 import { readOrEmpty } from "../../engine/files/read-or-empty.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
 import { shortened } from "../../engine/text/shortened.ts";
-import type { Request } from "./decoder.ts";
+import type { Request } from "../wire/decoder.ts";
 
 /** The operation and the incoming request on whose behalf code runs. */
 export interface Scope {

@@ -6,7 +6,7 @@ import type { ProgramInstance } from "../nodejs/program-instance.ts";
 import { gistOf } from "../../engine/text/gist.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";
 import type { Socket } from "../../engine/world/sockets/port.ts";
-import type { Request } from "./decoder.ts";
+import type { Request } from "../wire/decoder.ts";
 
 const NAME_LENGTH_MAX = 200;
 

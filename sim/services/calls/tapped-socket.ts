@@ -6,7 +6,7 @@ import type { ProgramInstance } from "../nodejs/program-instance.ts";
 import { wrapMethod } from "../nodejs/replacement.ts";
 import type { Socket } from "../../engine/world/sockets/port.ts";
 import { type Attribute, type CallLog, Connection } from "./connection.ts";
-import type { Side } from "./decoder.ts";
+import type { Side } from "../wire/decoder.ts";
 import type { Attribution } from "./live-call.ts";
 import type { Origins } from "./origins.ts";
 import { Sender } from "./steps.ts";

@@ -1,5 +1,5 @@
 import type { RunRecord } from "../../engine/contract/invariant.ts";
-import type { Effect } from "./effect.ts";
+import type { Effect } from "../stores/effect.ts";
 
 /** Returns the net data changes from the first client operation to the end of the run, for invariants. Needs `recordsEffects`. */
 export function effectsOf(run: RunRecord): readonly Effect[] {

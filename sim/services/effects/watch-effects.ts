@@ -6,10 +6,10 @@ import type { BuiltWorld } from "../../engine/world/world.ts";
 import type { BackendProgram, KeptDatabase } from "../backends/backend-machine.ts";
 import { UnavailableError } from "../backends/store-access.ts";
 import type { ProgramInstance } from "../nodejs/program-instance.ts";
-import { type Effect, netOf, type SystemEffects } from "./effect.ts";
-import { type Change, createRanges, type Description } from "./store.ts";
+import { type Effect, netOf, type SystemEffects } from "../stores/effect.ts";
+import { type Change, createRanges, type Description } from "../stores/store.ts";
 import { type NamedStore, openStores, type WatchedMachine } from "./watched-stores.ts";
-import type { StoredState } from "./stored-state.ts";
+import type { StoredState } from "../stores/stored-state.ts";
 
 export interface WatchedSystem {
   readonly kernel: Kernel;

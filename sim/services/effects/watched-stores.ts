@@ -2,14 +2,14 @@
 import type { BuiltWorld } from "../../engine/world/world.ts";
 import type { BackendProgram } from "../backends/backend-machine.ts";
 import type { ClientHook, ServerAccess, StoreAccess } from "../backends/store-access.ts";
-import { openFiles, type ProgramDisk, saveDisk } from "./files.ts";
-import { openMongodb } from "./mongodb.ts";
-import { openMysql } from "./mysql.ts";
-import { openPostgres } from "./postgres.ts";
-import { openMails, openObjects, openRoutes } from "./providers.ts";
-import { openRedis } from "./redis.ts";
-import { openSqlite } from "./sqlite.ts";
-import type { Store } from "./store.ts";
+import { openFiles, type ProgramDisk, saveDisk } from "../stores/files.ts";
+import { openMongodb } from "../databases/mongodb/store.ts";
+import { openMysql } from "../databases/mysql/store.ts";
+import { openPostgres } from "../databases/postgres/store.ts";
+import { openMails, openObjects, openRoutes } from "../stores/providers.ts";
+import { openRedis } from "../databases/redis/store.ts";
+import { openSqlite } from "../databases/sqlite/store.ts";
+import type { Store } from "../stores/store.ts";
 import { dirname } from "../nodejs/host/paths.ts";
 
 export interface WatchedMachine {

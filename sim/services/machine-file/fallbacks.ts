@@ -1,11 +1,11 @@
 /** Chooses what runs in place of a server with `fallback: true`, on a computer that cannot run that server. */
 import { BackendError } from "../backends/backend-error.ts";
 import { readCopies } from "../backends/copies.ts";
-import type { RedisSettings } from "../backends/installed/servers/redis-machine.ts";
+import type { RedisSettings } from "../databases/redis/machine.ts";
 import { type Computer, serverProblem } from "../backends/installed/software.ts";
 import { HIDDEN_BY, NEEDS } from "../backends/needs.ts";
 import { findPackage } from "../backends/optional-packages.ts";
-import type { PostgresSettings } from "../backends/postgres/postgres-machine.ts";
+import type { PostgresSettings } from "../databases/postgres/machine.ts";
 import { resolve } from "../nodejs/host/paths.ts";
 import { installedServerOf } from "./installed-servers.ts";
 import type { Machine, ServiceSystem } from "./service-system.ts";

@@ -1,10 +1,10 @@
 /** Determines which machines run a database server that is installed on this computer. */
 import type { InstalledServer } from "../backends/installed/installed-server.ts";
 import type { SetupStep } from "../backends/installed/prepare-files.ts";
-import { mongodbServer } from "../backends/installed/servers/mongodb.ts";
-import { mysqlServer } from "../backends/installed/servers/mysql.ts";
-import { postgresServer } from "../backends/installed/servers/postgres.ts";
-import { redisServer } from "../backends/installed/servers/redis.ts";
+import { mongodbServer } from "../databases/mongodb/installed.ts";
+import { mysqlServer } from "../databases/mysql/installed.ts";
+import { postgresServer } from "../databases/postgres/installed.ts";
+import { redisServer } from "../databases/redis/installed.ts";
 import type { Setup } from "../backends/installed/setup.ts";
 import { addressingOf, environmentOf, loadSettingsOf, locateProgram, textsOf } from "./service-machines.ts";
 import type { Machine } from "./service-system.ts";

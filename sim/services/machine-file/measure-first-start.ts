@@ -11,7 +11,7 @@ import type { BuiltWorld } from "../../engine/world/world.ts";
 import type { BackendMachine, KeptDatabase } from "../backends/backend-machine.ts";
 import type { ServerFiles } from "../backends/installed/data-folder.ts";
 import type { LiveCall } from "../calls/live-call.ts";
-import { isGiven } from "../effects/files.ts";
+import { isGiven } from "../stores/files.ts";
 import type { Client } from "../workloads/generated-workload.ts";
 import { STARTS_MAX, STARTUP_MS } from "../workloads/listening.ts";
 import type { Assemble } from "./assemble.ts";

@@ -18,7 +18,7 @@ import { type StartedInstance, startInstance } from "../nodejs/start-instance.ts
 import { givenSecrets, Secrets } from "../../engine/text/secrets.ts";
 import type { DeadEnds } from "../../engine/world/sockets/dead-ends.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
-import type { Effect, SystemEffects } from "../effects/effect.ts";
+import type { Effect, SystemEffects } from "../stores/effect.ts";
 import type { EffectWatcher, WatchedSystem } from "../effects/watch-effects.ts";
 import { areClientsPatient, type ClientMachine, createClientMachine } from "./client-machine.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";

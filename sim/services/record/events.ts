@@ -1,6 +1,6 @@
 /** The events that the preload script in each recorded process sends to `cache-sim record`, as JSON lines in one file per thread. */
 import type { RecordedCall } from "./providers/watch-calls.ts";
-import type { Peer } from "./stores/peer.ts";
+import type { Peer } from "../databases/live/peer.ts";
 
 /** The Node.js version, locale and time zone of a recorded process. */
 export interface Runtime {

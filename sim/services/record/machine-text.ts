@@ -20,7 +20,7 @@ import { isLoopback, plainHost } from "../nodejs/net/addressing.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import type { RecordedProgram } from "./programs.ts";
 import { FILES, folderOf, type Recording, TESTS } from "./recording.ts";
-import { addressOf, type Peer, serverKey } from "./stores/peer.ts";
+import { addressOf, type Peer, serverKey } from "../databases/live/peer.ts";
 import { storeMachineOf } from "./stores/store-machine.ts";
 import { withoutTls } from "./stores/without-tls.ts";
 import { usualPort } from "../init/kinds.ts";

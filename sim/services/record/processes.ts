@@ -8,7 +8,7 @@ import { type Event, type FileUse, isAlive, type Launch, type TestEvent } from "
 import { createCallLimit } from "./providers/call-limit.ts";
 import type { RecordedCall } from "./providers/watch-calls.ts";
 import { kindOf, requestOf } from "./served.ts";
-import type { Peer } from "./stores/peer.ts";
+import type { Peer } from "../databases/live/peer.ts";
 import { isPolling, type OnPort, SocketRequests } from "./socket-requests.ts";
 
 export interface Served {

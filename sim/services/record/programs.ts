@@ -10,7 +10,7 @@ import { parseNodeOptions } from "../nodejs/program/node-options.ts";
 import { type Launch, SESSION } from "./events.ts";
 import { variablesNamedBy } from "./named-variables.ts";
 import type { SeenProcess, Served } from "./processes.ts";
-import { distinctPeers, isStore, type Peer, serverKey } from "./stores/peer.ts";
+import { distinctPeers, isStore, type Peer, serverKey } from "../databases/live/peer.ts";
 import { processDifferences, zoneVariableOf } from "./process-settings.ts";
 
 /** A recorded program, with paths in the form that a machine file uses. */

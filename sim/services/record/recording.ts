@@ -23,7 +23,7 @@ import {
 import type { RecordedCall } from "./providers/watch-calls.ts";
 import { type Copy, copyNameOf, type Session } from "./session.ts";
 import { takeStateFiles } from "./state-files.ts";
-import { distinctPeers, isStore, storeKey } from "./stores/peer.ts";
+import { distinctPeers, isStore, storeKey } from "../databases/live/peer.ts";
 import type { Target } from "../init/addresses.ts";
 import { writeSourceWhole } from "../../engine/files/write-file.ts";
 

@@ -10,7 +10,7 @@ import { isAlive, SESSION, type SessionSettings } from "./events.ts";
 import { keepFile, markOf } from "./keep-file.ts";
 import { Processes } from "./processes.ts";
 import { copyStore, measureStore, type StoreSize } from "./stores/copy-store.ts";
-import { isStore, type Peer, storeKey } from "./stores/peer.ts";
+import { isStore, type Peer, storeKey } from "../databases/live/peer.ts";
 import { copyExtension } from "./stores/store-machine.ts";
 import { Capture } from "./tests/capture.ts";
 

@@ -9,7 +9,7 @@ import { outputText } from "../../engine/files/output.ts";
 import { withoutPool } from "../../engine/files/without-pool.ts";
 import { gistOf } from "../../engine/text/gist.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";
-import { bytesText } from "../calls/values.ts";
+import { bytesText } from "../wire/values.ts";
 import type { ServiceHost } from "../machine-file/service-host.ts";
 import { decodePacket } from "../nodejs/datagrams/packet.ts";
 import { commandFolder } from "../nodejs/host/paths.ts";

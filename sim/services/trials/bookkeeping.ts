@@ -1,6 +1,6 @@
 /** Distinguishes bookkeeping fields, such as an update timestamp or a row version, from a row's real content. */
 import type { Data } from "../../engine/contract/history.ts";
-import type { Effect } from "../effects/effect.ts";
+import type { Effect } from "../stores/effect.ts";
 import { isTime, valuesIn } from "./outcome.ts";
 import { changesIn, type FieldUpdate, growsByOne, type RowUpdate } from "./updates.ts";
 

@@ -1,6 +1,6 @@
 /** Collects a trial's calls and changed rows for the run's report page. */
 import type { Call } from "../../engine/contract/call.ts";
-import type { Effect } from "../effects/effect.ts";
+import type { Effect } from "../stores/effect.ts";
 import { asSent } from "./aliases.ts";
 import type { Observation } from "./observation.ts";
 import { QUEUE_KEY } from "./settings.ts";

@@ -1,7 +1,7 @@
 /** Decides which tables and fields to exclude from state comparisons, and explains each exclusion to the user. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { TrialPair } from "../../campaign/trials/trials.ts";
-import type { Effect } from "../effects/effect.ts";
+import type { Effect } from "../stores/effect.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import { noteOf } from "../workloads/generated-workload.ts";

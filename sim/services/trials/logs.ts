@@ -1,6 +1,6 @@
 /** Distinguishes tables that requests fill as a side effect, such as an audit log, from a service's real state. */
 import type { CallAccess } from "../../engine/contract/call.ts";
-import type { Effect } from "../effects/effect.ts";
+import type { Effect } from "../stores/effect.ts";
 import { isDistinctive } from "./aliases.ts";
 import { numberOf, stepOf } from "./amounts.ts";
 import { isTime, valuesIn } from "./outcome.ts";

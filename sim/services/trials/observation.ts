@@ -4,7 +4,7 @@ import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { Overlap } from "../../campaign/trials/trials.ts";
 import type { LiveCall } from "../calls/live-call.ts";
-import type { Effect } from "../effects/effect.ts";
+import type { Effect } from "../stores/effect.ts";
 import type { WaitKind } from "../nodejs/net/wiretap.ts";
 import type { Aliases } from "./aliases.ts";
 

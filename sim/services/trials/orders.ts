@@ -2,7 +2,7 @@
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { HoldPoint, Overlap, TrialPair } from "../../campaign/trials/trials.ts";
 import type { LiveCall } from "../calls/live-call.ts";
-import { patternOf as keyPatternOf } from "../effects/store.ts";
+import { patternOf as keyPatternOf } from "../stores/store.ts";
 import { type TrialResponse, holdKindOf, type Observation, type Wait } from "./observation.ts";
 
 /** The calls and data accesses of a request when it runs first. */

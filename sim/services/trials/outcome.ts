@@ -1,7 +1,7 @@
 /** Makes runs comparable by masking timestamps, new ids, and any other value that differs between two runs of the same order. */
 import { memoized } from "../../engine/kernel/collections.ts";
 import { DAY_MS, trialClock } from "./trial-clock.ts";
-import type { Effect } from "../effects/effect.ts";
+import type { Effect } from "../stores/effect.ts";
 import { fieldsOf, plainName } from "../workloads/openapi/json.ts";
 import { isDistinctive, renamed } from "./aliases.ts";
 import { answersOf, lasting, type Observation } from "./observation.ts";

@@ -1,6 +1,6 @@
 /** The machine file's settings for the race, partial-failure and scale-out searches. */
 import { PARTIAL_FAILURES, RACES, SCALE_OUT, type TrialPair } from "../../campaign/trials/trials.ts";
-import type { Effect } from "../effects/effect.ts";
+import type { Effect } from "../stores/effect.ts";
 import type { CheckLevels } from "../calls/checks/check-levels.ts";
 
 export interface RaceSettings {

@@ -2,8 +2,8 @@ import type { FileCoverage } from "../../engine/contract/code-coverage.ts";
 import type { ProgramEnding } from "../../engine/contract/invariant.ts";
 import type { PendingTimers } from "../calls/pending-timers.ts";
 import type { CallTap } from "../calls/record-calls.ts";
-import type { SystemEffects } from "../effects/effect.ts";
-import type { StoredState } from "../effects/stored-state.ts";
+import type { SystemEffects } from "../stores/effect.ts";
+import type { StoredState } from "../stores/stored-state.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import type { Driver } from "./trial-driver.ts";
 

@@ -5,7 +5,7 @@
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
-import type { Effect } from "../effects/effect.ts";
+import type { Effect } from "../stores/effect.ts";
 import { referencesIn } from "../workloads/request-source.ts";
 import { isDistinctive } from "./aliases.ts";
 

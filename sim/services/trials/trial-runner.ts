@@ -2,7 +2,7 @@
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { Trials } from "../../campaign/trials/trials.ts";
-import type { Effect, SystemEffects } from "../effects/effect.ts";
+import type { Effect, SystemEffects } from "../stores/effect.ts";
 import { STARTS_MAX, STARTUP_MS } from "../workloads/listening.ts";
 import { fieldsOf } from "../workloads/openapi/json.ts";
 import { type Aliases, aliasesBetween, renamed } from "./aliases.ts";

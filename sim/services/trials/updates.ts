@@ -1,5 +1,5 @@
 /** Breaks a request's effects on stored rows down into per-field changes. */
-import type { Effect } from "../effects/effect.ts";
+import type { Effect } from "../stores/effect.ts";
 import { insertsIn, leavesOf, updatesIn } from "./outcome.ts";
 
 /** The old and new values of a field. The items of an array share one path, so there may be several. */

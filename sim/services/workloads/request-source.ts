@@ -1,7 +1,7 @@
 /** The interface that supplies requests for race and fault experiments. A source can vary a request so that two conflict. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { Effect } from "../effects/effect.ts";
+import type { Effect } from "../stores/effect.ts";
 
 /** A request whose input may refer to the output of an earlier request. See `referenceTo`. */
 export type TrialRequest = Pick<PlanOperation, "f" | "key" | "input" | "user">;

@@ -7,11 +7,11 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { OWNER } from "../../../sim/services/backends/installed/controller.ts";
 import { snapshotOf } from "../../../sim/services/backends/installed/data-folder.ts";
 import { ServerProcess } from "../../../sim/services/backends/installed/server-process.ts";
-import { postgresServer } from "../../../sim/services/backends/installed/servers/postgres.ts";
+import { postgresServer } from "../../../sim/services/databases/postgres/installed.ts";
 import { findProgram } from "../../../sim/services/backends/installed/software.ts";
-import { createDatabase, type Database } from "../../../sim/services/backends/postgres/database.ts";
-import { message, messagesOf, rowsOf, STARTUP } from "../../../sim/services/wire/postgres.ts";
-import { readSchema } from "../../../sim/services/backends/schema/read-schema.ts";
+import { createDatabase, type Database } from "../../../sim/services/databases/postgres/pglite/database.ts";
+import { message, messagesOf, rowsOf, STARTUP } from "../../../sim/services/databases/postgres/wire.ts";
+import { readSchema } from "../../../sim/services/databases/postgres/schema/read-schema.ts";
 import { cli } from "../../support/cli.ts";
 import { folderOf } from "../../support/folder-of.ts";
 import { createServiceFiles, runCalls } from "../../support/service-files.ts";

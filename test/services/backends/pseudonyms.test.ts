@@ -1,10 +1,10 @@
 import { serialize } from "bson";
 import { describe, expect, test } from "vitest";
-import { END_OF_STATEMENT } from "../../../sim/services/backends/installed/servers/mysql-copy.ts";
-import { createPseudonymizer } from "../../../sim/services/backends/privacy/pseudonyms.ts";
-import { TextSet } from "../../../sim/services/backends/privacy/text-set.ts";
-import { vocabularyOf } from "../../../sim/services/backends/privacy/words.ts";
-import { opMsg } from "../../../sim/services/wire/mongodb.ts";
+import { END_OF_STATEMENT } from "../../../sim/services/databases/mysql/load-copy.ts";
+import { createPseudonymizer } from "../../../sim/services/databases/privacy/pseudonyms.ts";
+import { TextSet } from "../../../sim/services/databases/privacy/text-set.ts";
+import { vocabularyOf } from "../../../sim/services/databases/privacy/words.ts";
+import { opMsg } from "../../../sim/services/databases/mongodb/wire.ts";
 import { latin1Command } from "../../../sim/engine/wire/resp.ts";
 
 const PRIVATE = [

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { onOwnDatabase } from "../../../sim/services/backends/schema/one-database.ts";
-import { readSchema } from "../../../sim/services/backends/schema/read-schema.ts";
-import { splitSql, type Statement } from "../../../sim/services/backends/schema/split-sql.ts";
+import { onOwnDatabase } from "../../../sim/services/databases/postgres/schema/one-database.ts";
+import { readSchema } from "../../../sim/services/databases/postgres/schema/read-schema.ts";
+import { splitSql, type Statement } from "../../../sim/services/databases/sql/split-sql.ts";
 import { folderOf } from "../../support/folder-of.ts";
 
 type Files = Parameters<typeof folderOf>[0];

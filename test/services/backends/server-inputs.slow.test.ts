@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { FullDiskError } from "../../../sim/engine/files/full-disk.ts";
 import { ServerProcess } from "../../../sim/services/backends/installed/server-process.ts";
-import { postgresServer } from "../../../sim/services/backends/installed/servers/postgres.ts";
+import { postgresServer } from "../../../sim/services/databases/postgres/installed.ts";
 import { cachedResult } from "../../../sim/services/nodejs/files/cached-result.ts";
 import { hasUnknownInput, lookAgain, withOwnInputs } from "../../../sim/services/nodejs/files/inputs.ts";
 import { folderOf } from "../../support/folder-of.ts";

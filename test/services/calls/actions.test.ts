@@ -5,9 +5,9 @@ import { describe, expect, test } from "vitest";
 import type { Call, DatabaseAction } from "../../../sim/engine/contract/call.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import { transactionOutcome } from "../../../sim/services/calls/actions.ts";
-import { sqlRequest } from "../../../sim/services/calls/protocols/sql.ts";
+import { sqlRequest } from "../../../sim/services/databases/sql/describe-sql.ts";
 import { describeChanges } from "../../../sim/services/explain/page-changes.ts";
-import { message, STARTUP } from "../../../sim/services/wire/postgres.ts";
+import { message, STARTUP } from "../../../sim/services/databases/postgres/wire.ts";
 import { decodeCalls, type Write } from "./decode-calls.ts";
 
 type Row = readonly [sql: string, action: DatabaseAction];

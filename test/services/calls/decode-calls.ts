@@ -2,7 +2,7 @@
 import type { Call } from "../../../sim/engine/contract/call.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import { type CallLog, Connection } from "../../../sim/services/calls/connection.ts";
-import type { Side } from "../../../sim/services/calls/decoder.ts";
+import type { Side } from "../../../sim/services/wire/decoder.ts";
 import { type Attribution, finishCalls } from "../../../sim/services/calls/live-call.ts";
 import { StepNames } from "../../../sim/services/calls/steps.ts";
 

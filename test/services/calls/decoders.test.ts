@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { serialize } from "pg-protocol";
 import { describe, expect, test } from "vitest";
-import { message, STARTUP } from "../../../sim/services/wire/postgres.ts";
-import type { Side } from "../../../sim/services/calls/decoder.ts";
-import { sqlRequest } from "../../../sim/services/calls/protocols/sql.ts";
+import { message, STARTUP } from "../../../sim/services/databases/postgres/wire.ts";
+import type { Side } from "../../../sim/services/wire/decoder.ts";
+import { sqlRequest } from "../../../sim/services/databases/sql/describe-sql.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import { decodeCalls, type Write } from "./decode-calls.ts";
 

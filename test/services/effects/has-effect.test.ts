@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
-import { Rows } from "../../../sim/services/calls/protocols/sql.ts";
+import { Rows } from "../../../sim/services/databases/sql/describe-sql.ts";
 import { createChangeLog } from "../../../sim/services/effects/change-log.ts";
 import { hasEffect, hasEffectInDatabase, type SeenChange } from "../../../sim/services/effects/has-effect.ts";
 import type { ProgramInstance } from "../../../sim/services/nodejs/program-instance.ts";

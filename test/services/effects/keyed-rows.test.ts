@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { KeyedRows } from "../../../sim/services/effects/keyed-rows.ts";
+import { KeyedRows } from "../../../sim/services/stores/keyed-rows.ts";
 
 const describe = (stored: string) => ({ table: "t", row: { stored }, keyFields: [] });
 const [keyOf, parentOf] = [(row: string) => row.charAt(0), (row: string) => row.charAt(1)];

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { HttpCall } from "../../../sim/services/backends/http/http-settings.ts";
 import type { Mail, RouteAccess } from "../../../sim/services/backends/store-access.ts";
-import { openMails, openRoutes } from "../../../sim/services/effects/providers.ts";
+import { openMails, openRoutes } from "../../../sim/services/stores/providers.ts";
 import { defined } from "../../support/defined.ts";
 
 interface Sent {

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
-import type { Description } from "../../../sim/services/effects/store.ts";
+import type { Description } from "../../../sim/services/stores/store.ts";
 import { seededAccounts } from "../../../sim/services/init/observe/seeded-accounts.ts";
 import { noteHash, withHashes } from "../../../sim/services/nodejs/work/hash-watch.ts";
 import { createDerivations } from "../../../sim/services/nodejs/work/key-derivation.ts";

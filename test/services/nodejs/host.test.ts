@@ -40,7 +40,7 @@ test("services get paths only through the border", () => {
     (file) =>
       file.endsWith(".ts") &&
       // These run only on Linux.
-      !file.startsWith("backends/installed/") &&
+      !/^backends\/installed\/|^databases\/\w+\/installed\.ts$/.test(file) &&
       readFileSync(join(root, file), "utf8").includes('from "node:path"'),
   );
   expect(direct.toSorted()).toEqual([

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { HttpCall } from "../../../sim/services/backends/http/http-settings.ts";
 import type { RouteAccess } from "../../../sim/services/backends/store-access.ts";
-import { openRoutes } from "../../../sim/services/effects/providers.ts";
+import { openRoutes } from "../../../sim/services/stores/providers.ts";
 import type { RecordedProvider } from "../../../sim/services/backends/http/recorded-provider.ts";
 import { providerFileOf } from "../../../sim/services/record/providers/provider-file.ts";
 import type { RecordedCall } from "../../../sim/services/record/providers/watch-calls.ts";

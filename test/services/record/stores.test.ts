@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { headLine, readCopies } from "../../../sim/services/backends/copies.ts";
 import { createAddressing } from "../../../sim/services/nodejs/net/addressing.ts";
 import { watchOf, type Watch } from "../../../sim/services/record/stores/logins.ts";
-import { type Peer, peerOfUrl, storeKey } from "../../../sim/services/record/stores/peer.ts";
+import { type Peer, peerOfUrl, storeKey } from "../../../sim/services/databases/live/peer.ts";
 import { storeMachineOf } from "../../../sim/services/record/stores/store-machine.ts";
 import { inputOf } from "../../../sim/engine/wire/input.ts";
 import { defined } from "../../support/defined.ts";

@@ -10,7 +10,7 @@ import {
   pointsOf,
   writesTo,
 } from "../../../sim/services/trials/faults/points.ts";
-import type { Effect } from "../../../sim/services/effects/effect.ts";
+import type { Effect } from "../../../sim/services/stores/effect.ts";
 import type { Site } from "../../../sim/services/trials/site.ts";
 import { added, call, seen } from "./race-data.ts";
 import { scriptedSite } from "./scripted-site.ts";

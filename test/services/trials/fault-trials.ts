@@ -2,7 +2,7 @@
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import { WALL_START_MS } from "../../../sim/engine/world/clocks/machine-clock.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
-import type { Effect } from "../../../sim/services/effects/effect.ts";
+import type { Effect } from "../../../sim/services/stores/effect.ts";
 import type { Attempt } from "../../../sim/services/trials/faults/attempt.ts";
 import { diffOf } from "../../../sim/services/trials/faults/effect-diff.ts";
 import { breaksSomething } from "../../../sim/services/trials/faults/points.ts";

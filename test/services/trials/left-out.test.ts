@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import { WALL_START_MS } from "../../../sim/engine/world/clocks/machine-clock.ts";
-import type { Effect } from "../../../sim/services/effects/effect.ts";
+import type { Effect } from "../../../sim/services/stores/effect.ts";
 import { bookkeepingIn, mayKeepBooks, type Sample } from "../../../sim/services/trials/bookkeeping.ts";
 import { leftOutOf } from "../../../sim/services/trials/left-out.ts";
 import { logsOf, type Usage } from "../../../sim/services/trials/logs.ts";

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { PlanOperation } from "../../../sim/engine/contract/plan.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
-import type { Effect } from "../../../sim/services/effects/effect.ts";
+import type { Effect } from "../../../sim/services/stores/effect.ts";
 import {
   type TrialResponse,
   inSequence,

@@ -3,8 +3,8 @@ import type { CallProtocol } from "../../../sim/engine/contract/call.ts";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
-import { Rows, sqlRequest } from "../../../sim/services/calls/protocols/sql.ts";
-import type { Effect } from "../../../sim/services/effects/effect.ts";
+import { Rows, sqlRequest } from "../../../sim/services/databases/sql/describe-sql.ts";
+import type { Effect } from "../../../sim/services/stores/effect.ts";
 import type { TrialResponse, Observation } from "../../../sim/services/trials/observation.ts";
 
 type Row = Effect["row"];

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { warningOf } from "../../../sim/services/search/run-pairs.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
-import type { Effect } from "../../../sim/services/effects/effect.ts";
+import type { Effect } from "../../../sim/services/stores/effect.ts";
 import { holdKindOf, type Observation } from "../../../sim/services/trials/observation.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
 import { tryPair } from "../../../sim/services/trials/races/try-pair.ts";

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import { WALL_START_MS } from "../../../sim/engine/world/clocks/machine-clock.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
-import type { Effect } from "../../../sim/services/effects/effect.ts";
+import type { Effect } from "../../../sim/services/stores/effect.ts";
 import type { TrialResponse, Observation } from "../../../sim/services/trials/observation.ts";
 import { Variation } from "../../../sim/services/trials/outcome.ts";
 import { warningText } from "../../../sim/services/trials/races/finding.ts";

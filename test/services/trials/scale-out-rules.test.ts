@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Data } from "../../../sim/engine/contract/history.ts";
-import type { Effect } from "../../../sim/services/effects/effect.ts";
+import type { Effect } from "../../../sim/services/stores/effect.ts";
 import type { Exchange } from "../../../sim/services/trials/scale-out/cluster.ts";
 import { differencesOf } from "../../../sim/services/trials/scale-out/differences.ts";
 import { countEffects, marksOf, surplusOf } from "../../../sim/services/trials/scale-out/effect-counts.ts";

@@ -8,7 +8,7 @@ import type { SentOperation } from "../../../sim/engine/contract/host.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import type { PendingTimer } from "../../../sim/services/calls/pending-timers.ts";
-import { type Effect, netOf, type SystemEffects } from "../../../sim/services/effects/effect.ts";
+import { type Effect, netOf, type SystemEffects } from "../../../sim/services/stores/effect.ts";
 import { findPairs } from "../../../sim/services/trials/catalog.ts";
 import { runTrials } from "../../../sim/services/trials/run-trials.ts";
 import type { TrialSettings } from "../../../sim/services/trials/settings.ts";

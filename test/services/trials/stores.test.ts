@@ -1,6 +1,6 @@
 /** What all stores of effects share. */
 import { expect, test } from "vitest";
-import { type Effect, netOf } from "../../../sim/services/effects/effect.ts";
+import { type Effect, netOf } from "../../../sim/services/stores/effect.ts";
 import {
   contentOf,
   createRanges,
@@ -9,7 +9,7 @@ import {
   type Rows,
   Snapshot,
   undoSteps,
-} from "../../../sim/services/effects/store.ts";
+} from "../../../sim/services/stores/store.ts";
 
 const rows = (table: string, ...stored: string[]): Rows => ({
   stored,

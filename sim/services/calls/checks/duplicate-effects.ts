@@ -6,7 +6,7 @@ import { groupBy } from "../../../engine/kernel/collections.ts";
 import { time } from "../../../engine/text/time-text.ts";
 import { onlyAdds, transactionOutcome } from "../actions.ts";
 import type { LiveCall } from "../live-call.ts";
-import { KEPT_BYTES } from "../values.ts";
+import { KEPT_BYTES } from "../../wire/values.ts";
 import { type CheckedRun, type CheckFinding, isConfirmed, isHttp } from "./checked-run.ts";
 
 /** An identical request sent sooner than this, while the first is still pending, is treated as a batch and not as a retry. */

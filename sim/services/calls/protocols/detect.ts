@@ -1,10 +1,10 @@
-import type { Decoder, Side } from "../decoder.ts";
+import type { Decoder, Side } from "../../wire/decoder.ts";
 import { decodeHttp1 } from "./http1.ts";
 import { decodeHttp2 } from "./http2.ts";
-import { decodeMongodb, isMongodb } from "./mongodb.ts";
-import { decodeMysql, isMysqlGreeting } from "./mysql.ts";
-import { decodePostgres, isPostgres } from "./postgres.ts";
-import { decodeResp } from "./resp.ts";
+import { decodeMongodb, isMongodb } from "../../databases/mongodb/decoder.ts";
+import { decodeMysql, isMysqlGreeting } from "../../databases/mysql/decoder.ts";
+import { decodePostgres, isPostgres } from "../../databases/postgres/decoder.ts";
+import { decodeResp } from "../../databases/redis/decoder.ts";
 
 /** The type, flags and stream id of the SETTINGS frame, which an HTTP/2 server may send before the client writes. */
 const SETTINGS = "\x04\0\0\0\0\0";

@@ -1,9 +1,9 @@
 /** Decodes gRPC over HTTP/2. No schema is available, so fields are shown by number, as with `protoc --decode_raw`. */
 import { unescape } from "node:querystring";
 import type { CallAnswer } from "../../../engine/contract/call.ts";
-import type { Request } from "../decoder.ts";
+import type { Request } from "../../wire/decoder.ts";
 import { Fields } from "../../../engine/wire/input.ts";
-import { asText, bytesText } from "../values.ts";
+import { asText, bytesText } from "../../wire/values.ts";
 import { type HttpMessage, unpacked } from "./http-messages.ts";
 
 const STATUSES =

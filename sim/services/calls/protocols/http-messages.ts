@@ -1,9 +1,9 @@
 /** Message handling that the HTTP/1.1 and HTTP/2 decoders share. */
 import { brotliDecompressSync, constants, unzipSync } from "node:zlib";
 import type { CallAnswer } from "../../../engine/contract/call.ts";
-import type { Request } from "../decoder.ts";
+import type { Request } from "../../wire/decoder.ts";
 import { graphqlAccess } from "../procedure-calls.ts";
-import { Body, bytesText, isWord } from "../values.ts";
+import { Body, bytesText, isWord } from "../../wire/values.ts";
 
 const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 export const UNPACKED_BYTES_MAX = 16_777_216;

@@ -1,6 +1,6 @@
 /** Decodes HTTP/1.1. Node's own parser is avoided because it runs the program's `nextTick` callbacks, which would change the run. */
 import parsers from "http-parser-js";
-import type { Decoder, Exchange, Side } from "../decoder.ts";
+import type { Decoder, Exchange, Side } from "../../wire/decoder.ts";
 import type { Input, Reading } from "../../../engine/wire/input.ts";
 import { httpAnswer, HttpMessage, httpRequest } from "./http-messages.ts";
 import { readWebSocket } from "./websocket.ts";

@@ -1,5 +1,5 @@
 /** HTTP/2 (RFC 9113). Each stream that the client opens is a call. */
-import type { Decoder, Exchange, Side } from "../decoder.ts";
+import type { Decoder, Exchange, Side } from "../../wire/decoder.ts";
 import type { Input, Reading } from "../../../engine/wire/input.ts";
 import { grpcAnswer, grpcRequest, isGrpc } from "./grpc.ts";
 import { createHeaderDecoder } from "./hpack.ts";

@@ -1,8 +1,8 @@
 /** Records each WebSocket message as a one-way call. */
-import { type Conversation, housekeeping, type Side } from "../decoder.ts";
+import { type Conversation, housekeeping, type Side } from "../../wire/decoder.ts";
 import type { Reading } from "../../../engine/wire/input.ts";
 import { readMessages } from "../../wire/websocket.ts";
-import { bytesText } from "../values.ts";
+import { bytesText } from "../../wire/values.ts";
 import { UNPACKED_BYTES_MAX } from "./http-messages.ts";
 
 /** Extracts a JSON message's event name from a field such as `type`, or from the first array element, as in Socket.IO. */

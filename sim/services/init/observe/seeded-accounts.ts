@@ -1,7 +1,7 @@
 /** Finds seeded accounts by looking for stored rows that contain a hash which a program was observed to compute. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { isRandom } from "../../../engine/text/secret-names.ts";
-import type { Description } from "../../effects/store.ts";
+import type { Description } from "../../stores/store.ts";
 import { type Hashed, MARK_LENGTH } from "../../nodejs/work/hash-watch.ts";
 import { IDENTITY, type KnownAccount } from "./account-routes.ts";
 

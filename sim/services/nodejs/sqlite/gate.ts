@@ -13,7 +13,7 @@ import type { Connection, NativeCalls } from "./library.ts";
 import { createVfs, type Vfs } from "./vfs.ts";
 import { pathOfUrl } from "../host/paths.ts";
 
-/** The databases that the programs of one machine have opened, for `effects/sqlite.ts`. */
+/** The databases that the programs of one machine have opened, for `databases/sqlite/store.ts`. */
 export interface OpenedDatabases {
   /** For each database path, a function that opens another connection, which closes when the given program ends. */
   readonly files: Map<string, (instance: ProgramInstance) => Connection>;

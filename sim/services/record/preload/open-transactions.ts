@@ -5,9 +5,9 @@
 // oxlint-disable-next-line no-restricted-imports -- It writes to a socket.
 import fs from "node:fs";
 import type net from "node:net";
-import { POSTGRES_FORMATS } from "../../effects/stored-state.ts";
+import { POSTGRES_FORMATS } from "../../stores/stored-state.ts";
 import { Input, withoutWaiting } from "../../../engine/wire/input.ts";
-import { errorFieldsOf, type Message, message, readMessage, rowsOf } from "../../wire/postgres.ts";
+import { errorFieldsOf, type Message, message, readMessage, rowsOf } from "../../databases/postgres/wire.ts";
 import { readNow, type RowReading, type Rows } from "../tests/read-rows.ts";
 
 const { readSync, writeSync } = fs;

@@ -3,7 +3,7 @@ import cluster from "node:cluster";
 import { syncBuiltinESMExports } from "node:module";
 import type { SessionSettings } from "../events.ts";
 import { watchCalls } from "../providers/watch-calls.ts";
-import { isStore, type Peer } from "../stores/peer.ts";
+import { isStore, type Peer } from "../../databases/live/peer.ts";
 import { watchConnections } from "../stores/watch-connections.ts";
 import { createEventLog } from "./event-log.ts";
 import { createHooks } from "./hooks.ts";

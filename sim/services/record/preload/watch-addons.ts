@@ -1,7 +1,7 @@
 /** Hooks the constructors of SQLite and Prisma's engine to see what they open, since native code bypasses `node:fs` and `node:net`. */
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
-import { type Peer, peerOfUrl } from "../stores/peer.ts";
+import { type Peer, peerOfUrl } from "../../databases/live/peer.ts";
 import type { EventLog } from "./event-log.ts";
 import type { Hooks } from "./hooks.ts";
 import type { UseFile } from "./watch-files.ts";

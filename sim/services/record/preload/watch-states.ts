@@ -2,12 +2,12 @@
 import type net from "node:net";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { SessionSettings } from "../events.ts";
-import { type Peer, storeKey } from "../stores/peer.ts";
+import { type Peer, storeKey } from "../../databases/live/peer.ts";
 import type { SeeTraffic } from "../stores/watch-connections.ts";
 import { postgresRows, readLater, readNow, type Rows, sqliteRows } from "../tests/read-rows.ts";
 import type { EventLog } from "./event-log.ts";
 import { PostgresSession } from "./open-transactions.ts";
-import { leftOutBy } from "../stores/source.ts";
+import { leftOutBy } from "../../databases/live/source.ts";
 import { WrittenFiles } from "./written-files.ts";
 
 /** A connection from better-sqlite3's addon, `node:sqlite` or sqlite3. Only sqlite3 has `all`. */

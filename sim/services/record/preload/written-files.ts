@@ -1,7 +1,7 @@
 /** Tracks the project files that tests or their requests write, such as uploads. They are included in every later state snapshot. */
 import { readFileSync, statSync } from "node:fs";
 import { dirname, relative, sep } from "node:path";
-import type { IsLeftOut } from "../stores/source.ts";
+import type { IsLeftOut } from "../../databases/live/source.ts";
 import type { Rows } from "../tests/read-rows.ts";
 
 const FILE_BYTES_MAX = 1_000_000;

@@ -2,9 +2,9 @@
 // oxlint-disable-next-line no-restricted-imports -- A copy must keep the secrets of its store, and is no output.
 import { closeSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { headLine } from "../../backends/copies.ts";
-import { Connection, type Limits } from "./connection.ts";
-import { addressOf, isStore, loginVariable, type Peer, peerOfUrl } from "./peer.ts";
-import { leftOutBy, type Source, type TableSize } from "./source.ts";
+import { Connection, type Limits } from "../../databases/live/connection.ts";
+import { addressOf, isStore, loginVariable, type Peer, peerOfUrl } from "../../databases/live/peer.ts";
+import { leftOutBy, type Source, type TableSize } from "../../databases/live/source.ts";
 
 export interface StoreSize {
   readonly bytes: number;
@@ -24,10 +24,10 @@ export interface CopyOptions {
 export class CopyTooLargeError extends Error {}
 
 const SOURCES = {
-  postgres: async () => (await import("./postgres.ts")).openPostgres,
-  mysql: async () => (await import("./mysql.ts")).openMysql,
-  mongodb: async () => (await import("./mongodb.ts")).openMongodb,
-  redis: async () => (await import("./redis.ts")).openRedis,
+  postgres: async () => (await import("../../databases/postgres/copy.ts")).openPostgres,
+  mysql: async () => (await import("../../databases/mysql/copy.ts")).openMysql,
+  mongodb: async () => (await import("../../databases/mongodb/copy.ts")).openMongodb,
+  redis: async () => (await import("../../databases/redis/copy.ts")).openRedis,
 };
 const BUFFER_BYTES = 2 ** 18;
 /** An allowance for the protocol overhead that a server sends in addition to the rows. */

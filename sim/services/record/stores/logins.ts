@@ -1,13 +1,27 @@
 /** Extracts a client's login and the databases that it uses from the bytes of its connection. */
 import { inflateSync } from "node:zlib";
 import type { Input, Reading } from "../../../engine/wire/input.ts";
-import { HEAD_BYTES, OP_MSG, readMongodb } from "../../wire/mongodb.ts";
-import { databaseOfLogin, EOF, ERROR, HEADER_BYTES, OK, readPayload, USER_AT } from "../../wire/mysql.ts";
-import { readFirstMessage, readMessage, startupFieldsOf } from "../../wire/postgres.ts";
+import { HEAD_BYTES, OP_MSG, readMongodb } from "../../databases/mongodb/wire.ts";
+import {
+  databaseOfLogin,
+  EOF,
+  ERROR,
+  HEADER_BYTES,
+  OK,
+  readPayload,
+  USER_AT,
+} from "../../databases/mysql/wire.ts";
+import { readFirstMessage, readMessage, startupFieldsOf } from "../../databases/postgres/wire.ts";
 import { readResp } from "../../../engine/wire/resp.ts";
 import type { Candidates } from "./passwords.ts";
-import type { Peer } from "./peer.ts";
-import { mongodbDigest, mysqlChallenge, mysqlToken, postgresMd5, scramProof } from "./proofs.ts";
+import type { Peer } from "../../databases/live/peer.ts";
+import {
+  mongodbDigest,
+  mysqlChallenge,
+  mysqlToken,
+  postgresMd5,
+  scramProof,
+} from "../../databases/live/proofs.ts";
 
 export type Login = Pick<
   Peer,

@@ -1,6 +1,6 @@
 /** Describes the simulated database machine that starts from the recorded copies of one server. */
 import { NEEDS } from "../../backends/needs.ts";
-import { addressOf, type Peer, STORE_PORTS, type StoreProtocol } from "./peer.ts";
+import { addressOf, type Peer, STORE_PORTS, type StoreProtocol } from "../../databases/live/peer.ts";
 
 export interface StoreMachine {
   /** The name of the `cache-sim/node` function that declares the machine. */

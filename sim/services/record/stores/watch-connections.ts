@@ -7,7 +7,7 @@ import { Input, type Reading } from "../../../engine/wire/input.ts";
 import { type Watch, watchOf } from "./logins.ts";
 import { lookBefore } from "../look-before.ts";
 import { watchCrypto } from "./passwords.ts";
-import { addressOf, isStore, type Peer } from "./peer.ts";
+import { addressOf, isStore, type Peer } from "../../databases/live/peer.ts";
 
 /** A plain or TLS socket. Upgrading a connection to TLS creates a new socket, whose `_parent` is the original. */
 type Socket = net.Socket &

@@ -1,15 +1,15 @@
 /** Collects a test suite's requests as they arrive, and reads the database state before each one while the test process waits. */
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { isErrorBody } from "../../calls/error-body.ts";
-import { jsonOrText } from "../../effects/store.ts";
-import type { StateKind } from "../../effects/stored-state.ts";
+import { jsonOrText } from "../../stores/store.ts";
+import type { StateKind } from "../../stores/stored-state.ts";
 import { StateWriter } from "../../workloads/recorded-tests/states.ts";
 import type { TestEvent } from "../events.ts";
 import type { SeenProcess } from "../processes.ts";
 import type { RecordedCall } from "../providers/watch-calls.ts";
 import { kindOf, requestOf } from "../served.ts";
-import { type Peer, storeKey, type StoreProtocol } from "../stores/peer.ts";
-import { leftOutBy } from "../stores/source.ts";
+import { type Peer, storeKey, type StoreProtocol } from "../../databases/live/peer.ts";
+import { leftOutBy } from "../../databases/live/source.ts";
 import { StoreReader } from "./store-reader.ts";
 
 /** The size limit for all states and requests of a suite, which must fit in memory as one JSON string. */

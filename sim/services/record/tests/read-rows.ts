@@ -1,7 +1,7 @@
 /** Reads all rows of a PostgreSQL or SQLite database. The generators only yield SQL, so they work on our connection or a test's. */
-import { SQLITE_SCHEMA, SQLITE_TABLES } from "../../effects/stored-state.ts";
-import { quoted } from "../../wire/postgres.ts";
-import type { IsLeftOut } from "../stores/source.ts";
+import { SQLITE_SCHEMA, SQLITE_TABLES } from "../../stores/stored-state.ts";
+import { quoted } from "../../databases/postgres/wire.ts";
+import type { IsLeftOut } from "../../databases/live/source.ts";
 
 export type Rows = Map<string, string[] | null>;
 export type RowReading = Generator<string, Rows, string[][]>;

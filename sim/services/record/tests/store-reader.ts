@@ -1,17 +1,17 @@
 /** Reads a database's changed tables before each test request, while the test waits. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
-import { quoted } from "../../backends/installed/servers/mysql-client.ts";
-import { encodingOf, fingerprintOf, IS_PERIOD, TABLE_TYPES } from "../../effects/mysql-rows.ts";
-import { POSTGRES_FORMATS, visibleCollection } from "../../effects/stored-state.ts";
-import { Connection } from "../stores/connection.ts";
+import { quoted } from "../../databases/mysql/client.ts";
+import { encodingOf, fingerprintOf, IS_PERIOD, TABLE_TYPES } from "../../databases/mysql/rows.ts";
+import { POSTGRES_FORMATS, visibleCollection } from "../../stores/stored-state.ts";
+import { Connection } from "../../databases/live/connection.ts";
 import { withGivenLogin } from "../stores/copy-store.ts";
-import { batchesOf, connectMongodb, list } from "../stores/mongodb.ts";
-import { connectMysql } from "../stores/mysql-client.ts";
-import type { Peer, StoreProtocol } from "../stores/peer.ts";
-import { connectPostgres } from "../stores/postgres-client.ts";
-import { asText, connectRedis, copyKeys, scan } from "../stores/redis.ts";
+import { batchesOf, connectMongodb, list } from "../../databases/mongodb/copy.ts";
+import { connectMysql } from "../../databases/mysql/live-client.ts";
+import type { Peer, StoreProtocol } from "../../databases/live/peer.ts";
+import { connectPostgres } from "../../databases/postgres/live-client.ts";
+import { asText, connectRedis, copyKeys, scan } from "../../databases/redis/copy.ts";
 import { postgresRows, readLater, type Rows } from "./read-rows.ts";
-import type { IsLeftOut } from "../stores/source.ts";
+import type { IsLeftOut } from "../../databases/live/source.ts";
 
 /** @param marks each table's fingerprint from the last read, used to skip unchanged tables */
 type Open = (

@@ -21,7 +21,7 @@ import {
 import { type Recording, TESTS, VERSION } from "../recording.ts";
 import type { Session } from "../session.ts";
 import { isScratch, takeStateFiles } from "../state-files.ts";
-import { isStore } from "../stores/peer.ts";
+import { isStore } from "../../databases/live/peer.ts";
 import { type Answered, testRequestsOf, withoutMocks } from "./suite-of.ts";
 
 /** Whether the request was served by a separate server process that the tests started. */

@@ -1,5 +1,5 @@
 /** Compares the state after a faulty run with two controls: the request's complete effect, and no effect at all. */
-import type { Effect } from "../../effects/effect.ts";
+import type { Effect } from "../../stores/effect.ts";
 import { type TrialResponse, isTurnedAway } from "../observation.ts";
 import { type Fields, lastNameOf, MISSING, type Outcome, type RowChange, textOf } from "../outcome.ts";
 import { QUEUE_KEY } from "../settings.ts";

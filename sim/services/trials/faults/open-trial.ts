@@ -3,7 +3,7 @@ import type { Data } from "../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { CallPoint } from "../../../campaign/trials/trials.ts";
 import { isEdge, type LiveCall } from "../../calls/live-call.ts";
-import { type Effect, netOf } from "../../effects/effect.ts";
+import { type Effect, netOf } from "../../stores/effect.ts";
 import { referencesIn } from "../../workloads/request-source.ts";
 import type { Open } from "../requester.ts";
 import type { TrialRunner } from "../trial-runner.ts";

@@ -1,8 +1,8 @@
 /** Infers from its values what a provider call does. A stub cannot know whether a POST charges a card or checks a captcha. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
-import type { Effect } from "../../effects/effect.ts";
-import { jsonOrText } from "../../effects/store.ts";
+import type { Effect } from "../../stores/effect.ts";
+import { jsonOrText } from "../../stores/store.ts";
 import { wordsOf } from "../../workloads/openapi/json.ts";
 import { renamed } from "../aliases.ts";
 import { answersOf, type Observation } from "../observation.ts";

@@ -1,8 +1,8 @@
 /** Finds the requests that may arrive twice but must take effect once: webhook events, and requests with an idempotency key. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import type { Request } from "../../calls/decoder.ts";
-import { jsonOrText } from "../../effects/store.ts";
+import type { Request } from "../../wire/decoder.ts";
+import { jsonOrText } from "../../stores/store.ts";
 import { CONTROL_VALUE } from "../../nodejs/http/header-reads.ts";
 import { fieldsOf, plainName } from "../../workloads/openapi/json.ts";
 import { referencesIn } from "../../workloads/request-source.ts";

@@ -1,7 +1,7 @@
 /** Infers a row's purpose from its values and from its request's traffic. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import type { Effect } from "../../effects/effect.ts";
-import { jsonOrText } from "../../effects/store.ts";
+import type { Effect } from "../../stores/effect.ts";
+import { jsonOrText } from "../../stores/store.ts";
 import { renamed } from "../aliases.ts";
 import { answersOf, type Observation } from "../observation.ts";
 import { isTime, type RowChange, valuesIn } from "../outcome.ts";

@@ -1,7 +1,7 @@
 /** Identifies a race by its rule and the columns that it damages, or by its routes if it damages no column. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { causeText } from "../../../campaign/trials/trial-cause.ts";
-import { patternOf } from "../../effects/store.ts";
+import { patternOf } from "../../stores/store.ts";
 import { answersOf } from "../observation.ts";
 import { lastNameOf } from "../outcome.ts";
 import { pairName } from "../settings.ts";

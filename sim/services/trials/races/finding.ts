@@ -4,7 +4,7 @@ import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { NO_RACES } from "../../../campaign/trials/trials.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { finishCalls, waitingLines } from "../../calls/live-call.ts";
-import { patternOf } from "../../effects/store.ts";
+import { patternOf } from "../../stores/store.ts";
 import {
   type TrialResponse,
   answersOf,

@@ -1,7 +1,7 @@
 /** Runs a system with either one instance or all instances of each program, and sends it one request at a time. */
 import type { FileCoverage } from "../../../engine/contract/code-coverage.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { Effect } from "../../effects/effect.ts";
+import type { Effect } from "../../stores/effect.ts";
 import { isReplayed, LOAD_STATE } from "../../workloads/request-source.ts";
 import type { TrialResponse } from "../observation.ts";
 import type { Site, Size } from "../site.ts";

@@ -1,6 +1,6 @@
 /** Counts the effects that contain request data, under names that are stable across runs. This excludes heartbeats. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import { type Effect, netOf } from "../../effects/effect.ts";
+import { type Effect, netOf } from "../../stores/effect.ts";
 import { isDistinctive } from "../aliases.ts";
 import { changedRows } from "../evidence.ts";
 import { insertsIn, isTime, leavesOf } from "../outcome.ts";

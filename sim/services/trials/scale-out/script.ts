@@ -1,7 +1,7 @@
 /** Sends one request sequence. Each write goes to one instance; each read goes to both, before and after the request under test. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Sequence, TrialPair } from "../../../campaign/trials/trials.ts";
-import type { Effect } from "../../effects/effect.ts";
+import type { Effect } from "../../stores/effect.ts";
 import { plainName } from "../../workloads/openapi/json.ts";
 import { LATEST } from "../faults/open-trial.ts";
 import { writesTo } from "../faults/points.ts";

@@ -1,5 +1,5 @@
 /** Sends writes, lets timers and schedules fire, and counts their effects on the written data. */
-import type { Effect } from "../../effects/effect.ts";
+import type { Effect } from "../../stores/effect.ts";
 import { type TriedPair, UNTESTED } from "../results.ts";
 import type { Size } from "../site.ts";
 import type { Exchange } from "./cluster.ts";

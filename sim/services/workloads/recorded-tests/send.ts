@@ -1,7 +1,7 @@
 /** Sends a test's request with its own headers and bytes. `fetch` would add headers, and replace `Host`. */
 import type * as http from "node:http";
 import type { Data } from "../../../engine/contract/history.ts";
-import { jsonOrText } from "../../effects/store.ts";
+import { jsonOrText } from "../../stores/store.ts";
 import type { StartedInstance } from "../../nodejs/start-instance.ts";
 import { Body } from "../../wire/http-body.ts";
 import { decoded } from "../recorded/script/decode-request.ts";

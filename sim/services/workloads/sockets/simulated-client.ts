@@ -1,7 +1,7 @@
 import { type Cause, operationCause } from "../../../engine/kernel/cause.ts";
 import type { Kernel } from "../../../engine/kernel/kernel.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
-import type { Effect } from "../../effects/effect.ts";
+import type { Effect } from "../../stores/effect.ts";
 import { globalObjectOf } from "../../nodejs/global-object.ts";
 import { simulatorFile } from "../../nodejs/host/paths.ts";
 import type { ModuleClass } from "../../nodejs/program/common-modules.ts";

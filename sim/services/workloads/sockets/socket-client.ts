@@ -4,7 +4,7 @@
  */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { isErrorBody } from "../../calls/error-body.ts";
-import type { Effect } from "../../effects/effect.ts";
+import type { Effect } from "../../stores/effect.ts";
 import { type Message, type SocketRequest, socketRequestOf } from "./socket-request.ts";
 import { type Platform, SocketRefusal, TRANSPORTS } from "./transports.ts";
 import { isOnSocket } from "./methods.ts";

@@ -2,7 +2,7 @@
 import type { EventEmitter } from "node:events";
 import type * as ws from "ws";
 import type { Data } from "../../../engine/contract/history.ts";
-import { contentOf, jsonOrText } from "../../effects/store.ts";
+import { contentOf, jsonOrText } from "../../stores/store.ts";
 import { createEventReader } from "./event-stream.ts";
 import type { Message, SocketRequest } from "./socket-request.ts";
 

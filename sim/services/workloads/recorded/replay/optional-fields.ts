@@ -1,5 +1,5 @@
 /** Distinguishes an update's optional content fields from the id and version fields that a client must send. */
-import type { Effect } from "../../../effects/effect.ts";
+import type { Effect } from "../../../stores/effect.ts";
 import { isObject, leavesOf } from "../../openapi/json.ts";
 import { isNamedLikeId, isToken, type Template } from "./template.ts";
 

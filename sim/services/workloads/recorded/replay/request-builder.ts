@@ -1,7 +1,7 @@
 /** Builds a recorded request for a given state, taking its ids from the responses of the requests that built that state. */
 import type { Data } from "../../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../../engine/contract/plan.ts";
-import type { Effect } from "../../../effects/effect.ts";
+import type { Effect } from "../../../stores/effect.ts";
 import { fieldsOf } from "../../openapi/json.ts";
 import {
   type Accepted,

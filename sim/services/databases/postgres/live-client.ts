@@ -1,0 +1,133 @@
+/** A minimal PostgreSQL client, whose session `pg_dump` can share. */
+import { on } from "node:events";
+import { Worker } from "node:worker_threads";
+import { builtModule } from "../../../engine/files/package-files.ts";
+import { Input, type Reading, withoutWaiting } from "../../../engine/wire/input.ts";
+import {
+  errorFieldsOf,
+  type Message,
+  message,
+  readFirstMessage,
+  readMessage,
+  rowsOf,
+  startupOf,
+} from "./wire.ts";
+import { type Connection, logInByScram } from "../live/connection.ts";
+import type { PgDumpJob, PgDumpMessage } from "./pg-dump-thread.ts";
+import { postgresMd5 } from "../live/proofs.ts";
+
+export interface PostgresClient {
+  /** Runs SQL and returns its rows. @param copied receives each row of `COPY` output */
+  select(sql: string, copied?: (row: Buffer) => void): Promise<string[][]>;
+  /** Runs `pg_dump` once per argument list, and returns the output of each run. */
+  pgDump(runs: PgDumpJob["runs"]): Promise<readonly string[]>;
+}
+
+const [SSL_REQUEST, VERSION_3] = [80_877_103, 0x3_0000];
+const AUTHENTICATION = { ok: 0, cleartext: 3, md5: 5, sasl: 10 };
+export const TIMEOUTS = "set local lock_timeout = '5s'; set local statement_timeout = 0";
+/** Statements of `pg_dump` that we replace. They would lock even tables that the user cannot read, and wait for locks forever. */
+const REPLACED = /^(?:LOCK TABLE|SET lock_timeout) /;
+/** `pg_dump` reads each sequence although it writes no data here, and a role with only `USAGE` may not do that. */
+const SEQUENCE_STATE = /^SELECT last_value, is_called FROM /;
+const LOCK_NOT_AVAILABLE = "55P03";
+
+const encoded = (messages: readonly Message[]): Buffer =>
+  Buffer.concat(messages.map(({ type, body }) => message(type, body)));
+
+function* readChecked(input: Input): Reading<Message> {
+  const next = yield* readMessage(input);
+  if (next.type !== "E") return next;
+  const fields = errorFieldsOf(next.body);
+  const advice =
+    fields.get("C") === LOCK_NOT_AVAILABLE ? ": end the transaction that has locked a table" : "";
+  throw new Error(`${fields.get("M")}${advice}`);
+}
+
+function* readAnswer(input: Input, copied?: (row: Buffer) => void): Reading<Message[]> {
+  const answer: Message[] = [];
+  while (answer.at(-1)?.type !== "Z") {
+    const next = yield* readChecked(input);
+    if (next.type === "d") copied?.(next.body);
+    else answer.push(next);
+  }
+  return answer;
+}
+
+export async function connectPostgres(connection: Connection): Promise<PostgresClient> {
+  await logIn(connection);
+  const greeting = Buffer.concat([
+    message("R", AUTHENTICATION.ok),
+    encoded(await connection.read(readAnswer)),
+  ]);
+  const ask = (sql: string, copied?: (row: Buffer) => void): Promise<Message[]> =>
+    connection.ask(message("Q", sql), (input) => readAnswer(input, copied));
+
+  const requests = new Input();
+  let isInSession = false;
+  /** Responds to a message from `pg_dump`. The real session and its transaction stay open across its runs. */
+  async function answer(bytes: Uint8Array): Promise<Buffer> {
+    requests.add(Buffer.from(bytes));
+    if (!isInSession) {
+      isInSession = withoutWaiting(readFirstMessage(requests)) !== undefined;
+      return greeting;
+    }
+    const request = withoutWaiting(readMessage(requests));
+    if (request?.type === "Q") {
+      const sql = request.body.subarray(0, -1).toString();
+      if (SEQUENCE_STATE.test(sql)) return encoded(await ask("select 1, false"));
+      return encoded(await ask(REPLACED.test(sql) ? TIMEOUTS : sql));
+    }
+    // Any other message means that `pg_dump` is disconnecting.
+    if (request !== undefined) {
+      isInSession = false;
+      await ask("deallocate all");
+    }
+    return Buffer.alloc(0);
+  }
+
+  return {
+    select: async (sql, copied) => rowsOf(await ask(sql, copied)).map((row) => row.map((cell) => cell ?? "")),
+    async pgDump(runs) {
+      const flag = new Int32Array(new SharedArrayBuffer(4));
+      const workerData: PgDumpJob = { runs, flag };
+      const worker = new Worker(builtModule("pg-dump"), { workerData, env: {}, execArgv: [] });
+      try {
+        for await (const [next] of on(worker, "message") as AsyncIterable<[PgDumpMessage]>) {
+          if ("scripts" in next) return next.scripts;
+          worker.postMessage(new Uint8Array(await answer(next.request)), []);
+          Atomics.store(flag, 0, 1);
+          Atomics.notify(flag, 0);
+        }
+        return [];
+      } finally {
+        await worker.terminate();
+      }
+    },
+  };
+}
+
+async function logIn(connection: Connection): Promise<void> {
+  const { isTls, user = "postgres", database = user, password } = connection.peer;
+  if (isTls) {
+    const reply = await connection.ask(message("?", SSL_REQUEST).subarray(1), (input) => input.take(1));
+    if (reply.toString() !== "S") throw new Error("it refuses TLS");
+    await connection.secure();
+  }
+  const settings = { user, database, application_name: "cache-sim record", client_encoding: "UTF8" };
+  const { body } = await connection.ask(startupOf(VERSION_3, settings), readChecked);
+  const method = body.readInt32BE();
+  if (method === AUTHENTICATION.ok) return;
+  if (password === undefined) throw new Error("it asks for a password, and the program has none");
+  const reply = (...parts: (string | number | Buffer)[]) =>
+    connection.ask(message("p", ...parts), readChecked);
+  if (method === AUTHENTICATION.cleartext) await reply(password);
+  else if (method === AUTHENTICATION.md5) await reply(postgresMd5(user, password, body.subarray(4)));
+  else if (method === AUTHENTICATION.sasl) {
+    await logInByScram({ algorithm: "sha256", user: "", password }, async (text, isFirst) => {
+      const head = isFirst ? ["SCRAM-SHA-256", text.length] : [];
+      return (await reply(...head, Buffer.from(text))).body.toString("utf8", 4);
+    });
+    await connection.read(readChecked);
+  } else throw new Error("it asks for a login without a password, such as Kerberos, which is not supported");
+}

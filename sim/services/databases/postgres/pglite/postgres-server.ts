@@ -1,0 +1,385 @@
+/**
+ * The server program of a `postgres()` machine. PGlite has a single session, so clients take turns using it: a turn lasts for one
+ * transaction, as if that transaction locked everything.
+ */
+import { createServer, type Socket } from "node:net";
+import { endOnSigterm, PORT, RECOVERY_MS, STARTING, takeStartup } from "../connections.ts";
+import type { Database } from "./database.ts";
+import { Input, withoutWaiting } from "../../../../engine/wire/input.ts";
+import {
+  errorMessage,
+  message,
+  type Message,
+  messagesOf,
+  type Problem,
+  quoted,
+  readMessage,
+  rowsOf,
+  textsOf,
+} from "../wire.ts";
+import { USE_INSTALLED } from "./session-functions.ts";
+import { createSessionObjects } from "./session-objects.ts";
+import { ChangingFunctions, createSessionSettings, type SessionSettings } from "./session-settings.ts";
+import { readTimeouts, TIMEOUT_ERRORS, type TimeoutName, type Timeouts, timeoutsOf } from "./timeouts.ts";
+import { featuresIn } from "./used-features.ts";
+
+/** How long a session waits for the database by default. A longer wait may be a deadlock with the same program's other connection. */
+const TURN_MS = 5000;
+
+const FULL: Problem = { severity: "FATAL", code: "53300", text: "sorry, too many clients already" };
+const BUSY_HINT = `This PostgreSQL runs one transaction at a time, and another one has been open for long. With ${USE_INSTALLED} they run at the same time.`;
+const SEQUENCE_HINT = `This PostgreSQL forgets it when another client has had a turn. Use RETURNING, one transaction, or ${USE_INSTALLED}.`;
+const FUNCTION_BODIES =
+  "select prosrc from pg_proc where oid >= 16384 and pronamespace <> 'pg_catalog'::regnamespace";
+
+interface Session {
+  readonly pid: number;
+  readonly secret: number;
+  readonly socket: Socket;
+  readonly settings: SessionSettings;
+  readonly channels: Set<string>;
+  /** Queued message batches. Each batch ends where the client expects a response. */
+  readonly waiting: (readonly Message[])[];
+  /** Whether an earlier batch was rejected, so that further messages must be discarded until the next Sync. */
+  isRefused: boolean;
+  timeouts: Timeouts;
+  /** The session's timers: for waiting in the queue, `pg_sleep`, the idle timeout and the transaction timeout. */
+  readonly timers: Map<"queue" | "sleep" | "idle" | "transaction", NodeJS.Timeout>;
+}
+
+export interface PostgresServerOptions {
+  readonly connectionsMax: number;
+  /** Whether the machine is restarting, rather than starting for the first time. */
+  readonly isRecovering: boolean;
+  /** Called before a client gets to use the database, while no transaction is open. */
+  readonly beforeTurn: () => void;
+  /** Called each time messages are sent to the database. */
+  readonly asked: () => void;
+}
+
+/** Runs the simulator's own query without disturbing the clients. @returns null while a client's transaction is open */
+export type Borrow = (messages: Uint8Array) => Buffer | null;
+
+export function serve(
+  database: Database,
+  { connectionsMax, isRecovering, beforeTurn, asked }: PostgresServerOptions,
+): Borrow {
+  /** How long the current statement has spent in `pg_sleep`. The statement runs at once, and its response is delayed instead. */
+  let sleptMs = 0;
+  const surroundings = {
+    nowMs: () => Date.now() + sleptMs,
+    random: () => Math.random(),
+    sleep: (ms: number) => void (sleptMs += ms),
+  };
+  function ask(...messages: readonly Uint8Array[]): Message[] {
+    asked();
+    return messagesOf(database.answer(Buffer.concat(messages), surroundings));
+  }
+  const sessions = new Set<Session>();
+  const queue = new Set<Session>();
+  /** The session whose transaction is open. */
+  let holder: Session | null = null;
+  /** The session whose settings are currently applied to the database. */
+  let present: Session | null = null;
+  let count = 0;
+  let isReady = !isRecovering;
+  if (isRecovering) {
+    takeBack();
+    ask(message("Q", "discard all"));
+    setTimeout(() => (isReady = true), RECOVERY_MS);
+  }
+  const used = new Set(featuresIn(rowsOf(ask(message("Q", FUNCTION_BODIES))).join()));
+  const objects = createSessionObjects(ask, used);
+  const functions = new ChangingFunctions();
+  /** Closed sessions whose temporary objects must be dropped before the next transaction. */
+  const closed: Session[] = [];
+
+  /** Rolls back a client's open transaction. Sync is needed because, after an error, PostgreSQL skips all messages until one. */
+  function takeBack(): void {
+    const rollback = message("Q", "rollback");
+    ask(rollback, message("S"), rollback);
+  }
+
+  function open(socket: Socket, first: Buffer): Session | null {
+    if (!isReady || sessions.size >= connectionsMax) {
+      socket.end(errorMessage(isReady ? FULL : STARTING));
+      return null;
+    }
+    const [texts] = textsOf(first.subarray(4), first.subarray(4).filter((byte) => byte === 0).length);
+    const settings = createSessionSettings([...database.defaults.flat(), ...texts], functions);
+    const session: Session = {
+      pid: 100 + ++count,
+      secret: Math.floor(Math.random() * 2 ** 31),
+      socket,
+      settings,
+      channels: new Set(),
+      waiting: [],
+      isRefused: false,
+      timeouts: timeoutsOf(settings.initial),
+      timers: new Map(),
+    };
+    sessions.add(session);
+    limit(session, "idle", "idle_session_timeout");
+    socket.write(
+      Buffer.concat([
+        message("R", 0),
+        database.parameters,
+        message("K", session.pid, session.secret),
+        message("Z", Buffer.from("I")),
+      ]),
+    );
+    return session;
+  }
+
+  function close(session: Session): void {
+    if (!sessions.delete(session)) return;
+    queue.delete(session);
+    for (const timer of session.timers.values()) clearTimeout(timer);
+    if (holder === session) {
+      takeBack();
+      holder = null;
+    }
+    for (const name of session.settings.statements) ask(message("C", Buffer.from("S"), name));
+    if (present === session) leave();
+    closed.push(session);
+    goOn();
+  }
+
+  /** Starts a timer that ends the session after the named timeout, unless that timer is already running. */
+  function limit(session: Session, timer: "idle" | "transaction", name: TimeoutName): void {
+    const timeoutMs = session.timeouts[name];
+    if (!timeoutMs) return stopTimer(session, timer);
+    if (session.timers.has(timer)) return;
+    const end = (): void => {
+      session.socket.end(errorMessage(TIMEOUT_ERRORS[name]));
+      close(session);
+    };
+    session.timers.set(timer, setTimeout(end, timeoutMs));
+  }
+
+  function leaveQueue(session: Session): void {
+    queue.delete(session);
+    stopTimer(session, "queue");
+  }
+
+  /** Runs queued requests, starting with the session whose transaction is open, until none can proceed. */
+  function goOn(): void {
+    const next = (): Session | undefined => holder ?? queue.values().next().value;
+    for (let session = next(); session?.waiting.length && !session.timers.has("sleep"); session = next()) {
+      stopTimer(session, "queue");
+      work(session);
+      if (session.waiting.length === 0) leaveQueue(session);
+    }
+    for (const session of queue) if (session !== holder && !session.timers.has("queue")) limitWait(session);
+  }
+
+  /** Times out a session's wait for the database, as if it were waiting for a lock. */
+  function limitWait(session: Session): void {
+    const lockMs = session.timeouts.lock_timeout || TURN_MS;
+    const statementMs = session.timeouts.statement_timeout || Infinity;
+    const error = TIMEOUT_ERRORS[statementMs <= lockMs ? "statement_timeout" : "lock_timeout"];
+    const giveUp = (): void => {
+      leaveQueue(session);
+      for (const each of session.waiting.splice(0)) refuse(session, each, { ...error, hint: BUSY_HINT });
+      limit(session, "idle", "idle_session_timeout");
+    };
+    session.timers.set("queue", setTimeout(giveUp, Math.min(lockMs, statementMs)));
+  }
+
+  /** Switches the database away from the current session. @returns whether its settings were left in place for the next session */
+  function leave(next?: Session): boolean {
+    if (present === null) return false;
+    // Hiding and dropping session objects needs superuser rights, so the settings must be reset if there may be such objects.
+    const hasObjects = used.has("temporary") || used.has("named");
+    const areKept = present.settings.leave(ask, hasObjects ? undefined : next?.settings);
+    objects.leave(present.pid);
+    ask(message("Q", "discard sequences"));
+    present = null;
+    return areKept;
+  }
+
+  /** Rewrites a client's message for the database. An unsupported statement becomes one that fails, so that its transaction aborts. */
+  function translate(session: Session, { type, body }: Message): Buffer {
+    const renamed = session.settings.renamed(type, body);
+    // A timeout setting's name may be passed as a bind parameter.
+    if (type === "B" && body.includes("_timeout")) used.add("timeouts");
+    if (type !== "Q" && type !== "P") return message(type, renamed);
+    const [texts, rest] = textsOf(renamed, type === "Q" ? 1 : 2);
+    const sql = texts.at(-1) as string;
+    for (const feature of featuresIn(sql)) used.add(feature);
+    const name = objects.foreignNameIn(sql, session.pid);
+    if (name === undefined) return message(type, renamed);
+    const text = `this PostgreSQL has one session, and another client has a cursor or prepared statement "${name}"`;
+    const raise = `raise feature_not_supported using message = ${quoted(text)}, hint = 'Use another name, or ${USE_INSTALLED}.'`;
+    return message(type, ...texts.slice(0, -1), `do ${quoted(`begin ${raise}; end`)}`, rest);
+  }
+
+  function work(session: Session): void {
+    if (holder === null) beforeTurn();
+    const batch = session.waiting.shift() as readonly Message[];
+    if (holder === null && (present !== session || closed.some(({ pid }) => objects.has(pid)))) {
+      const areKept = leave(session);
+      for (const { pid } of closed.splice(0)) objects.drop(pid);
+      objects.enter(session.pid);
+      session.settings.enter(ask, batch, areKept);
+      present = session;
+    }
+    const answer = ask(...batch.map((each) => translate(session, each)));
+    session.settings.note(batch, answer);
+    keepOthers(session, answer);
+    if (sleptMs === 0) return finish(session, batch, answer);
+    const wake = (): void => {
+      stopTimer(session, "sleep");
+      finish(session, batch, answer);
+      goOn();
+    };
+    holder = session;
+    session.timers.set("sleep", setTimeout(wake, sleptMs));
+    sleptMs = 0;
+  }
+
+  function finish(session: Session, batch: readonly Message[], answer: readonly Message[]): void {
+    follow(session, batch, answer);
+    const isCopying = batch.some(({ type }) => type === "d" || type === "c" || type === "f");
+    const forwarded = answer.filter(({ type }) => type !== "A" && !(isCopying && type === "G"));
+    session.socket.write(
+      Buffer.concat(
+        forwarded
+          .map(withHint)
+          .map(({ type, body }) => message(type, session.settings.forClient(type, body))),
+      ),
+    );
+    const end = answer.findLast(({ type }) => type === "Z");
+    // Preparing a statement must not block other sessions, even if the client then goes silent.
+    const isPrepared =
+      end === undefined &&
+      holder === null &&
+      batch.every(({ type }) => "PDCH".includes(type)) &&
+      answer.every(({ type }) => type !== "E");
+    if (isPrepared) ask(message("S"));
+    // Without a ReadyForQuery message the session is still mid-transaction, so it keeps the database.
+    holder = isPrepared || end?.body.toString() === "I" ? null : session;
+    if (end !== undefined) startTimeouts(session, end.body.toString());
+  }
+
+  /** @param status the transaction status: `I` for idle, `T` for in a transaction, `E` for in a failed transaction */
+  function startTimeouts(session: Session, status: string): void {
+    if (used.has("timeouts") && status !== "E") session.timeouts = readTimeouts(ask);
+    if (status === "I") stopTimer(session, "transaction");
+    else limit(session, "transaction", "transaction_timeout");
+    if (session.waiting.length > 0) return;
+    limit(session, "idle", status === "I" ? "idle_session_timeout" : "idle_in_transaction_session_timeout");
+  }
+
+  /** Restores other clients' state after a `DISCARD ALL` or `DEALLOCATE ALL`, which affects the whole shared session. */
+  function keepOthers(session: Session, answer: readonly Message[]): void {
+    const isDone = (tag: string): boolean =>
+      answer.some(({ type, body }) => type === "C" && body.toString() === `${tag}\0`);
+    const isDiscarded = isDone("DISCARD ALL");
+    if (!isDiscarded && !isDone("DEALLOCATE ALL")) return;
+    for (const each of sessions) each.settings.dropped(each === session);
+    if (!isDiscarded) return;
+    session.channels.clear();
+    listenAgain();
+  }
+
+  /** Repeats every client's `LISTEN`, because one client's `UNLISTEN` affects all clients of the shared session. */
+  function listenAgain(): void {
+    const all = new Set([...sessions].flatMap(({ channels }) => [...channels]));
+    for (const each of all) ask(message("Q", `listen "${each}"`));
+  }
+
+  /** Tracks which session listens to which channel, and forwards notifications to the listeners. */
+  function follow(session: Session, batch: readonly Message[], answer: readonly Message[]): void {
+    const texts = batch
+      .map(({ type, body }) => (type === "Q" || type === "P" ? body.toString() : ""))
+      .join(";");
+    for (const [, off, quoted, plain] of texts.matchAll(/\b(un)?listen\s+(?:"([^"]+)"|(\w+|\*))/gi)) {
+      const channel = quoted ?? (plain as string).toLowerCase();
+      if (off === undefined) session.channels.add(channel);
+      else if (channel === "*") session.channels.clear();
+      else session.channels.delete(channel);
+      if (off !== undefined) listenAgain();
+    }
+    for (const { type, body } of answer) {
+      if (type !== "A") continue;
+      const [[channel = ""]] = textsOf(body.subarray(4), 1);
+      const notice = message("A", session.pid, body.subarray(4));
+      for (const each of sessions) if (each.channels.has(channel)) each.socket.write(notice);
+    }
+  }
+
+  /** Sends an error, unless one has been sent already, and ReadyForQuery if the group of messages ends here. */
+  function refuse(session: Session, batch: readonly Message[], problem?: Problem): void {
+    const isEnd = batch.at(-1)?.type !== "H";
+    const error = session.isRefused || problem === undefined ? [] : [errorMessage(problem)];
+    const end = isEnd ? [message("Z", Buffer.from("I"))] : [];
+    session.isRefused = !isEnd;
+    session.socket.write(Buffer.concat([...error, ...end]));
+  }
+
+  function request(session: Session, batch: readonly Message[]): void {
+    if (!sessions.has(session)) return;
+    if (session.isRefused) return refuse(session, batch);
+    stopTimer(session, "idle");
+    session.waiting.push(batch);
+    queue.add(session);
+    goOn();
+  }
+
+  const server = createServer((socket) => {
+    const input = new Input();
+    const takeNext = () => withoutWaiting(readMessage(input));
+    let session: Session | null = null;
+    let batch: Message[] = [];
+    let isCopying = false;
+    socket.on("error", () => {});
+    socket.on("close", () => session !== null && close(session));
+    socket.on("data", (bytes) => {
+      input.add(bytes);
+      if (session === null) {
+        const first = takeStartup(input, socket);
+        session = first && open(socket, first);
+        if (session === null) return;
+      }
+      for (let next = takeNext(); next !== undefined; next = takeNext()) {
+        const { type, body } = next;
+        if (type === "X") return void socket.end();
+        batch.push(next);
+        if (type === "Q" && /\bcopy\b.*\bfrom\s+stdin\b/is.test(body.toString())) {
+          // PGlite needs all `COPY` data up front, so ask the client for it now and buffer it.
+          isCopying = true;
+          socket.write(message("G", Buffer.from([0, 0, 0])));
+          continue;
+        }
+        if (isCopying ? type !== "c" && type !== "f" : !"QSHF".includes(type)) continue;
+        isCopying = false;
+        const whole = batch;
+        batch = [];
+        request(session, whole);
+      }
+    });
+  });
+  server.listen(PORT);
+  endOnSigterm(() => Array.from(sessions, ({ socket }) => socket));
+  return (messages) => {
+    if (holder !== null) return null;
+    present?.settings.leave(ask);
+    const answer = Buffer.from(database.answer(messages, surroundings));
+    functions.note(messagesOf(answer));
+    // Pass a fake `Bind` to restore the client's unnamed statement, which our query has dropped.
+    present?.settings.enter(ask, [{ type: "B", body: Buffer.alloc(0) }]);
+    return answer;
+  };
+}
+
+function stopTimer({ timers }: Session, name: Parameters<Session["timers"]["get"]>[0]): void {
+  clearTimeout(timers.get(name));
+  timers.delete(name);
+}
+
+/** Adds a hint to the error from `currval` or `lastval`, which can fail because clients share one session. */
+function withHint({ type, body }: Message): Message {
+  if (type !== "E" || !body.includes("is not yet defined in this session")) return { type, body };
+  return { type, body: Buffer.concat([body.subarray(0, -1), Buffer.from(`H${SEQUENCE_HINT}\0\0`)]) };
+}

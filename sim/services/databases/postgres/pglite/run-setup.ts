@@ -1,0 +1,47 @@
+import { message, messagesOf } from "../wire.ts";
+import type { Program } from "../../../nodejs/program/program.ts";
+import type { Hashed } from "../../../nodejs/work/hash-watch.ts";
+import { runSimulated, runSteps, type SetupStep } from "../../../backends/installed/prepare-files.ts";
+import { beginning, type Database, type SavedDatabase } from "./database.ts";
+import type { serve } from "./postgres-server.ts";
+import { SWAP_LOCKS, USE_INSTALLED } from "./session-functions.ts";
+
+export interface PostgresSetup {
+  readonly host: string;
+  readonly steps: readonly SetupStep[];
+  readonly startMs: number;
+}
+
+/** @param server the program that serves the database to clients @throws BackendError */
+export async function runSetup(
+  database: Database,
+  server: Program,
+  { host, steps, startMs }: PostgresSetup,
+): Promise<SavedDatabase & { readonly hashed: readonly Hashed[] }> {
+  const send = (...messages: readonly Uint8Array[]): Uint8Array =>
+    database.answer(Buffer.concat(messages), beginning(startMs));
+  function swapLocks(): void {
+    const error = messagesOf(send(message("Q", SWAP_LOCKS))).find(({ type }) => type === "E");
+    if (error !== undefined) throw new Error(`PGlite cannot swap its locks: ${error.body.toString()}`);
+  }
+  const serving: Program = {
+    ...server,
+    async start(modules) {
+      const module = (await server.start(modules)) as { readonly serve: typeof serve };
+      module.serve(database, { connectionsMax: 100, isRecovering: false, beforeTurn() {}, asked() {} });
+      return module;
+    },
+  };
+  const advice = `give it real: true, with ${USE_INSTALLED}`;
+  // Allow advisory locks during setup. Migration tools use them to exclude other instances, and here there are none.
+  swapLocks();
+  const hashed = await runSteps(steps, async (step, seed) => {
+    const problem = await runSimulated(() => serving, { host, step, seed, startMs, advice });
+    // Roll back any transaction that the program left open, and reset the session.
+    const rollback = message("Q", "rollback");
+    for (const each of [rollback, message("S"), rollback, message("Q", "discard all")]) send(each);
+    return problem;
+  });
+  swapLocks();
+  return { ...(await database.save()), hashed };
+}
