@@ -20,7 +20,7 @@ export async function waitForExpiry(
 }
 
 interface Lasting<Sent, Write> {
-  /** The writes whose resources read back as expected at least once and never wrongly, each with one successful read as evidence. */
+  /** The writes whose resources were read back correctly at least once and never incorrectly, each with one such read. */
   readonly writes: ReadonlyMap<Write, Reading<Sent>>;
   /** The read responses that showed that the other writes do not persist. */
   readonly exceptions: readonly Sent[];

@@ -62,7 +62,7 @@ export const cookieHeader = (jar: CookieJar, target?: string): string =>
     .map(({ name, value }) => `${name}=${value}`)
     .join("; ");
 
-/** A global symbol is needed because the public `login` function is loaded from another copy of this module. */
+/** The key of a function that filters cookies by path. It is a global symbol, because this module may be loaded twice. */
 const BY_TARGET = Symbol.for("cache-sim.cookies");
 type CookieOf = (target?: string) => string;
 

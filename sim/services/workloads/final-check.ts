@@ -27,7 +27,7 @@ export interface CheckTarget<Sent> {
   readonly quote: (sent: Sent) => Quoted;
   /** Starts a new session, if that worked in the fault-free run. Returns the failed request, if any. */
   readonly signIn: () => Promise<Sent | undefined>;
-  /** The resources to read back. Called after the sign-in, which may have switched the account. */
+  /** Returns the resources to read back. It is called after signing in, which may have switched to another account. */
   readonly resources: () => readonly ExpectedResource<Sent>[];
   /** Finds entries that are missing from a list, for collections whose items cannot be read individually. */
   readonly lostEntries?: () => AsyncIterable<{ readonly post: Sent; readonly answer: Sent }>;

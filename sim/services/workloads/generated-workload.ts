@@ -35,7 +35,7 @@ export interface Client {
   /** Observes changes to stored data. Available only in fault-free runs. */
   readonly watchChanges?: WatchChanges | undefined;
   readonly watchQueries?: WatchQueries;
-  /** See `SystemEffects`. Available only in fault-free runs. Resolves to false if a database rejected the change. */
+  /** Gives each table its own id range. Available only in fault-free runs. Resolves to false if a database rejected that. */
   readonly separateIds?: () => Promise<boolean>;
 }
 
@@ -111,9 +111,9 @@ export interface Outcome {
   readonly refusal?: { readonly status: number; readonly text: string };
   /** True if the request was accepted, but no change was observed. */
   readonly isWithoutEffect?: boolean;
-  /** True for a write that works only once, and that runs with random faults therefore send during sign-in. */
+  /** True for a write that succeeds only once per account, so runs with random faults send it while signing in. */
   readonly isSentAtSignIn?: boolean;
-  /** True for a step of a recorded sign-in. These steps are listed only if they were rejected. */
+  /** True for a request of the recorded sign-in sequence. Such requests get an outcome only if they were rejected. */
   readonly isSignIn?: boolean;
   /** True if the machine file's `exclude` option leaves the operation out. */
   readonly isExcluded?: boolean;
@@ -121,7 +121,7 @@ export interface Outcome {
   readonly hasNoRequest?: boolean;
 }
 
-/** A discovered data dependency: the field `slot` of the recorded `step` takes the value at `path` in the response to `source`. */
+/** A data dependency between recorded requests: field `slot` of request `step` is at `path` in the response to `source`. */
 export interface LearnedLink {
   readonly step: string;
   readonly slot: string;
@@ -171,7 +171,7 @@ export interface GeneratedWorkload {
 /** The id of the last operation in a run. */
 export const FINAL_ID = "final#1";
 
-/** Appends an operation after all others, including `audit`, and extends the run to fit its deadline. */
+/** Appends an operation that runs after all others in the plan, and extends the run to fit its deadline. */
 export function withFinalOperation(plan: Plan, f: string, machine: string, deadlineMs: number): Plan {
   const { clients, operations, phases } = plan;
   const key = operations[0]?.key ?? "k1";
@@ -211,7 +211,6 @@ export function listed(names: readonly string[]): string {
   return names.slice(0, NAMES_SHOWN).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
 }
 
-/** Returns the note `text: names`, or no note if `names` is empty. */
 export const noteOf = (text: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [`${text}: ${listed(names)}`];
 
@@ -228,7 +227,6 @@ export function notesOf(byVariant: ReadonlyMap<string, { readonly notes: readonl
   ];
 }
 
-/** Validates the user's settings. @throws WorkloadError */
 export function settingsOf<T>(schema: z.ZodType<T>, given: unknown): T {
   const checked = schema.safeParse(given);
   if (checked.success) return checked.data;

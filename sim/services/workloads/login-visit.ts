@@ -97,7 +97,7 @@ export const isFormRedirect = ({
   location?: string | undefined;
 }): boolean => (status === 302 || status === 303) && !LOGIN_PAGE.test(location);
 
-/** Resolves a link to its path and query. The host is dropped, because it is the service's production host name. */
+/** Resolves a URL against `base` and returns its path and query. The host is dropped, since it is the production host. */
 export function targetOf(link: string, base: string): string {
   const { pathname, search } = new URL(URL.canParse(link, base) ? link : "/", base);
   return pathname + search;

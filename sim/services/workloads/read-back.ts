@@ -8,11 +8,11 @@ export interface Patience {
   readonly timeoutMs: number;
   /** Requests that get a 5xx or no response are also retried until the client's clock reaches this time. */
   readonly recoveredAtMs?: number;
-  /** Sends one request at a time, and pauses before every retry, as a recorded user does. Saved plans depend on this timing. */
+  /** If true, requests are sent one at a time, with a pause before every retry. Saved plans of recordings depend on this. */
   readonly isSequential?: boolean;
 }
 
-/** Retries until the result is good or time runs out, because a pool may still hold broken connections and a replica may lag. */
+/** Calls `attempt` until `isGood` or time runs out, because a pool may still hold broken connections and a replica may lag. */
 export async function retried<T>(
   { client: { nowMs, sleep }, timeoutMs, recoveredAtMs = 0, isSequential = false }: Patience,
   attempt: (count: number) => Promise<T>,

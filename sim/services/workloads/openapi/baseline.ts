@@ -37,9 +37,9 @@ export interface Baseline {
 const ROUNDS = 4;
 /** Calls per creating route in each round. More resources are created than changed, so that some stay untouched. */
 const CREATIONS = 4;
-/** In an API with more routes than this, rounds after the first skip unnecessary calls. */
+/** In an API with more routes than this, later rounds repeat only creations, reads and the calls that have not yet worked. */
 const ROUTES_MAX = 100;
-/** These two limits keep the run to a few minutes of CPU time, and within its one hour of virtual time. */
+/** The request and duration limits keep the fault-free run within a few CPU minutes and one hour of virtual time. */
 const REQUESTS_MAX = 1200;
 const DURATION_MS_MAX = 30 * 60_000;
 const TIMEOUT_MS = 2000;
@@ -48,7 +48,7 @@ const ANSWER_LENGTH_MAX = 100;
 interface Call extends Exchange {
   readonly drawn: Input;
   readonly changes: readonly SeenChange[];
-  /** The data changes observed during each successful read of the run, including reads after this call. */
+  /** For each successful GET of the run, the data changes seen during it. Changes that reads also make do not prove a write. */
   readonly ofReads: readonly (readonly SeenChange[])[];
 }
 
@@ -138,7 +138,7 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
   const unseen = calls.some(hasStored)
     ? succeeded.filter((route) => isMeantToWrite(route) && !callsOf(route).some(hasWritten))
     : [];
-  // Unlike a POST, a socket message that stored nothing may not be meant as a write.
+  // A socket message that stored nothing is not counted as a write, since its method does not say that it is one.
   const passing = unseen.filter(({ method }) => isMessage(method));
   const creations = (routes: readonly Route[]): string | null =>
     routes.length === 0 ? null : `data from ${listed(routes.map(({ label }) => label))}`;

@@ -1,4 +1,4 @@
-/** Heuristics that find resource ids in responses and id fields in requests. Random runs and race trials share them. */
+/** Heuristics that find resource ids in responses and id fields in requests, for both random runs and the race search. */
 import { fieldsOf, type Id, isObject, listOf, plainName, stemOf, wordsOf } from "./json.ts";
 
 /** Matches the names of id fields, such as `projectId`, `project_id` and `tagIds`. */

@@ -93,13 +93,13 @@ export function withIdSources(routes: readonly Route[], ids: Overrides["ids"]): 
     if (own === undefined)
       return { ...base, ...(target !== undefined && { kind: target, creates: undefined }) };
     const creates = route.method === "POST" ? { kind: own, read: undefined, links: {} } : undefined;
-    // The route is not an item route: in `POST /comment/{postId}`, the last parameter identifies the parent.
+    // In `POST /comment/{postId}`, the last parameter identifies the parent, so the route does not address one item.
     return { ...base, kind: own, isItem: false, creates: route.creates ?? creates };
   }
   return inCallOrder(routes.map(linked));
 }
 
-/** The resource kind that `source` supplies. Uses the label if paths are ambiguous, as `POST /notes/add` and `POST /tags/add` are. */
+/** The kind of resource whose ids `source` returns. Uses the label if paths such as `/notes/add` and `/tags/add` end alike. */
 function kindOf(source: Route, routes: readonly Route[]): string {
   const { creates, kind, label } = source;
   const isNamed = routes.some(

@@ -198,7 +198,7 @@ function routeOf(procedure: Procedure, { key, ...place }: Place, taken: Set<stri
   const isItem = place.path.endsWith("}");
   const slots = key === undefined ? [] : [{ name: slotName(key), kind: key.kind }];
   const rest = input && key ? without(input, key.at) : input;
-  // Unwrap a single argument such as `input` that holds all fields, because race trials vary only top-level fields.
+  // Unwrap a single argument such as `input` that holds all fields, because the race search varies only top-level fields.
   const [only, ...others] = Object.entries(propertiesOf(rest));
   const wrapper =
     place.method !== "GET" && others.length === 0 && fieldsOf(only?.[1])["properties"] ? only : undefined;
@@ -211,7 +211,7 @@ function routeOf(procedure: Procedure, { key, ...place }: Place, taken: Set<stri
   const idSchema = fieldsOf(key?.schema["items"] ?? key?.schema);
 
   function inputOf({ path, query: given = {}, body }: Input): unknown {
-    // A user's login may already include the wrapper argument, which must not be added twice.
+    // Input from the user's `login` function may already include the wrapper argument, which must not be added twice.
     const isBare = wrapper && (!(wrapper[0] in fieldsOf(body)) || wrapper[0] in propertiesOf(schema));
     const sent = hasQuery ? given : isBare ? { [wrapper[0]]: body ?? {} } : body;
     return key === undefined ? sent : withValue(sent, key.at, typed(path?.[slotName(key)], key.schema));

@@ -21,7 +21,7 @@ export interface Relations {
 /** The resources that an id may refer to, as keys such as `note/7`. Equal mentions share one array, so they compare by identity. */
 type Mention = readonly string[];
 
-/** A wildcard for the resource kinds that no request has mentioned together with the id. */
+/** Stands for any resource kind in a key such as `note/7`, when a request does not reveal the kind of its id. */
 const OTHER_KINDS = "*";
 
 export function createRelations(writes: readonly Exchange[], creations: readonly Created[]): Relations {
@@ -32,7 +32,7 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
   const created = new Set(writes.map(({ route }) => route.creates?.kind));
   const ids = new Set(creations.map((each) => each.created.id));
   const known = new Map<string, string[]>();
-  /** The resource keys for each id. `open` holds the ambiguous mentions, which get these keys once all requests have been read. */
+  /** Maps each id to the resource keys, such as `note/7`, that requests have mentioned with it. */
   const named = new Map<string, string[]>();
   const open: { readonly keys: string[]; readonly id: string; readonly except: string | undefined }[] = [];
 
@@ -53,8 +53,7 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
     return keys;
   }
 
-  // An id from the `ids` option may belong to any kind, because the configured source may only share its numbers with the right
-  // one.
+  // Treat an id configured in the `ids` option as belonging to any kind, since the configuration may name the wrong table.
   const inPath = ({ route, input }: Exchange): Mention[] =>
     route.slots.map(({ kind, name }) =>
       mentionOf(route.idKinds?.has(name) ? OTHER_KINDS : kind, input.path?.[name]),
@@ -151,7 +150,7 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
   };
 }
 
-/** Keeps the first two writes with different labels for each resource or mention. */
+/** Creates a table that stores, for each resource, the first two writes with different labels that may affect it. */
 function createMarks(labelOf: (write: Exchange) => unknown) {
   const marks = new Map<string | Mention, Exchange[]>();
   const of = (marked: string | Mention): readonly Exchange[] => marks.get(marked) ?? [];

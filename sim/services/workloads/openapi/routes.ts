@@ -26,7 +26,7 @@ export interface Route {
   readonly creates?: Creation | undefined;
   /** The resource kind that each parameter or field refers to, as configured in the `ids` option. */
   readonly idKinds?: ReadonlyMap<string, string>;
-  /** Fields such as `parentId` that the id's source resource has too. They get the source's id, not its own `parentId`. */
+  /** Fields such as `parentId` that refer to a resource with the same field. They take that resource's `id`. */
   readonly parentFields?: ReadonlySet<string>;
   /** Set for a GraphQL field or a tRPC procedure, whose `method` and `path` are synthetic. See `procedures.ts`. */
   readonly procedure?: ProcedureCall;
@@ -112,7 +112,7 @@ export function routesOf(document: Fields, names = new Set([FINAL_CHECK])): Rout
   });
 }
 
-/** The field of the source resource (configured in `ids`) that supplies the value for the field `name`. */
+/** Returns which field of the resource configured in the `ids` option supplies the request field `name`. */
 export const nameInSource = ({ parentFields }: Route, name: string): string =>
   parentFields?.has(name) ? "id" : name;
 

@@ -112,7 +112,7 @@ function translate(schema: Fields, context: Context): Schema {
 
   const { oneOf, allOf, ...result } = mapFields(own, valueOf);
   const alternatives = { anyOf: listOf(skipped.includes("$schema") ? [] : schema["oneOf"]).map(here) };
-  // Accept several matches if no alternative matches strictly, because alternatives may differ only in `writeOnly` fields.
+  // Enforce `oneOf` only if an alternative matches with all its required fields, since `writeOnly` ones may be absent.
   const choice =
     oneOf === undefined
       ? alternatives

@@ -12,9 +12,9 @@ export interface Served {
 /** Sends a request to the service: a JSON `POST` if there is a body, and otherwise a `GET`. */
 export type Ask = (target: string, body?: object) => Promise<Served>;
 
-/** Several requests may be needed: a page may redirect, and then load a script that contains the description's URL. */
+/** The request limit for finding a description: a page may redirect, then load a script that contains the description's URL. */
 const REQUESTS_MAX = 8;
-/** Larger scripts are not parsed, because they are the documentation viewer's own code. */
+/** Scripts longer than this are not searched for a description, because they are the documentation viewer's own code. */
 const SCRIPT_LENGTH_MAX = 20_000_000;
 const ORIGIN = "http://service";
 const VIEWER = /swagger|openapi|redoc|scalar|api-reference|rapi-?doc|elements-api/i;

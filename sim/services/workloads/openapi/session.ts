@@ -46,7 +46,7 @@ export interface Session {
   send(route: Route, input: Input, caller: Caller): Promise<Exchange>;
 }
 
-/** The clients' observations. They must survive a simulated power loss, or data lost by the service would go unnoticed. */
+/** What the clients have observed. It must survive a simulated power loss, or data lost by the service would go unnoticed. */
 interface Memory {
   ids?: KnownIds;
   exchanges?: Exchange[];

@@ -1,4 +1,4 @@
-/** Sends the requests of race and fault trials unchanged, each as its own user. Unlike other clients, it never renews a login. */
+/** Sends the requests of race and fault experiments unchanged, as the planned user. It never logs in again after a 401. */
 import type { OpenapiSettings } from "../declarations.ts";
 import type { Client, WorkloadCall } from "../generated-workload.ts";
 import { answerText, isFailure } from "./exchange.ts";
@@ -30,7 +30,7 @@ export function createTrialClient(api: Api, client: Client): (call: WorkloadCall
         url,
         signal,
         fetch: noting(fetch),
-        // Detects whether `login` supports several users: a function that never reads `user` has only one account.
+        // Notes whether `login` reads `user`. A `login` function that never does supports only one account.
         get user() {
           output.knowsUsers = true;
           return user;

@@ -25,7 +25,7 @@ const testsOf = (requests: readonly TestRequest[]): TestRequest[][] => [
   ...groupBy(requests, ({ test }) => test).values(),
 ];
 
-/** Prefers each test's last requests, because its first ones are usually setup that many other tests share. */
+/** Picks the requests to replay. Prefers each test's last requests, since its first ones are usually shared setup. */
 export function chooseReplays(requests: readonly TestRequest[]): TestRequest[] {
   const ranks = new Map(
     testsOf(requests).flatMap((own) => own.map((each, at) => [each, own.length - at] as const)),
@@ -41,7 +41,7 @@ export function chooseReplays(requests: readonly TestRequest[]): TestRequest[] {
   return requests.filter((each) => chosen.has(each));
 }
 
-/** Refers to a request by id, so that plans contain none of its data. `f` is the operation name for its kind. */
+/** Builds a planned request that holds only the recorded request's id, so that plans contain no test data. */
 export const trialRequestOf = (f: string, id = f): TrialRequest => ({ f, key: "k1", input: id });
 export const stateBefore = (id: string): TrialRequest => trialRequestOf(LOAD_STATE, id);
 
@@ -85,7 +85,7 @@ export function createSource(requests: readonly TestRequest[], replays: Replays)
   );
   const kindOf = ({ id, label, status }: TestRequest): string =>
     (replays.get(id) as { readonly kind: string } | undefined)?.kind ?? `${label} ${status}`;
-  /** A rejected request maps to an accepted one on its route, since it may succeed if sent first (two orders for the last seat). */
+  /** Returns a request's operation. A rejected request uses an accepted one on its route, since it may succeed if sent first. */
   const operationOf = (request: TestRequest): string | undefined =>
     ((request.isAccepted ? distinct.get(kindOf(request)) : undefined) ?? accepted.get(request.label)?.[0])
       ?.id;
@@ -133,5 +133,5 @@ export function createSource(requests: readonly TestRequest[], replays: Replays)
   };
 }
 
-/** Omits `Host`, because supertest opens a new port for each request. */
+/** Joins the headers for comparing requests. Omits `Host`, because supertest opens a new port for each request. */
 const sentHeaders = ({ headers }: TestRequest): string => headers.filter(([name]) => name !== "host").join();

@@ -7,7 +7,7 @@ import type { States } from "./states.ts";
 export const SUITE_VERSION = 1;
 
 export interface TestRequest {
-  /** Also the operation name. The id is derived from the test, so saved plans still match later recordings. */
+  /** The request's id and operation name. It is derived from the test, so saved plans still match later recordings. */
   readonly id: string;
   /** The test's file and title. Empty if the test runner is not recognized. */
   readonly test: string;
@@ -15,10 +15,10 @@ export interface TestRequest {
   readonly label: string;
   readonly isRead: boolean;
   readonly method: string;
-  /** Includes the query string. */
+  /** The URL path, including the query string. */
   readonly path: string;
   readonly headers: readonly (readonly [string, string])[];
-  /** Base64-encoded. */
+  /** The request body, base64-encoded. */
   readonly body: string;
   /** The response status that the test received. */
   readonly status: number;

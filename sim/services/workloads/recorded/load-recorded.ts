@@ -167,7 +167,7 @@ export async function loadRecorded(
     const { templates, ...rest } = found;
     return { ...rest, service: { ...service, templates } };
   }
-  /** Checks the uncertain links (request values taken from earlier responses), and measures the baseline again if any was wrong. */
+  /** Tests the ids that may have been taken from the wrong response, and measures the baseline again if any was wrong. */
   async function withConfirmedLinks(
     baseline: Baseline,
     steps: readonly RecordedStep[],
@@ -194,7 +194,7 @@ export async function loadRecorded(
     ? subscriptionsIn(await replay(onOpenConnections(chosen), variants[0]))
     : [];
   const subscribed = withSubscriptions(chosen, subscriptions);
-  // Skip this replay when called inside a run, where the system cannot be restarted.
+  // Skip the replay with recorded values when called from a running simulation, which cannot restart the system.
   const faithful: Behaviours = read === script ? new Map() : await observeFaithfully(subscribed, observe);
   const idle = idleRejections(subscribed, faithful);
   const simplified = subscribed.filter((step) => !idle.includes(step));
@@ -346,7 +346,7 @@ export function matching(steps: readonly RecordedStep[], pattern: string): Recor
 }
 
 function operationsOf(steps: readonly RecordedStep[]): Map<string, [RecordedStep, ...RecordedStep[]]> {
-  // These steps only obtain a cookie or token, so they are not operations.
+  // Sign-in requests and anonymous reads only obtain a cookie or token, so they are not operations.
   const isForSession = (step: RecordedStep): boolean =>
     step.isSignIn || (step.account === VISITOR && isRead(step));
   const byForm = groupBy(steps, (step) =>
@@ -355,7 +355,7 @@ function operationsOf(steps: readonly RecordedStep[]): Map<string, [RecordedStep
   return new Map([...byForm.values()].map((same) => [same[0].name, same]));
 }
 
-/** Picks the first working step of each operation as its template. */
+/** For each operation, picks the first of its recorded requests that worked in the fault-free replay. */
 function templatesOf(operations: Operations, { service, refused }: Baseline): Map<string, Template> {
   const best = (same: readonly [RecordedStep, ...RecordedStep[]]): RecordedStep =>
     same.find((step) => !refused.has(step)) ?? same[0];

@@ -1,4 +1,4 @@
-/** Reports how each operation of a script did in the fault-free replay. */
+/** Reports which recorded requests succeeded in the fault-free replay, as outcomes and as notes for the user. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { finalCheckNote, listed, noteOf, type Outcome } from "../generated-workload.ts";
@@ -15,22 +15,22 @@ const ANSWER_LENGTH_MAX = 100;
 /** A POST with one of these words in its label counts as a read, unless it was seen to have an effect. */
 const ASKS = /[/ ._-](?:get|list|fetch|load|find|search|query|count|check|verify|validate)/i;
 
-/** Steps that differ only in their values form one operation, keyed by the first step's name. */
+/** Recorded requests that differ only in their values form one operation, which is named after the first of them. */
 export type Operations = ReadonlyMap<string, readonly [RecordedStep, ...RecordedStep[]]>;
 
-/** Returns the first step's rejection if all steps were rejected, or undefined if any step works. */
+/** Returns the rejection of an operation's first recorded request if all were rejected, or undefined if any succeeded. */
 export const refusalOf = (
   same: readonly [RecordedStep, ...RecordedStep[]],
   { refused }: Baseline,
 ): Sent | undefined => (same.every((step) => refused.has(step)) ? refused.get(same[0]) : undefined);
 
-/** Like `refusalOf`, but a step also fails if it works only because ids in different tables happen to be equal. */
+/** Like `refusalOf`, but a request also fails if it works only because ids in different tables happen to be equal. */
 function failureOf(same: readonly RecordedStep[], { refused, unconfirmed }: Baseline): Sent | undefined {
   const failures = same.map((step) => refused.get(step) ?? unconfirmed?.get(step.name));
   return failures.includes(undefined) ? undefined : failures[0];
 }
 
-/** Returns the rejected sign-in steps, or none if signing in works without them (as when seed data has done the setup). */
+/** Returns the rejected sign-in requests, or none if signing in works without them (as when seed data has done the setup). */
 export function failedSignIn(operations: Operations, baseline: Baseline): [RecordedStep, Sent][] {
   const refused = [...baseline.refused].filter(([step]) => step.isSignIn);
   const hasLogin = [...baseline.service.templates.values()].some(
@@ -56,7 +56,7 @@ export function outcomeOf(step: RecordedStep, sent: Sent | undefined, hasEffect 
   };
 }
 
-/** Returns one outcome per route. A route works if any of its steps does. */
+/** Returns one outcome per route. A route works if any of its recorded requests does. */
 export function routeOutcomes(operations: Operations, baseline: Baseline): Outcome[] {
   const routes = groupBy(
     [...operations.values()].flat(),

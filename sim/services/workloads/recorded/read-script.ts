@@ -1,4 +1,4 @@
-/** Converts a recording to a script, and to the request file that `init --from` writes. No requests are sent. */
+/** Converts a recording to a replay script (requests with placeholders), and to the request file that `init --from` writes. */
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import { WorkloadError } from "../generated-workload.ts";
 import type { Route } from "../openapi/routes.ts";

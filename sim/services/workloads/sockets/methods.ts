@@ -14,7 +14,7 @@ export const isOnSocket = (label: string): boolean => SOCKET_METHODS.includes(me
 export const isMessage = (label: string): boolean => Object.hasOwn(CONNECTION_OF, methodIn(label));
 export const isListener = (label: string): boolean => isOnSocket(label) && !isMessage(label);
 
-/** The name suffix of the activity in which a client connects, subscribes and disconnects, as opposed to sending its message. */
+/** Appended to an operation's label while its client connects, subscribes or disconnects, as opposed to sending the message. */
 export const HANDSHAKE = "/handshake";
 
 /** A placeholder for the token from the login's `Authorization` header. It can be used in `auth`, in a message or in the query. */

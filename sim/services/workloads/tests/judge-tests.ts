@@ -1,4 +1,4 @@
-/** Finds the tests that are reliable enough to judge a run, and runs them after the run's faults have ended. */
+/** Finds the tests that pass reliably without faults, and runs them again after a run's faults have ended. */
 import { type Client, listed, noteOf, WorkloadError } from "../generated-workload.ts";
 import {
   configured,

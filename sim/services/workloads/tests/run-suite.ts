@@ -6,7 +6,7 @@ export interface SuiteHost {
   /** Extra fields for each test's context argument, such as `expect`. */
   readonly context: object;
   readonly skipsCleanup: boolean;
-  /** Rejects if the work takes too long. */
+  /** Rejects if the work takes longer than the timeout. */
   limit(work: Promise<unknown>, timeoutMs: number | undefined): Promise<unknown>;
   /** Called before each test's hooks. `later` registers a cleanup function. */
   begin(later: (body: Body) => void): void;

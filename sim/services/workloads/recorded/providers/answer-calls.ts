@@ -57,7 +57,7 @@ function hasRoute({ method, segments, operation }: Kind, call: SentCall): boolea
   );
 }
 
-/** Scores a match (compared in order, higher wins), or returns undefined. `about`: earlier calls on the object, newest first. */
+/** Scores how well a recorded call matches, or returns undefined. `about` holds earlier calls on the object, newest first. */
 function rankOf(
   kind: Kind,
   { values }: SentCall,

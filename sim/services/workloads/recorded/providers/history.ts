@@ -22,7 +22,7 @@ export interface Relations {
   readonly subject: Played | undefined;
   /** Whether the URL path contains the id of the `subject` call's object. */
   readonly isSubjectInPath: boolean;
-  /** The calls for which the provider generated this call's ids, and transitively their makers. */
+  /** The earlier calls whose responses generated the ids in this call, and recursively the calls that generated theirs. */
   readonly makers: ReadonlySet<Played>;
   /** The ids chosen by the service (not by the provider) that this call shares with `subject`. */
   readonly shared: readonly string[];
@@ -73,7 +73,7 @@ export function relate({ values }: SentCall, open: readonly string[], last: Play
     }
     if (unknown.size === 0) break;
   }
-  // The newest origin identifies the object. Older ids usually belong to an account or an API key.
+  // The most recently introduced id identifies the object. Older ids usually belong to an account or an API key.
   const found = [...origins].sort(([, [a]], [, [b]]) => (order.get(a) as number) - (order.get(b) as number));
   const isBrought = open.length > 0 && !origins.has(open.at(-1) as string);
   const subject = isBrought ? undefined : found[0]?.[1][0];
@@ -126,7 +126,7 @@ export function callsAbout({ subject, makers, shared }: Relations, last: Played 
   return [...found, subject];
 }
 
-/** Returns the calls whose values a response may reuse: the newest of each kind on the same object, or else on its parent objects. */
+/** Returns the earlier calls whose values a response may reuse: the newest per route on the same object or its parents. */
 export function scopeOf(relations: Relations, last: Played | undefined): Map<string, Played> {
   const scope = new Map<string, Played>();
   for (const each of [...callsAbout(relations, last), ...relations.makers])

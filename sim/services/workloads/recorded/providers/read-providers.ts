@@ -123,7 +123,7 @@ function problemOf(entry: Entry, names: readonly string[]): string | undefined {
 export const isMadeUp = (inner: string): boolean =>
   /^(?:made-up|sample)$/.test(placeholderOf(inner)?.kind ?? "");
 
-/** Restores recorded values. `values` alternates paths and values, as JSON. A `+` marks a path that the file omits. */
+/** Fills an entry with its private recorded values. `values` alternates JSON paths and values; `+` marks an omitted field. */
 function withRecorded(entry: Entry, values: RecordedValues): Entry {
   for (let at = 0; at < values.length; at += 2) {
     const [where, json] = [String(values[at]), String(values[at + 1])];

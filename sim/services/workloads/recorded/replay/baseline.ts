@@ -1,4 +1,4 @@
-/** Replays a script without faults. Only behavior that holds in this baseline is required after faults. The rest is reported. */
+/** Replays a recording without faults. Only behavior that holds in this baseline is required after faults. */
 import { measureDurability, waitForExpiry } from "../../baseline.ts";
 import type { Client } from "../../generated-workload.ts";
 import { waitUntilListening } from "../../listening.ts";
@@ -22,22 +22,22 @@ import { hasKeys, type Template } from "./template.ts";
 import { type Caller, isFailure, isUnauthorized, type Sent, type Service, User } from "./user.ts";
 
 export interface Baseline {
-  /** The service, with the links between requests (values taken from earlier responses) that proved to work. */
+  /** The service and its request templates, corrected so that each takes its ids from the right earlier responses. */
   readonly service: Service;
   readonly refused: ReadonlyMap<RecordedStep, Sent>;
   readonly behaviours: Behaviours;
-  /** The names of the steps that succeeded and have not failed since. */
+  /** The names of the recorded requests that succeeded and have not failed since. */
   readonly healthy: ReadonlySet<string>;
-  /** For each step that creates a resource, the result of reading that resource later in a new session. */
+  /** For each recorded request that creates a resource, the result of reading that resource later in a new session. */
   readonly durable: ReadonlyMap<string, ReadResult>;
-  /** The steps that delete a resource, as confirmed by reading it afterwards. */
+  /** The recorded requests that delete a resource, as confirmed by reading it afterwards. */
   readonly deleting: ReadonlySet<string>;
   /** The writes that were seen to have an effect. */
   readonly effective: ReadonlySet<string>;
   /** The labels of requests that got no response. Of consecutive ones, as during a restart, only the first is listed. */
   readonly unanswered: readonly string[];
   readonly doubtfulLinks: DoubtfulLinks | null;
-  /** The steps that fail when each table uses a different id range. */
+  /** The recorded requests that fail when each table uses a different id range. */
   readonly unconfirmed?: ConfirmedLinks["unconfirmed"];
   /** The error from signing in a second time, if that failed. */
   readonly secondSignIn: string | undefined;
@@ -53,7 +53,7 @@ export const callerOf = (client: Client, { machines }: Pick<Service, "machines">
   signal: () => client.timeout(TIMEOUT_MS),
 });
 
-/** Signs in and replays each step once, in order. */
+/** Signs in and replays each recorded request once, in order. */
 export async function replayOnce(
   client: Client,
   steps: readonly RecordedStep[],
@@ -221,7 +221,7 @@ function isUsedUp({ step }: Template, { log }: Player): boolean {
   return last !== undefined && !isFailure(last) && !isUnauthorized(last) && last.reply.status !== 429;
 }
 
-/** Whether normal runs would still have a write to send if this one, and others of the same form, moved into the sign-in. */
+/** Whether random runs would still have a write to send if this write and similar ones were sent only while signing in. */
 function leavesOtherWrite(template: Template, working: readonly Template[], { templates }: Service): boolean {
   const moved = [template, ...[...templates.values()].filter(({ isSetup }) => isSetup === true)];
   const forms = new Set(moved.map(({ step }) => formOf(step)));
@@ -231,7 +231,7 @@ function leavesOtherWrite(template: Template, working: readonly Template[], { te
   );
 }
 
-/** Moves a write that works only once, and its prerequisites, into the sign-in, since later requests may depend on it. */
+/** Makes a write that works only once, and its prerequisites, part of signing in, since later requests may depend on it. */
 function moveToSetup(template: Template, templates: Map<string, Template>, player: Player): void {
   const { user, log } = player;
   const { step, isRead } = template;
@@ -242,7 +242,7 @@ function moveToSetup(template: Template, templates: Map<string, Template>, playe
   user.state.signedIn.set(step.name, sent);
 }
 
-/** Finds out what a step needs in order to succeed again: different names, preceding writes, or new resources. */
+/** Finds out what a recorded request needs in order to succeed again: different names, preceding writes, or new resources. */
 async function learnToRepeat(
   template: Template,
   all: readonly Template[],

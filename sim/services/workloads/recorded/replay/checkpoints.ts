@@ -1,4 +1,4 @@
-/** A recorded session's checkpoints. A request's checkpoint is the earlier requests that build the state in which it worked. */
+/** Tracks the state in which each recorded request worked (its checkpoint), as the list of earlier requests that build it. */
 import type { PlanOperation } from "../../../../engine/contract/plan.ts";
 import { groupBy, sumOf } from "../../../../engine/kernel/collections.ts";
 import {
@@ -32,10 +32,10 @@ interface Checkpoint {
 
 /** The most preceding writes that the second user repeats for a request, besides those whose responses the request uses. */
 const REPEATED_WRITES_MAX = 12;
-/** The most links (values from earlier responses) to try dropping, one at a time, from a rejected request. */
+/** For a rejected request, at most this many values from earlier responses are replaced with the recorded value in turn. */
 const UNLINKED_MAX = 6;
 
-/** Lists variants to try, starting with the unchanged request. Only small numbers may be linked by coincidence (seat 1, room 1). */
+/** Lists variants of a request to try, unchanged first. A small number may equal an earlier response's id by coincidence. */
 function adjustmentsOf(template: Template): Adjustment[] {
   const doubtful = linksOf(template).flatMap(({ key, recorded }) =>
     /^\d{1,5}$/.test(String(recorded)) ? key : [],
@@ -52,7 +52,7 @@ export class Checkpoints implements RecordedSession {
   private readonly builder: RequestBuilder;
   private readonly templates: readonly Template[];
   private byName = new Map<string, Checkpoint>();
-  /** Each group's later requests: writes, and reads of different rows. Set after the replay. */
+  /** The recorded requests that repeat an earlier one: writes, and reads of different rows. Set after the replay. */
   repeats: ReadonlyMap<string, Repeat> = new Map();
   /** Memoized copies of requests, keyed by state and request. Null if the copy was rejected. */
   private readonly copies = new Map<string, PlanOperation | null>();
@@ -129,7 +129,7 @@ export class Checkpoints implements RecordedSession {
     return replayed.slice(0, replayed.findLastIndex(({ f }) => this.templateOf(f).leadsToSession) + 1);
   }
 
-  /** Groups the requests by shape: their form, the tables that they change, and whether they insert or update. */
+  /** Groups the requests that have the same route and fields, change the same tables, and insert or update alike. */
   groups(): [Template, ...Template[]][] {
     const changesOf = ({ step, isRead }: Template): string => {
       const effects = isRead ? [] : (this.byName.get(step.name)?.result?.effects ?? []);
@@ -158,8 +158,7 @@ export class Checkpoints implements RecordedSession {
         if (isRead && targets.has(targetOf(step))) continue;
         targets.add(targetOf(step));
         const knownCount = conflicts.size;
-        // The search can point a linked id at another request's resource, but not a constant id, so note which rows constant ids
-        // share.
+        // The race search cannot point a constant id at another row, so note which other requests change the rows of this one.
         const isFixed = sourcesOf(template, this.builder.service).every(
           (source) => source.isRead || isSessionStep(source),
         );
@@ -205,7 +204,7 @@ export class Checkpoints implements RecordedSession {
     const template = this.templateOf(f);
     const choice: RequestChoice = builder.isReversed(template, given) ? { ...given, resource: 0 } : given;
     let { before = [] } = choice;
-    // In style 1, the login uses a new name, so a sign-up with that name must come first.
+    // Styles above 0 log in with a new user name, so a sign-up with that name must come first.
     if (choice.style > 0 && choice.repeatsWrites === true && namesNewAccount(template)) {
       const signUp = [...builder.service.templates.values()].find(namesNewAccount) as Template;
       return before.concat((signUp !== template && (await this.copy(send, signUp, choice))) || []);
@@ -216,7 +215,7 @@ export class Checkpoints implements RecordedSession {
       template.step.account === VISITOR
     )
       return before;
-    // Steps that are not copied here fall back to the recording's original resource.
+    // Requests that are not repeated below keep using the resources from the original replay.
     const originals = builder
       .createdIn(choice)
       .filter((each) => isOriginal(each) && choice.shares?.includes(each.id) !== true)
@@ -252,7 +251,7 @@ export class Checkpoints implements RecordedSession {
     return before;
   }
 
-  /** Picks the earlier writes to repeat. User 1 repeats only writes to a copied resource, such as paying for a second order. */
+  /** Picks the earlier writes to repeat. The first user repeats only writes to a new resource, such as paying a second order. */
   private writesToRepeat(
     template: Template,
     { user, shares }: RequestChoice,

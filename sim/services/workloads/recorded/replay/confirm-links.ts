@@ -17,11 +17,11 @@ import { type Caller, type Sent, type Service, User } from "./user.ts";
 
 const ATTEMPTS_MAX = 24;
 
-/** A request with a small number that also equals an id in a response other than the one it is taken from. */
+/** A request with a small id that may have been taken from the wrong response, since several responses contain that number. */
 interface Doubt {
-  /** For each slot key, the other possible sources that had the same value in the replay. */
+  /** For each of the request's fields, the other responses that had the same value in the replay. */
   readonly alternatives: ReadonlyMap<string, readonly Content[]>;
-  /** Evidence that the request found its rows, from `marksOf`. */
+  /** Evidence that the request found its rows: the tables that it changed, or an id in its response. */
   readonly marks: readonly string[];
 }
 
@@ -31,9 +31,9 @@ export interface DoubtfulLinks {
 }
 
 export interface ConfirmedLinks {
-  /** The corrected slots of each step that had a wrong link, by step name. */
+  /** The corrected fields of each request that took an id from the wrong response, by request name. */
   readonly corrections: ReadonlyMap<string, readonly Slot[]>;
-  /** The steps for which no link works, each with its last attempt, which was rejected or did not find its rows. */
+  /** The requests that work with no candidate id, each with its last attempt, which was rejected or did not find its rows. */
   readonly unconfirmed: ReadonlyMap<string, Sent>;
 }
 
@@ -47,7 +47,7 @@ function marksOf(played: Played, player: WatchingPlayer): string[] {
   );
 }
 
-/** Finds the ambiguous links of the first replay. Returns null if there are none, or if the service stores data only in memory. */
+/** Finds the ids in the first replay whose source is ambiguous. Returns null if there are none, or if nothing is stored. */
 export function doubtfulLinksOf(player: WatchingPlayer): DoubtfulLinks | null {
   const { user, log, changes } = player;
   const { templates } = user.service;
@@ -77,7 +77,7 @@ export function doubtfulLinksOf(player: WatchingPlayer): DoubtfulLinks | null {
   return hasDoubtfulLink && stores ? { templates: new Map(templates), doubts } : null;
 }
 
-/** Returns links to the other ids that equal the slot's value. Writes come first, since they created those ids. */
+/** Returns references to other response ids that equal this field's value. Writes come first, since they created the ids. */
 function equalLinks(slot: Slot, sent: Played, earlier: readonly Sent[]): Content[] {
   const { content } = slot;
   const value = String(valueOf(slot, sent));
@@ -91,7 +91,7 @@ function equalLinks(slot: Slot, sent: Played, earlier: readonly Sent[]): Content
     .filter((link) => content.kind !== "link" || linkText(link) !== linkText(content));
 }
 
-/** Replays the steps on a fresh system with a separate id range per table, and corrects the links that fail. */
+/** Replays the requests with a separate id range per table, and corrects those that took an id from the wrong response. */
 export async function confirmLinks(
   client: Client,
   given: Omit<Service, "templates">,
@@ -136,7 +136,7 @@ export async function confirmLinks(
       templates.set(name, { ...template, slots });
       break;
     }
-    // The link is not to blame if the request was rate-limited, or if it works with new resources.
+    // The id's source is not at fault if the request was rate-limited, or if it works with new resources.
     if (corrections.has(name) || status === 429) continue;
     const anew = player.playAnew(template, caller);
     if (!(await works(anew, doubt.marks))) unconfirmed.set(name, await anew);
@@ -144,7 +144,7 @@ export async function confirmLinks(
   return { corrections, unconfirmed };
 }
 
-/** Lists combinations of alternative slot values: first those with one change, then two, and so on. */
+/** Lists the combinations of alternative field values to try: first those that change one field, then two, and so on. */
 function combinationsOf(
   slots: readonly Slot[],
   { alternatives }: Doubt,

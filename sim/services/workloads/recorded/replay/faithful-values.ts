@@ -63,7 +63,7 @@ export function behavioursOf(changes: ReadonlyMap<Played, readonly SeenChange[]>
   );
 }
 
-/** Finds the slots whose recorded value was replaced, except accounts, passwords and client-chosen ids, which must be new each run. */
+/** Finds the fields that got a generated value, except account details, passwords and UUIDs, which must be new in each run. */
 function simplifiedSlots(step: RecordedStep): Slot[] {
   if (step.isSignIn || step.account === VISITOR) return [];
   return templateOf(step).slots.filter(
@@ -108,7 +108,7 @@ export function idleRejections(steps: readonly RecordedStep[], faithful: Behavio
   });
 }
 
-/** Yields ways to restore recorded values in step `at` and before it, starting with those that restore the fewest. */
+/** Yields ways to restore recorded values in the request at index `at` and earlier ones, those that restore fewest first. */
 function* candidatesFor(steps: readonly RecordedStep[], at: number): Generator<RecordedStep[]> {
   const isConstant = ({ content }: Slot): boolean => content.kind === "sample";
   const isCode = ({ content }: Slot): boolean =>

@@ -44,9 +44,9 @@ const isShapedAlike = (a: string, b: string): boolean =>
   (/^\d+$/.test(a) ? /^\d{8,}$/.test(b) : a.length === b.length && !/[\s:]/.test(b));
 
 export class LinkFinder {
-  /** The accepted requests and the values in their responses, by step name. */
+  /** The accepted requests and the values in their responses, by request name. */
   private readonly accepted = new Map<string, { readonly sent: Sent; readonly offers: readonly Offer[] }>();
-  /** The link that each `{{find.N}}` placeholder resolved to, by N. */
+  /** Maps the N of each `{{find.N}}` placeholder to the response field that it resolved to. */
   private readonly found = new Map<string, string>();
   private readonly origins: Content[];
 
@@ -72,7 +72,7 @@ export class LinkFinder {
         this.origins.push(originContent(origin));
   }
 
-  /** Learns from an accepted request. `recorded` holds its slots as written in the script. */
+  /** Collects the values in an accepted request's response. `recorded` holds its fields as written in the request file. */
   accept(sent: Sent, recorded: readonly Slot[]): void {
     const { step, slots } = sent.template;
     this.accepted.delete(step.name);
@@ -96,7 +96,7 @@ export class LinkFinder {
     }
   }
 
-  /** Returns the possible contents of a slot, most likely first. Never empty. */
+  /** Returns the possible sources of a request field's value, most likely first. The list is never empty. */
   candidates(slot: Slot, step: RecordedStep): Content[] {
     const { content, place } = slot;
     if (content.kind === "origin") return [...this.origins];
@@ -164,7 +164,7 @@ export class LinkFinder {
     ];
   }
 
-  /** Scores how well a response value fits a slot. A score below 1 means no fit. */
+  /** Scores how well a response value fits a request field. A score below 1 means that it does not fit. */
   private scoreOf({ place, content, recorded = "" }: Slot, step: RecordedStep, offer: Offer): number {
     const { name, path, value } = offer;
     // Values other than small numbers (which have a fallback) are not equal by chance, so an earlier match can be trusted.

@@ -1,4 +1,4 @@
-/** Fills a request template's slots (its variable values) with generated values and with values from earlier responses. */
+/** Fills the variable fields of a request template with generated values and with values from earlier responses. */
 import type { Data } from "../../../../engine/contract/history.ts";
 import { type Id, isId } from "../../openapi/json.ts";
 import { madeUp } from "../made-up.ts";
@@ -22,7 +22,7 @@ export interface Filling {
   readonly seed: string | number;
   /** An amount to add to the request's recorded numbers. */
   readonly offset?: number;
-  /** If set, only the slot with this key gets the offset. */
+  /** If set, `offset` is added only to the field with this key. */
   readonly offsetField?: string | undefined;
   readonly stepOf: (name: string) => RecordedStep | undefined;
   readonly linked: (link: Link) => Data | undefined;
@@ -56,12 +56,12 @@ export function inputOf(
   );
 }
 
-/** Returns a request's recorded numbers by slot key. Only the first item of each array is included. */
+/** Returns a request's recorded numbers by field key. Only the first item of each array is included. */
 export function recordedNumbersOf({ slots }: Template): Map<string, Id> {
   const numbers = new Map<string, Id>();
   const paths = new Set<string>();
   for (const { key, place, content, recorded } of slots) {
-    // Include linked values, since an amount may have been linked only because it happened to equal an id or a version.
+    // Include values taken from responses, since an amount may have matched an id or a version there only by coincidence.
     const linked = content.kind === "link" && place.part === "body" ? recorded : undefined;
     const value =
       content.kind === "sample" ? sampleValue(content) : "value" in content ? content.value : linked;

@@ -33,12 +33,12 @@ export interface Learning {
   readonly player: Player;
   readonly finder: LinkFinder;
   readonly numbers: NumberLinker;
-  /** The service's template map, which `learnLinks` fills in. */
+  /** The request templates by name. `learnLinks` adds each request here as it replays it. */
   readonly templates: Map<string, Template>;
   readonly caller: Caller;
 }
 
-/** Returns the response to each step that failed. Failed sign-in steps are removed from `templates`. */
+/** Replays the requests in order, and returns the response to each that failed. Failed sign-in requests are dropped. */
 export async function learnLinks(
   steps: readonly RecordedStep[],
   { player, finder, numbers, templates, caller }: Learning,
@@ -132,7 +132,7 @@ export async function learnLinks(
       }));
   }
 
-  /** Yields variants with other links. `linked` replaces all recorded ids at once, since a new database may lack several of them. */
+  /** Yields variants that take ids from other responses. `linked` replaces all recorded ids, which a new database may lack. */
   function* withOtherLinks(best: Template, linked: Template, slots: readonly Slot[]): Generator<Template> {
     for (const base of isDeepStrictEqual(linked, best) ? [best] : [linked, best]) {
       if (base !== best) yield base;
@@ -208,7 +208,7 @@ export async function learnLinks(
   }
 
   for (const step of steps) await learn(step);
-  // Retry steps whose resource existed before the recording, since a later step may have created one like it.
+  // Retry requests whose resource existed before the recording, since a later request may have created one like it.
   const isLinked = ({ name }: RecordedStep): boolean =>
     [...templates.values()].some((each) => linksOf(each).some(({ content }) => content.step === name));
   const links = (template: Template | undefined): number =>
@@ -233,7 +233,7 @@ const isAboutOrigin = ({ refusal = "" }: Sent): boolean =>
 const isInvalid = (sent: Sent): boolean => [400, 422].includes(sent.reply.status) && !isAboutOrigin(sent);
 const isAboutAccess = ({ place }: Slot): boolean => CSRF.test(place.name) || isCredentialName(place.name);
 
-/** Sets a slot's content. If another slot already has that link, the two swap, as the two accounts of a transfer may need to. */
+/** Sets a field's source. If another field already has that source, the two swap, as two accounts in a transfer may need to. */
 function withContent(template: Template, { key }: Slot, content: Content): Template {
   const former = template.slots.find((slot) => slot.key === key)?.content as Content;
   const isTaken = (slot: Slot): boolean =>

@@ -1,4 +1,4 @@
-/** Lists the links (request values taken from earlier responses) that a replay found but the request file lacks. */
+/** Lists the request values that a replay took from earlier responses although the request file does not say so. */
 import type { LearnedLink } from "../../generated-workload.ts";
 import { linkText, type RecordedStep } from "../script/script.ts";
 import { linksOf, type Template, templateOf } from "./template.ts";

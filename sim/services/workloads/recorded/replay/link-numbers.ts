@@ -13,13 +13,13 @@ import type { Caller } from "./user.ts";
 export const SMALL_NUMBER = /^[1-9]\d{0,8}$/;
 const CANDIDATES_MAX = 6;
 const REQUESTS_MAX = 400;
-/** Generated values are seeded by the log's time, so start far ahead to avoid repeating the replay's values. */
+/** The experiments' logical clock starts here. It seeds generated values, which must differ from those of the replay. */
 const OWN_TIME = 1e6;
 
 export interface NumberLinker {
-  /** Corrects the links of templates that the replay accepted, possibly by coincidence. */
+  /** Checks that each accepted request takes its ids from the right response, and corrects those that matched by coincidence. */
   correctAll(): Promise<void>;
-  /** Replaces a rejected template's constant ids with links. Returns the same template if none of its constants is an id. */
+  /** Replaces a rejected request's constant ids with ids from responses. Returns the same template if no constant is an id. */
   withLinks(template: Template): Promise<Template>;
 }
 
@@ -33,7 +33,7 @@ export function createNumberLinker(
   const acceptedOf = ({ step }: Template): Played | undefined =>
     replay.log.played.findLast((each) => each.template.step.name === step.name && each.refusal === undefined);
 
-  /** Returns the ids that earlier steps created, newest first. */
+  /** Returns the ids that earlier requests created, newest first. */
   function createdBefore({ step }: Template): Offer[] {
     const earlier = [...templates.values()].slice(0, [...templates.keys()].indexOf(step.name));
     return earlier
@@ -79,7 +79,7 @@ export const typeOf = (slot: Slot, sent: Played | undefined): Link["as"] =>
 const isConstant = ({ content }: Slot): boolean =>
   "value" in content && SMALL_NUMBER.test(String(content.value));
 
-/** Returns the created ids that equal the slot's value, or none if the field names already identify the right one. */
+/** Returns the created ids that equal the field's value, or none if the field names already identify the right one. */
 function equalIds(
   slot: Slot,
   sent: Played,

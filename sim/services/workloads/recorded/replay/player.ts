@@ -6,7 +6,7 @@ import type { Template } from "./template.ts";
 import { type Caller, isUnauthorized, type Sent, type User } from "./user.ts";
 
 export interface Played extends Sent, Resource {
-  /** The `UserState.generation` of the account that sent the request. */
+  /** Identifies the account that sent the request. It changes when the user has to sign up again under a new name. */
   readonly generation: number;
   /** Logical timestamps of the request's start and end. `end` is `Infinity` while the request may still take effect. */
   readonly start: number;
@@ -30,7 +30,7 @@ export class Player {
     [this.user, this.log] = [user, log];
   }
 
-  /** @param known earlier requests by step name, which supply linked values @param seed defaults to a new seed */
+  /** Sends one request. `known` holds the earlier requests that supply its ids, by name. `seed` defaults to a new one. */
   async play(
     template: Template,
     known: ReadonlyMap<string, Played>,
@@ -99,7 +99,7 @@ export class Player {
     return this.play(template, known, caller);
   }
 
-  /** Performs one operation of a normal run. Like a browser, it first reloads any page or list that it takes values from. */
+  /** Performs one operation of a random run. Like a browser, it first reloads any page or list that it takes values from. */
   async perform(template: Template, caller: Caller, seed: number): Promise<Played> {
     const { user } = this;
     const known: Known = new Map();

@@ -14,7 +14,7 @@ export const recordedContent = ({ recorded, content }: Slot): Content[] =>
 export const hasRecorded = ({ slots }: Template): boolean =>
   slots.some(({ content }) => content.kind === "recorded");
 
-/** Finds the slots that may take recorded values. Account fields qualify only during the sign-in. */
+/** Finds the fields that may take their recorded values. Account details qualify only in sign-in requests. */
 const replaceable = ({ slots, step }: Template): Slot[] =>
   slots.filter(
     ({ content, recorded }) =>
@@ -69,7 +69,7 @@ export function withOtherValues(template: Template): Template[] {
   return choices.map((chosen) => withRecorded(template, chosen));
 }
 
-/** Returns variants with recorded values in place of guessed links. `script` is the template as written in the script. */
+/** Returns variants that use recorded values in place of guessed ids. `script` is the template as the request file has it. */
 export function withUnlinkedValues(template: Template, script: Template): Template[] {
   const isOpen = ({ key, content, recorded }: Slot): boolean =>
     recorded !== undefined &&

@@ -14,7 +14,7 @@ import { namedAccountOf, namesNewAccount, type Sent, type Service } from "./user
 
 const cookiesOf = (sent: Sent | undefined): string[] => Object.keys(sent?.reply.parts.cookie ?? {});
 
-/** The slots that hold the name or the password of an account. */
+/** Returns the request's fields that hold an account's name or password. */
 const accountSlotsOf = ({ slots }: Template): Slot[] =>
   slots.filter(({ content: { kind }, replaced, place }) =>
     kind === "env" ? place.part !== "headers" : kind === "user" || replaced?.kind === "user",
@@ -68,13 +68,13 @@ export function findSetupWrites({ user, log }: Player): Template[] {
 const signInOf = ({ templates }: Service): Template[] =>
   [...templates.values()].filter(({ step }) => step.isSignIn);
 
-/** Returns the step name of the first of the ordinary writes at the end of the sign-in. */
+/** Returns the name of the first write after the last request that is needed for signing in. */
 export function firstTrailingWrite(service: Service): string | undefined {
   const signIn = signInOf(service);
   return signIn[signIn.findLastIndex(({ setupWrite }) => setupWrite === undefined) + 1]?.step.name;
 }
 
-/** Names the first sign-in write that must be searched separately, skipping those that duplicate a request outside the sign-in. */
+/** Names the first sign-in write to test on its own, skipping those that the recording repeats after signing in. */
 export function firstSetupWrite(service: Service): string | undefined {
   const forms = new Set(
     [...service.templates.values()].flatMap(({ step }) => (step.isSignIn ? [] : formOf(step))),
@@ -86,7 +86,7 @@ export function firstSetupWrite(service: Service): string | undefined {
   )?.step.name;
 }
 
-/** Ends the sign-in before the step `until`. The remaining sign-in steps become ordinary requests, in the same order. */
+/** Ends the sign-in sequence before the request `until`. The rest of it becomes ordinary requests, in the same order. */
 export function withShortSignIn(service: Service, until: string | undefined): Service {
   const signIn = signInOf(service);
   const start = signIn.findIndex(({ step }) => step.name === until);
@@ -102,6 +102,6 @@ export function withShortSignIn(service: Service, until: string | undefined): Se
   return { ...service, templates };
 }
 
-/** Whether a step only serves to sign in, although `withShortSignIn` turned it into an ordinary request. */
+/** Whether a request only serves to sign in, although `withShortSignIn` turned it into an ordinary request. */
 export const isSessionStep = ({ leadsToSession, setupWrite }: Template): boolean =>
   leadsToSession === true && setupWrite === undefined;

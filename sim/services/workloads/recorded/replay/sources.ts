@@ -9,19 +9,19 @@ import type { Service } from "./user.ts";
 export interface Resource {
   readonly template: Template;
   readonly parts: Parts;
-  /** The requests that this one took values from, by step name. */
+  /** The requests that this one took values from, by name. */
   readonly sources: ReadonlyMap<string, this>;
   /** For a list response, the index offset of the item that this resource represents. See `locate`. */
   readonly shift: number;
 }
 
-/** Returns the steps that a template takes values from, in recorded order, excluding sign-in steps. */
+/** Returns the requests that a template takes values from, in recorded order, excluding sign-in requests. */
 export function sourcesOf(template: Template, { templates }: Service): Template[] {
   const names = new Set(linksOf(template).map(({ content }) => content.step));
   return [...templates.values()].filter(({ step }) => names.has(step.name) && !step.isSignIn);
 }
 
-/** Moves once-only writes back out of the sign-in. The bug search restores stored state, so it can send them repeatedly. */
+/** Takes writes that work only once out of the sign-in sequence. The race search restores stored data, so it can repeat them. */
 export function inRecordedOrder(service: Service): Service {
   const restored = ({ isSetup, ...template }: Template): Template =>
     isSetup === undefined ? template : { ...template, step: { ...template.step, isSignIn: false } };
@@ -31,7 +31,7 @@ export function inRecordedOrder(service: Service): Service {
   };
 }
 
-/** Whether every step that the template takes values from is in `known`, which is keyed by step name. */
+/** Whether `known`, which is keyed by request name, has every request that the template takes values from. */
 export const isReady = (template: Template, known: ReadonlyMap<string, unknown>, service: Service): boolean =>
   sourcesOf(template, service).every(({ step }) => known.has(step.name));
 

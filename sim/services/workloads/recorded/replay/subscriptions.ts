@@ -17,7 +17,7 @@ export const onOpenConnections = <T extends RecordedStep>(steps: readonly T[]): 
     isOnSocket(step.method) ? { ...step, headers: { ...step.headers, [KEEP_OPEN]: step.account } } : step,
   );
 
-/** Returns the step names of the subscriptions, given the baseline measured with `onOpenConnections`. */
+/** Returns the names of the messages that are subscriptions, given a baseline measured with connections kept open. */
 export function subscriptionsIn({ service, effective }: Baseline): string[] {
   const messages = [...service.templates.values()].filter(({ step }) => isMessage(step.method));
   const writes = new Set(

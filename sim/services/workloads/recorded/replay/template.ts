@@ -1,4 +1,4 @@
-/** A template is a step that is ready to send. Its slots are the values that differ from one request to the next. */
+/** A template is a recorded request, prepared for sending. Each value that varies between requests is called a slot. */
 import type { Data } from "../../../../engine/contract/history.ts";
 import { CSRF } from "../../login-visit.ts";
 import { fieldsOf, type Id, isId } from "../../openapi/json.ts";
@@ -22,7 +22,7 @@ export type Content =
   | { readonly kind: "literal"; readonly value: Id; readonly as?: Link["as"]; readonly isGuess?: boolean };
 
 export interface Slot {
-  /** The slot's name in an operation's input. */
+  /** The key of this value in an operation's input. */
   readonly key: string;
   readonly place: Place;
   readonly content: Content;
@@ -42,22 +42,22 @@ export interface Template {
   readonly variesKeys?: boolean;
   /** Writes that must come first even though no value is taken from them, such as filling a cart before checkout. */
   readonly needs?: readonly string[];
-  /** True if the request works only once. Normal runs then send it as part of the sign-in. */
+  /** True if the request works only once per account. Random runs then send it while signing in. */
   readonly isSetup?: boolean;
-  /** Set for an ordinary write in the script's sign-in: how often the service accepts it. */
+  /** Set for an ordinary write that was recorded during signing in. Says whether the service accepts it more than once. */
   readonly setupWrite?: "once" | "repeatable";
-  /** True for a sign-in step that the bug search replays as a separate request, but that each user still needs to get a session. */
+  /** True for a sign-in request that the race search sends on its own, but that each user still needs to get a session. */
   readonly leadsToSession?: boolean;
   /** True if the request never succeeded in the fault-free replay. */
   readonly isRefused?: boolean;
 }
 
-/** Slot values by key. `$omit` lists body fields to leave out, `$set` replaces body fields, and `$as` names another sender. */
+/** A request's variable values by key. `$omit` lists body fields to drop, `$set` replaces some, and `$as` names the sender. */
 export type Input = Readonly<Record<string, Data>>;
 
 export const isNumeric = (value: Id): boolean => typeof value === "number" || /^-?\d+(?:\.\d+)?$/.test(value);
 
-/** Numbers named like ids or versions stay unchanged in a request's first variants. Later variants change each number in turn. */
+/** Whether a field is named like an id or a version. Numbers in such fields are varied only one at a time. */
 export const isNamedLikeId = (name: string): boolean => ID_NAME.test(name) || VERSION.test(name);
 
 /** Whether a constant in a write is a number or a unique key, and so may be varied between requests. */
@@ -118,7 +118,7 @@ export function templateOf(step: RecordedStep): Template {
   const counts = new Map<string, number>();
   visit(step, (content, place) => {
     const field = place.part === "path" ? "id" : place.name || "value";
-    // Name these constants separately. Older plans have no input for them, and their other input keys must not shift.
+    // Give constant ids keys of their own. Plans saved by older versions lack them, and the other keys must not be renumbered.
     const isApart = content.kind === "literal" && isNumeric(content.value) && isNamedLikeId(field);
     const name = isApart ? `constant ${field}` : field;
     counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -152,7 +152,7 @@ function asRecorded(slot: Slot): Slot {
 /** The placeholder name for the token that the replay adds when the recording omitted `Authorization`. */
 export const ADDED_TOKEN = "token";
 
-/** Attaches recorded values to the slots, unless an edit has changed the step's number of placeholders. */
+/** Attaches the recorded value to each placeholder, unless an edit has changed the request's number of placeholders. */
 function withRecorded(slots: readonly Slot[], { recorded = [] }: RecordedStep): readonly Slot[] {
   const placeholders = slots.filter(
     ({ content }) =>
@@ -163,14 +163,14 @@ function withRecorded(slots: readonly Slot[], { recorded = [] }: RecordedStep): 
   return slots.map((slot) => ({ ...slot, recorded: values.get(slot) }));
 }
 
-/** Uses the recorded id as the fallback. Without recorded values it uses 1, the first id in seed data. */
+/** Gives a `{{find}}` placeholder the recorded id as its fallback, or else 1, the first id in seed data. */
 function withRecordedId(slot: Slot): Slot {
   const { content, recorded = 1 } = slot;
   const isOpen = content.kind === "find" && content.fallback === RECORDED_ID;
   return isOpen ? { ...slot, content: { ...content, fallback: String(recorded) } } : slot;
 }
 
-/** @param valueOf returns a slot's value, or `""` to omit a header */
+/** Builds the request from a template. `valueOf` returns each variable value, or `""` to omit a header. */
 export function filled(
   { step, slots }: Template,
   input: Input,
@@ -206,7 +206,7 @@ export const linksOf = ({ slots }: Template): (Slot & { readonly content: Link }
 export const usesMail = (template: Template): boolean =>
   linksOf(template).some(({ content }) => content.path[0] === "mail");
 
-/** Whether the slot holds a session or CSRF token. For these, the newest value is sent, as a browser would. */
+/** Whether the field holds a session or CSRF token. For these, the newest value is sent, as a browser would. */
 export const isToken = (
   { place: { part, name }, content }: Slot,
   source: RecordedStep | undefined,

@@ -9,7 +9,7 @@ import { inRecordedOrder, linksTo } from "./sources.ts";
 import type { Input, Template } from "./template.ts";
 import { isFailure, namesNewAccount, newUserState, type Service, unexpectedIn, User } from "./user.ts";
 
-/** Fills in the slots listed in `$recorded` with their recorded values. Those are private, so a plan holds only the keys. */
+/** Fills in the fields listed in `$recorded` with their recorded values. Those are private, so a plan holds only the keys. */
 function withRecordedValues({ slots }: Template, input: Input): Input {
   const keys = new Set([input["$recorded"] ?? []].flat());
   const kept = slots.filter(({ key }) => keys.has(key));
@@ -52,7 +52,7 @@ export function createTrialClient(
     }
     if (inOrder === true) service = inRecordedOrder(learned);
     if (typeof until === "string") service = withShortSignIn(service, until);
-    // Older plans do not name the step at which the sign-in ends.
+    // Plans saved by older versions do not name the request at which signing in ends.
     if (isShort === true) service = withShortSignIn(service, firstTrailingWrite(service));
     if (f === LOG_IN || !users.has(number))
       users.set(number, new User(service, client, number, { ...newUserState(), versions }));

@@ -1,4 +1,4 @@
-/** Supplies recorded requests to the bug search. Setup only signs in, and each request starts from its own saved state. */
+/** Supplies recorded requests to the race and fault searches. Each request starts from the state in which it was recorded. */
 import type { Data } from "../../../../engine/contract/history.ts";
 import { fieldsOf } from "../../openapi/json.ts";
 import { logInUsers, type RequestSource, SETUP_VALUES, USUAL_CHOICE } from "../../request-source.ts";
@@ -12,10 +12,10 @@ import { inRecordedOrder } from "./sources.ts";
 import { type Template, usesMail } from "./template.ts";
 import type { Service } from "./user.ts";
 
-/** Requests come in two styles. The second signs up under a new name, and never uses another request's resources. */
+/** The number of ways to fill in a request. The second signs up under a new name, and shares no resources with others. */
 const STYLE_COUNT = 2;
 
-/** Returns the requests that normal runs never choose: the sign-in, the logout, and requests that are expected to be rejected. */
+/** Returns the requests that random runs never choose: the sign-in, the logout, and those that are expected to be rejected. */
 function othersOf(service: Service, operations: ReadonlyMap<string, Template>): Template[] {
   const labels = new Set([...operations.values()].map(({ label }) => label));
   return [...service.templates.values()].filter((template) => {
@@ -27,7 +27,7 @@ function othersOf(service: Service, operations: ReadonlyMap<string, Template>): 
   });
 }
 
-/** @param ordinary the template that normal runs use for each operation */
+/** `ordinary` holds the template that runs with random faults use for each operation. */
 export function createRecordedRequests(
   learned: Service,
   ordinary: ReadonlyMap<string, Template>,
@@ -43,7 +43,7 @@ export function createRecordedRequests(
     [...service.templates.values()].filter(({ step, label, isRead }) => {
       if (step.isSignIn || step.isSignOut === true || isListener(label)) return false;
       const own = ordinary.get(step.name);
-      // Skip a rejected step whose operation is represented by a working step of the same form.
+      // Skip a rejected request if a similar request, which works, represents its operation.
       return own === undefined
         ? step.account !== VISITOR || isRead || isMeantToFail(step)
         : own.step.name === step.name;

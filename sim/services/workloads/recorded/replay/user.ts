@@ -28,7 +28,7 @@ export interface Service {
   readonly port: number;
   /** Returns an environment variable's value, or undefined if it is not set. */
   readonly variable: (name: string) => string | undefined;
-  /** Request templates by step name, in an order in which they succeed. */
+  /** Request templates by name, in an order in which they succeed. */
   readonly templates: ReadonlyMap<string, Template>;
 }
 
@@ -56,11 +56,11 @@ interface Session {
 
 /** The user's state, which survives a crash of the client machine. */
 export interface UserState {
-  /** Distinguishes the current account from abandoned ones. `attempts` counts the new account names tried. */
+  /** `generation` identifies the current account, and `attempts` counts how often a sign-up was retried with a new name. */
   generation: number;
   attempts: number;
   sessions: Map<string, Session>;
-  /** The accepted sign-in requests, by step name. */
+  /** The accepted sign-in requests, by name. */
   signedIn: Map<string, Sent>;
   /** The headers that the user-supplied `login` function returned. */
   headers: Readonly<Record<string, string>>;
@@ -189,10 +189,10 @@ export class User {
   readonly linked = (link: Link) =>
     locate(this.state.signedIn.get(link.step)?.reply.parts ?? {}, link)?.value;
 
-  /** Whether the sign-in can continue after this step is rejected. A repeated sign-up may fail harmlessly if a login follows. */
+  /** Whether signing in can continue after this request is rejected. A repeated sign-up may fail harmlessly if a login follows. */
   private canDoWithout(template: Template): boolean {
     const { step, isRead } = template;
-    // Anything else that this step created earlier, such as an API key, still exists.
+    // If the request succeeded in an earlier sign-in, what it created then, such as an API key, still exists.
     if (this.state.signedIn.has(step.name) && !this.isLogin(template) && !namesNewAccount(template))
       return true;
     const all = this.signInSteps;
@@ -329,14 +329,14 @@ export class User {
     return memoized(sessions, account, () => ({ cookies: new Map(), tokens: new Map() }));
   }
 
-  /** Any page or header may renew a token, but a token in a body is renewed only by the same route or by the sign-in. */
+  /** Returns the key under which a token is stored. Tokens in bodies are kept per route, since only that route renews them. */
   private tokenKey({ step, path }: Link, { name }: Place): string {
     const source = this.service.templates.get(step);
     const owner = source?.step.isSignIn === false ? source.label : name;
     return `${path[0] === "body" ? owner : ""} ${path.join(".")}`;
   }
 
-  /** Whether a sign-in step returns an unrelated token, such as an invitation, in the same field as the login token. */
+  /** Whether a sign-in request returns an unrelated token, such as an invitation, in the same field as the login token. */
   private givesOtherToken(step: RecordedStep, { path }: Link, { name }: Place): boolean {
     const uses = [...this.service.templates.values()]
       .flatMap(linksOf)
@@ -344,7 +344,7 @@ export class User {
     return uses.length > 0 && uses.every(({ place }) => place.name !== name);
   }
 
-  /** Extracts the tokens that a newly linked template needs from responses that have already arrived. */
+  /** Extracts the tokens that a new template needs from the responses that arrived before it was added. */
   catchUp(template: Template, earlier: readonly Sent[]): void {
     for (const sent of earlier) this.noteTokens(sent.template, sent.reply, [template]);
   }

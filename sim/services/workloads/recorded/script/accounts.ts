@@ -182,7 +182,7 @@ function mayLeadToSession(exchanges: readonly Exchange[], names: readonly string
   return exchanges.some((exchange) => {
     const { request, reply } = exchange;
     if (!valuesOf(request).some(({ text }) => names.includes(text))) return false;
-    // Assume so, because Chrome omits cookies from exports and only the replay can tell.
+    // Assume that the response starts a session: Chrome omits cookies from its exports, so only the replay can tell.
     if (reply === undefined || says("sign-in", labelOf(request))) return true;
     const { body, cookie, mail } = reply.parts;
     return (

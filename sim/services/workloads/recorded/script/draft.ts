@@ -1,4 +1,4 @@
-/** A script step under construction. */
+/** A request of the replay script while the script is being built. */
 import type { Attributed } from "./accounts.ts";
 import { type RecordedStep, withPlaceholders } from "./script.ts";
 
@@ -9,7 +9,7 @@ export interface Draft {
   readonly reply: Attributed["reply"];
 }
 
-/** Returns the step with its references to other steps renamed. */
+/** Returns the request with the names in its placeholders, which refer to other requests, replaced according to `names`. */
 export const renamed = (step: RecordedStep, names: ReadonlyMap<string, string>): RecordedStep =>
   withPlaceholders(step, (text) => text.replace(/^[\w-]+(?=\.)/, (name) => names.get(name) ?? name));
 

@@ -23,7 +23,7 @@ export function withoutSuperseded(
   const lastSessions = new Map(all.map(({ step, session }) => [formOf(step), session]));
   const linked = new Set<string>();
   const senders = new Set<string>();
-  /** Sessions whose earlier requests are kept: a write may depend on any earlier write, and a login on a read's cookie. */
+  /** The `record` runs whose earlier writes or reads are kept: a write may need any earlier write, and a login a read's cookie. */
   const [needWrites, needReads] = [new Set<number>(), new Set<number>()];
   const kept = new Set<Attributed>();
   for (const { exchange, step, session } of all.toReversed()) {

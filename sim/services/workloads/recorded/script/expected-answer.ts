@@ -1,4 +1,4 @@
-/** Many services report a failure with a 200 or a redirect, so each step stores what signaled success in its recorded response. */
+/** Many services report a failure with a 200 or a redirect, so each request stores what signaled success in the recording. */
 import { type Fields, fieldsOf, isObject, textOf } from "../../openapi/json.ts";
 import { isGenerated, isRead } from "../http-request.ts";
 import type { Reply } from "../response-parts.ts";
@@ -14,7 +14,7 @@ const BACK = "back";
 const CODE = /^(?:(?:status|err|error|ret|result|response)_?)?code$|^(?:errno|ret|rc)$/i;
 const STATUS = /^(?:status|stat|result|ok|success|succeeded|error)$/i;
 const SUCCESS = /^(?:0|200|ok|success|true)$/i;
-/** Fields that error responses also have, and that therefore do not signal success. */
+/** Matches fields that appear in both error and success responses, and so do not signal success. */
 const MESSAGE = /^(?:message|msg|description|errors?|request(?:_?id)?|timestamp)$/i;
 const FIELDS_MAX = 3;
 

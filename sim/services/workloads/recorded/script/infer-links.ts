@@ -1,4 +1,4 @@
-/** Infers a recording's links: the request values that were taken from earlier responses. */
+/** Finds the values in a recording's requests that were taken from earlier responses. */
 import type { Id } from "../../openapi/json.ts";
 import { type HttpRequest, isRead, onlyAsks, type Place } from "../http-request.ts";
 import { requestPart } from "../response-parts.ts";

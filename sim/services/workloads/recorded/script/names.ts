@@ -31,7 +31,7 @@ export class Names {
 
   readonly isHandle = (text: string): boolean => this.handles.has(text.toLowerCase());
 
-  /** Before the program has run, its packages' names are unknown, so any name passes. Nothing is written for git at that stage. */
+  /** Whether a name occurs in the project or its packages. Before the program has run, packages are unknown and any name passes. */
   readonly isKnown = (name: string): boolean =>
     !this.isPrivate(name) && (this.sources.hasName(name) || (this.sources.packagesHaveName?.(name) ?? true));
 

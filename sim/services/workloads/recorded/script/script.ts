@@ -5,17 +5,17 @@ import type { HttpRequest } from "../http-request.ts";
 import type { Parts } from "../response-parts.ts";
 
 export interface RecordedStep extends HttpRequest {
-  /** The name that placeholders use to refer to this step, such as `post-notes`. */
+  /** The name that placeholders use to refer to this request, such as `post-notes`. */
   readonly name: string;
   /** The account whose cookies and tokens are sent with the request. */
   readonly account: string;
-  /** Whether the step is part of the sign-in, which each user sends first. */
+  /** Whether the request is part of the sign-in sequence, which each user sends first. */
   readonly isSignIn: boolean;
-  /** Whether the step ends the session. Only the bug search sends such steps, since it can undo them. */
+  /** Whether the request ends the session. Only the race and fault searches send such requests, since they can undo them. */
   readonly isSignOut?: boolean | undefined;
-  /** Whether this is a socket message that later steps on the same socket must send first. */
+  /** Whether this is a socket message that must be sent before later messages on the same socket. */
   readonly isSubscription?: boolean;
-  /** Whether the step triggers an email that a later step takes a value from. */
+  /** Whether the request triggers an email that a later request takes a value from. */
   readonly sendsMail?: boolean | undefined;
   /** The recorded status, unless it was 2xx. */
   readonly status?: number | undefined;
@@ -30,7 +30,7 @@ export interface RecordedStep extends HttpRequest {
   readonly recorded?: RecordedValues | undefined;
 }
 
-/** The private values that a step's placeholders replaced, in order. Null for a token. */
+/** The private values that a request's placeholders replaced, in order. Null stands for a token. */
 export type RecordedValues = readonly (Id | null)[];
 
 export const isMeantToFail = ({ status = 0 }: RecordedStep): boolean => status >= 400;
@@ -46,17 +46,17 @@ interface Typed {
   readonly as?: "text" | "number" | "encoded" | undefined;
 }
 
-/** A reference to a value in an earlier step's response, such as `{{post-notes.body.id}}`. */
+/** A reference to a value in the response to an earlier request, such as `{{post-notes.body.id}}`. */
 export interface Link extends Typed {
   readonly kind: "link";
   readonly step: string;
   readonly path: readonly [keyof Parts, ...string[]];
 }
 
-/** Formats a link as its placeholder text, without the braces. */
+/** Formats a reference to a response value as placeholder text, without the braces. */
 export const linkText = ({ step, path }: Pick<Link, "step" | "path">): string => [step, ...path].join(".");
 
-/** Whether a link into this response part is a dotted path. In the other parts, dots belong to a single name. */
+/** Whether values in this part of a response are addressed by a dotted path. In the other parts, dots belong to the name. */
 export const isNested = (part: string): part is keyof Parts =>
   /^(?:body|sent|href|option|embedded)$/.test(part);
 const isFlat = (part: string): part is keyof Parts =>
@@ -118,7 +118,7 @@ const contentOf = ({ path, query, headers, body }: HttpRequest): string =>
 export const placeholdersIn = (request: HttpRequest): string[] =>
   [...contentOf(request).matchAll(PLACEHOLDER)].map(([, text = ""]) => text);
 
-/** Returns the names of the steps that the request takes values from. */
+/** Returns the names of the earlier requests that this request takes values from. */
 export const sourcesOf = (request: HttpRequest): string[] =>
   placeholdersIn(request)
     .map(placeholderOf)
@@ -130,7 +130,7 @@ export function withPlaceholders<T extends HttpRequest>(request: T, change: (tex
   return { ...request, path, query, headers, body: request.body === undefined ? undefined : body };
 }
 
-/** Returns a step name such as `post-notes-id-comments`, with a number appended if it is taken. */
+/** Returns a request name such as `post-notes-id-comments`, with a number appended if it is taken. */
 export function uniqueName(label: string, taken: Set<string>): string {
   // Use the GraphQL operation name, or else the last two words of the path.
   const words = label

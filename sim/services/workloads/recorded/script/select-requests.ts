@@ -13,7 +13,7 @@ export interface Exchange {
   /** The request, with all of its recorded headers. */
   readonly request: HttpRequest;
   readonly reply: Reply | undefined;
-  /** The number of `record` runs before the one that saw this request. */
+  /** The number of times that the `record` command had run before the run that captured this request. */
   readonly session?: number | undefined;
   /** Whether the service rejected the request. Later requests take no values from a rejected one. */
   readonly isRejected?: boolean;

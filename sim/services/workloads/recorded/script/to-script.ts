@@ -48,7 +48,7 @@ export interface Script {
 
 const STEPS_MAX = 300;
 const WIZARD_STEPS_MAX = 6;
-/** The most preceding reads to keep as possible sources of values for a sign-in step. */
+/** At most this many preceding reads are kept as possible sources of the values in a sign-in request. */
 const SOURCES_MAX = 3;
 /** How many writes that differ only in their values are always kept. More are kept if referenced, or if `STEPS_MAX` allows. */
 const REPEATS_MAX = 2;
@@ -303,7 +303,7 @@ function mergeAccounts(drafts: readonly Draft[]): void {
   );
   const groups: { readonly form: string; readonly accounts: string[] }[] = [];
   for (const { step } of drafts.filter(({ role }) => role === "sign-up")) {
-    // Merge only sign-ups of the same form, since a value such as a role makes a different kind of account.
+    // Merge only sign-ups with the same fields and constants, since a value such as a role makes a different kind of account.
     const form = formOf({ ...step, account: "", headers: {} });
     const group = groups.find(
       (each) =>
@@ -359,7 +359,7 @@ function endsSession({ step, role }: Draft, drafts: readonly Draft[]): boolean {
   );
 }
 
-/** Picks one request per route that changes credentials or deletes the account. The bug search can undo these, unlike normal runs. */
+/** Picks one request per route that changes credentials or deletes the account. Only searches that can undo them send these. */
 function accountChangesAmong(harmful: readonly Draft[], kept: readonly RecordedStep[]): RecordedStep[] {
   const names = new Set(kept.map(({ name }) => name));
   const byLabel = new Map<string, RecordedStep>();
@@ -370,7 +370,7 @@ function accountChangesAmong(harmful: readonly Draft[], kept: readonly RecordedS
   return [...byLabel.values()];
 }
 
-/** Returns a request's form: a key shared by requests that differ only in their free text, numbers and ids. */
+/** Returns a key that is shared by requests that differ only in their free text, numbers and ids. */
 export function formOf(step: RecordedStep): string {
   const values = valuesOf(step).filter(({ place }) => place.part === "body" || place.part === "query");
   const fields = values.map(
@@ -434,7 +434,7 @@ function readsOfOtherRows(
   return [...groupBy(others, targetOf).values()].map(([first]) => first);
 }
 
-/** Returns one rejected write of each form, and all repeated writes, since a purchase may need the third top-up. */
+/** Returns one of each distinct rejected write, and all repeated writes, since a purchase may need the third top-up. */
 function otherWritesAmong(
   essential: readonly RecordedStep[],
   steps: readonly RecordedStep[],
@@ -455,7 +455,7 @@ function otherWritesAmong(
   return writes;
 }
 
-/** Adds the optional steps, and the steps that they depend on, up to `STEPS_MAX`. */
+/** Adds the optional requests, and the requests that they depend on, up to a total of `STEPS_MAX`. */
 function withOthers(
   essential: readonly RecordedStep[],
   others: readonly RecordedStep[],

@@ -54,7 +54,7 @@ export class StepWriter {
   readonly names: Names;
   private readonly standIns: StandIns;
   private readonly linker: Linker;
-  /** Words that one route was sent twice, and that therefore need not be unique. Each maps to an index that seeds its replacement. */
+  /** Words that were sent twice to one route, and so need not be unique. Each maps to an index that seeds its replacement. */
   private readonly choices = new Map<string, number>();
   private readonly accounts: (Account | undefined)[];
   private readonly numbers = new Map<string, number>();
@@ -211,7 +211,7 @@ export class StepWriter {
       return standIn ?? value;
     if (REQUEST_ID.test(name) && part !== "path") return "{{uuid}}";
     const { request } = exchange;
-    // A sample constant is the same in every request, so it does not need to be linked as a private value does.
+    // A value that becomes a constant, such as `{{sample.700}}`, is the same in every request, so it does not count as private.
     const link = this.linker.linkTo(
       value,
       place,
