@@ -11,9 +11,9 @@ import { simulatorFile } from "../nodejs/host/paths.ts";
 export interface BackendRun extends TroubleSource {
   /** Returns the run's host name registry. Available once the run has begun. */
   readonly names: () => Names;
-  /** Whether the plan has the rule `idle-sleep`. */
+  /** Whether an idle server may skip its background timers. Plans saved without the rule `idle-sleep` keep the old behaviour. */
   readonly sleepsWhenIdle: boolean;
-  /** Whether the plan has the rule `slow-idle-ticks`. */
+  /** Whether an idle server's periodic work may be delayed. Plans saved without the rule `slow-idle-ticks` keep the old behaviour. */
   readonly hasSlowTicks?: boolean;
   /** Ends the run with an error, for a failure that is no bug of the system under test. */
   readonly abort: (error: Error) => void;
@@ -44,11 +44,14 @@ export interface KeptDatabase {
 export type BackendMachine = ((run: BackendRun) => BackendProgram) & {
   /** Messages for the user about how the backend was loaded. */
   readonly notes?: readonly string[];
-  /** The hashes that the setup programs computed. They are stored with the setup's data, because those programs do not run again. */
+  /**
+   * The password hashes that the setup programs computed. They are stored with the setup's data, because those programs do not
+   * run again.
+   */
   readonly hashed?: readonly Hashed[] | undefined;
   /** Identifies the backend's initial data, if the machine file alone does not determine that data. */
   readonly id?: string;
-  /** Awaited before each run. Does the initialization that only threads that execute runs need. */
+  /** Finishes the initialization, and is awaited before each run. A thread that executes no runs never calls it. */
   readonly prepare?: () => Promise<void>;
   /** Returns the folder that holds an installed server's initial data files. */
   readonly snapshot?: () => string;
@@ -56,7 +59,7 @@ export type BackendMachine = ((run: BackendRun) => BackendProgram) & {
   readonly startingFrom?: (files: ServerFiles) => BackendMachine;
   /** The reason why the backend cannot run as a real process, if any. */
   readonly realProblem?: string | undefined;
-  /** See `System.outsideDivergence`. */
+  /** Returns a message if the server responded differently to the same input in the last two runs, or null. */
   readonly divergence?: () => string | null;
 };
 

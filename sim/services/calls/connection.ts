@@ -31,11 +31,11 @@ export type WriteListener = (from: string, to: string, bytes: Buffer, message: O
 export interface CallLog {
   readonly calls: LiveCall[];
   readonly secrets: Secrets;
-  /** Whether bodies, headers and rows are decoded. See `Conversation`. */
+  /** Whether bodies, headers and rows are decoded. They are skipped if calls are decoded only to trigger faults. */
   readonly needsContent: boolean;
   readonly stepNames: StepNames;
   readonly step?: StepListener | undefined;
-  /** Whether faults can delay or drop messages. See `Sender`. */
+  /** Whether faults can delay or drop messages in this run. */
   readonly hasSenders: boolean;
   readonly listeners: Set<CallListener>;
   onWrite?: WriteListener;

@@ -29,7 +29,10 @@ export interface Origin extends Scope {
 
 export interface Attribution {
   origin: Origin;
-  /** How `origin` was found: user code was on the write's `stack`, or ran earlier (`context`). Only `certain` is final. */
+  /**
+   * How `origin` was found: from the `stack` of the write, or from user code that ran earlier (`context`). A response may correct
+   * both, but not `certain`.
+   */
   evidence: "context" | "stack" | "certain";
   readonly activity: string;
 }
@@ -126,7 +129,10 @@ export function finishCalls(live: readonly LiveCall[], secrets?: Secrets): Call[
   });
 }
 
-/** Takes the operation from the root of the parent chain, because a parent's origin may have been corrected since. */
+/**
+ * Returns the operation of the outermost request in the chain, because its origin may have been corrected after this call was
+ * made.
+ */
 export function operationOf(scope: Scope): string | null {
   let root = scope;
   while (root.parent !== null) root = root.parent.origin;

@@ -81,7 +81,7 @@ export class LostWrites {
     });
   }
 
-  /** Call this only after the run, because responses can still correct the origins of calls until then. */
+  /** Returns the lost writes. Call it only after the run, because responses can still correct the origins of calls until then. */
   all(): LostWrite[] {
     return this.lost.map(({ origin, at, ...write }) => ({
       ...write,

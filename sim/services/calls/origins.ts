@@ -65,7 +65,7 @@ export class Origins {
   private event = -1;
   /** The origin of the promise whose job is running. */
   private job: Origin | undefined;
-  /** `scope` and `entry` apply outside of promise jobs. `entry` is where the user's code last called a library. */
+  /** The current operation and request, outside of promise jobs. `entry` is where the user's code last called a library. */
   private scope: Scope = UNKNOWN;
   private entry = UNKNOWN;
   /** Where the user's code last ran in the current promise job. */
@@ -122,7 +122,7 @@ export class Origins {
     return { origin: own ?? this.job ?? this.entry, evidence: own === null ? "context" : "stack", activity };
   };
 
-  /** Declares that the code that runs next continues the work of `origin`. */
+  /** Attributes the code that runs next to the operation and source line of `origin`. */
   resume(origin: Origin): void {
     this.update();
     this.enter(origin, origin);

@@ -36,7 +36,10 @@ export type WaitListener = (machine: string, activity: string, kind: WaitKind) =
 
 export interface CallTap {
   readonly all: readonly LiveCall[];
-  /** Adds a listener for requests and responses, and returns a function that removes it. Works only if the plan has `trials`. */
+  /**
+   * Adds a listener for requests and responses, and returns a function that removes it. Works only in runs that try races or
+   * faults.
+   */
   listen(listener: CallListener): () => void;
   /** Sets the only listener for writes to connections. */
   listenToWrites(listener: WriteListener): void;
@@ -107,7 +110,7 @@ export function recordCalls(
   let order = 0;
   const origins = new Origins({
     kernel,
-    // Trials create their operations at run time, with labels that start with the client id and `#`.
+    // Race and fault experiments create their operations at run time, with labels that start with the client id and `#`.
     isOperation: (label) =>
       operations.has(label) || (clients.size > 0 && clients.has(label.split("#", 1)[0] as string)),
     hasUserCode: (machine) => !withoutUserCode.has(machine),

@@ -1,4 +1,7 @@
-/** Names calls so that faults can target them as steps. Names must not depend on source lines, which only a recorded run has. */
+/**
+ * Names calls so that a fault can target one, and applies faults to messages. Names do not use source lines, which only a
+ * recorded run has.
+ */
 import { ANSWER } from "../../engine/contract/program-steps.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";

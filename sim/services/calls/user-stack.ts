@@ -47,7 +47,7 @@ export class UserStacks {
   private readonly lines = new Map<string, SourceLine>();
   private readonly maps = new Map<string, ReturnType<typeof originalPlaces>>();
 
-  /** Returns null unless the user's code is on the synchronous stack. */
+  /** Captures the user's frames above `callee`. Returns null unless the user's code is on the synchronous stack. */
   capture(
     callee: (...args: never[]) => unknown,
   ): { readonly stack: SourceLine[]; readonly isInLibrary: boolean } | null {

@@ -1,7 +1,7 @@
 /** Lets invariants query a database after a run. Its clients are gone by then, and what they had not committed is rolled back. */
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 
-/** Typed like the result of `JSON.parse`. */
+/** A value from a database. It is `any`, like the result of `JSON.parse`, so that invariants need no casts. */
 // oxlint-disable-next-line typescript/no-explicit-any
 type Value = any;
 

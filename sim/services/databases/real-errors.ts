@@ -50,7 +50,10 @@ export const prolongPostgres: Substituter = (bytes) => {
   return { request: message("Q", `${sql}\n; DO $$ BEGIN PERFORM pg_sleep(0.02); END $$`) };
 };
 
-/** `deadlock` is simulated as a lock wait timeout, because one statement cannot imitate a real deadlock's rollback. */
+/**
+ * The SQLSTATE, error number and message of each injected error. A lock wait timeout replaces `deadlock`, because one statement
+ * cannot imitate a deadlock's rollback.
+ */
 const MYSQL_ERRORS = {
   cancel: ["70100", 1317, "Query execution was interrupted"],
   deadlock: ["HY000", 1205, "Lock wait timeout exceeded; try restarting transaction"],
@@ -82,7 +85,10 @@ export const failRedis: Substituter = (bytes, _error, { kind }) => {
 /** The command name follows the message header, the document length (4 bytes) and the first field's type (1 byte). */
 const COMMAND_NAME_AT = HEAD_BYTES + 4 + 1;
 
-/** MongoDB's fail points require test mode. Instead, misspell the command so that the server rejects it, and replace the response. */
+/**
+ * Injects an error: misspells the command so that the server rejects it, and replaces the response. MongoDB's own fail points
+ * would require test mode.
+ */
 export const failMongodb: Substituter = (bytes, _error, { transaction }) => {
   const isPlain =
     bytes.length > COMMAND_NAME_AT &&

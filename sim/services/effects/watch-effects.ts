@@ -123,7 +123,10 @@ export class EffectWatcher {
     return () => stores.every(({ error }) => error === null);
   }
 
-  /** Records effects for invariants. Call it before the machines start, so that setup precedes any client's locks. */
+  /**
+   * Prepares to record effects for invariants. Call it before the machines start, so that triggers are installed before any
+   * client takes a lock.
+   */
   record(): void {
     for (const each of this.stores) {
       if (each.hook === undefined) continue;
@@ -145,7 +148,7 @@ export class EffectWatcher {
     this.system.kernel.inspect(() => {
       for (const each of begun) this.enter(each, () => this.read(each));
     });
-    // A server that was never available for recording has served no client either, so it is not an error.
+    // Ignore a server that was down whenever we tried to start recording. It has served no client, so it has no effects.
     const isUnused = ({ server, history, error }: Watched): boolean =>
       server !== undefined && history === null && isTransient(error);
     const failed = this.stores.find((each) => each.error !== null && !isUnused(each));

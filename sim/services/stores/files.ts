@@ -25,7 +25,7 @@ export function runningOn(tree: FileTree): ProgramInstance {
   return instance;
 }
 
-/** Whether the simulator provides the entry itself, like a device or an unchanged project file, so it need not be saved. */
+/** Whether a file need not be saved because the simulator can recreate it, like a device or an unchanged project file. */
 export const isGiven = (entry: Entry, path: string, { isOpen }: Folder): boolean =>
   entry instanceof Device ||
   entry instanceof IdentityFile ||

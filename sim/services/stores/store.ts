@@ -65,7 +65,7 @@ export interface Rows {
   readonly describe: (stored: string) => Description;
 }
 
-/** Detects changes in stores without a change log, by comparing the rows of each "place" (table, key or file) with an earlier copy. */
+/** Detects changes in a store without a change log, by comparing the rows of each table, key or file with an earlier copy. */
 export class Snapshot {
   readonly places = new Map<string, Rows>();
   private readonly changes: Change[] = [];
@@ -84,7 +84,7 @@ export class Snapshot {
     this.compare(place, { stored: before, describe }, { stored: after, describe });
   }
 
-  /** Creates `take` and `contents` for a large store, whose first `take` returns no rows. @param update refreshes this snapshot */
+  /** Creates a store's `take` and `contents` methods. The first `take` reports no changes. @param update refreshes this snapshot */
   readers(update: () => void): Required<Pick<Store, "take" | "contents">> {
     this.isSilent = true;
     return {

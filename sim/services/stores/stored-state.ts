@@ -32,5 +32,5 @@ export function surplus<T>(all: readonly T[], others: readonly T[]): T[] {
   });
 }
 
-/** MongoDB stores a time-series collection in an internal collection of buckets. Other names are returned unchanged. */
+/** Returns the user's name for a collection: a time-series collection `x` is stored as `system.buckets.x`. */
 export const visibleCollection = (name: string): string => name.replace(/^system\.buckets\./, "");

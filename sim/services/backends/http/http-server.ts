@@ -25,7 +25,7 @@ export interface HttpServing extends TroubleSource {
   /** Exposes the routes' state to the simulator. Undefined in a run on real processes. */
   readonly store?: RouteAccess;
   readonly recorded?: RecordedProvider | undefined;
-  /** See `BackendRun.watchRoute`. */
+  /** Called before a route handles a POST or PATCH. @returns a function to call after the route has finished */
   readonly watchRoute?: ((request: string, state: unknown) => (() => void) | undefined) | undefined;
 }
 

@@ -50,7 +50,10 @@ export interface Message {
 
 const HEADER_BYTES = 12;
 const NOTHING = Buffer.alloc(0);
-/** The path of a Unix socket has at most 107 bytes, and `LD_PRELOAD` is split at spaces and colons. */
+/**
+ * Matches a path that can hold servers' folders: a Unix socket's path has at most 107 bytes, and `LD_PRELOAD` is split at spaces
+ * and colons.
+ */
 const USABLE_FOLDER = /^[\w./-]{1,60}$/;
 const NOBODY = 65_534;
 

@@ -52,7 +52,10 @@ export class Gateway {
     this.step();
   }
 
-  /** @param earliestUs keeps rounding from waking the server just before its deadline */
+  /**
+   * Runs the server until it is idle. @param earliestUs a lower bound for its clock, so that rounding cannot wake it just before
+   * a deadline
+   */
   step(earliestUs = 0): void {
     if (this.state === "closed") return;
     const { process, options } = this;

@@ -8,8 +8,8 @@ import type { ServerProcess } from "./server-process.ts";
 /** How long a server stays awake after a request, so that briefly deferred work, such as writing its log, precedes a crash. */
 const AFTER_REQUEST_US = 1_000_000;
 /**
- * The server still wakes for waits up to this long, which are part of ongoing work; they end together. MongoDB's coarse clock
- * ticks with such waits until it pauses, and would show a stale time if the server slept through them.
+ * An idle server still wakes for deadlines up to this far ahead, all in one wake-up. MongoDB updates its coarse clock after such
+ * short waits, and would show a stale time if it slept through them.
  */
 const BRIEF_US = 20_000;
 

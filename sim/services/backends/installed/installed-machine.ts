@@ -28,7 +28,10 @@ import { findProgram, versionOf } from "./software.ts";
 import { serverProgram } from "./surroundings.ts";
 import { Transcript } from "./transcript.ts";
 
-/** Must differ from the seed used to prepare the data files, or the server would generate the same ids again. */
+/**
+ * The seed of the server that is forked for each run. It differs from the seed that prepared the data files, or the server would
+ * generate the same ids again.
+ */
 const TEMPLATE_SEED = 1;
 
 /** The delay before the machine exits, so that the server's last output can still be sent. */
@@ -78,7 +81,7 @@ export async function loadInstalled(
 
 interface Start {
   readonly files: ServerFiles;
-  /** How many template servers (started once, then forked for each run) have already modified these files. */
+  /** How many times a server was started on these files after they were prepared. Each start needs another seed and time. */
   readonly templateCount: number;
   /** An existing, unused server process to reuse. */
   readonly idle?: ServerProcess | undefined;

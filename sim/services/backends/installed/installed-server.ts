@@ -1,4 +1,4 @@
-/** Describes how to run a database server that is installed on the host. `servers/` has one implementation per product. */
+/** Describes how to run a database server that is installed on the host. Each database implements it in its `installed.ts`. */
 import type { ServerAccess } from "../store-access.ts";
 import type { Connection } from "./connection.ts";
 import type { Software } from "./software.ts";
@@ -36,7 +36,7 @@ export interface InstalledServer {
   prepare?(connect: () => Connection): Promise<readonly string[]>;
   /** Returns accessors that apply each copy's recorded server settings after `setup`. See `recorded-settings.ts`. */
   settingsTargets?(connect: () => Connection): readonly SettingsTarget[];
-  /** Runs an invariant's query on a new connection. See `final-state/`. */
+  /** Runs an invariant's query on a new connection. */
   query(connection: Connection, request: never): unknown;
   /** Rewrites the traffic of one client connection. If undefined, bytes pass through unchanged. */
   translate?(ends: ConnectionEnds): Translator;

@@ -13,7 +13,10 @@ import { COMPILER, findProgram, installCommand } from "./software.ts";
 export const CONTROLLER = "controller";
 export const LIBRARY = "preload.so";
 
-/** `_FORTIFY_SOURCE` is disabled because its headers define some of the functions that our preload library replaces. */
+/**
+ * Compiler flags. `_FORTIFY_SOURCE` is disabled because its headers define some of the functions that our preload library
+ * replaces.
+ */
 const FLAGS = ["-std=gnu11", "-O1", "-w", "-U_FORTIFY_SOURCE"];
 const LIBRARY_FLAGS = ["-shared", "-fPIC", "-fvisibility=hidden", "-pthread", "-ldl"];
 

@@ -1,6 +1,7 @@
 /**
- * A profile is what a server reports about itself. `record` stores the profile of the real server in its copy, and the simulator
- * reads the profile of its own server with the same queries. This folder has the queries and rules for each kind of server.
+ * Describes a database server's version and settings. `record` stores this profile of the real server in its copy, and the
+ * simulator reads the profile of its own server with the same queries. Each database has its queries and rules in its
+ * `settings.ts`.
  */
 import { hashOf } from "../../../engine/files/disk-cache.ts";
 import { isRandom, isSecret } from "../../../engine/text/secret-names.ts";

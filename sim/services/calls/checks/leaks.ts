@@ -4,7 +4,7 @@ import { time } from "../../../engine/text/time-text.ts";
 import { type LiveCall, waitingLines } from "../live-call.ts";
 import { type CheckedRun, type CheckFinding, isConfirmed, isSubscription, STUCK_US } from "./checked-run.ts";
 
-/** The minimum count that is reported as a leak. With fewer, each module of the program may simply have its own. */
+/** The minimum number of idle connections or intervals that is reported as a leak. With fewer, each module may simply have its own. */
 const PILE_MIN = 5;
 
 type Calls = readonly [LiveCall, ...LiveCall[]];

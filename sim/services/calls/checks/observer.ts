@@ -88,7 +88,10 @@ export class Observer {
     });
   };
 
-  /** See `BackendRun.watchRoute`. */
+  /**
+   * Notes whether a repeated request changes the state of an `http()` mock. @returns a function to call after the route has
+   * finished
+   */
   watchRoute(machine: string, request: string, state: unknown): (() => void) | undefined {
     const [moment, identity] = [`${machine} ${this.kernel.nowUs}`, `${machine} ${request}`];
     this.routeEffects.set(moment, null);

@@ -21,7 +21,7 @@ interface Hpack {
 }
 
 const hpack = untyped as Hpack;
-/** The table can safely be larger than the sender's, because entries are indexed from the newest. */
+/** The size of our header table. It can safely be larger than the sender's, because entries are indexed from the newest. */
 const TABLE_BYTES = 1_048_576;
 
 /** Creates a decoder for one direction of a connection. The decoder returns alternating header names and values. */

@@ -42,7 +42,7 @@ export const decodeHttp2: Decoder = (conversation) => {
     if (exchange !== undefined) exchange.extend(request);
     else exchanges.set(id, (stream.exchange = conversation.ask(request)));
   }
-  /** Exchanges outlive their streams, because a client may cancel while the response is in flight. */
+  /** The calls by stream id. They are kept after their stream ends, because a client may cancel while the response is in flight. */
   const exchanges = new Map<number, Exchange>();
 
   function* read(side: Side): Reading {

@@ -1,4 +1,4 @@
-/** The recorder's own connection to a database server, with optional TLS. */
+/** The connection that `cache-sim record` opens to the user's running database server, with optional TLS. */
 import { randomBytes } from "node:crypto";
 import net from "node:net";
 import tls from "node:tls";

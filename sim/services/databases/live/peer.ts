@@ -46,11 +46,11 @@ export const distinctPeers = (peers: readonly Peer[]): Peer[] => [
   ...new Map(peers.map((peer) => [JSON.stringify(peer), peer])).values(),
 ];
 
-/** Returns a key that is equal for peers that one simulated machine replaces. */
+/** Returns a key that identifies a server. All connections with the same key go to one simulated machine. */
 export const serverKey = (peer: Peer): string =>
   `${peer.protocol} ${addressOf(LOOPBACK.test(peer.host) ? { ...peer, host: "localhost" } : peer)}`;
 
-/** Returns a key that is equal for peers that one copy covers. Simulated MongoDB and Redis check logins, so each user has a copy. */
+/** Returns a key that identifies a database to copy. MongoDB and Redis get one copy per user, because their copies hold the login. */
 export function storeKey(peer: Peer): string {
   const { protocol, database, user } = peer;
   const login = protocol === "mongodb" || protocol === "redis" ? user : undefined;

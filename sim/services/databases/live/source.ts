@@ -32,6 +32,6 @@ export interface Source {
   copy(target: Target): Promise<void>;
 }
 
-/** MySQL and MongoDB report the privileges of the login that makes the copy, which may not be the service's. */
+/** Marks the profile's privileges as unknown if the copy is made with a login other than the service's. */
 export const forLogin = (profile: ServerProfile, isOfService: boolean): ServerProfile =>
   isOfService ? profile : { ...profile, traits: { ...profile.traits, privileges: "unknown" } };

@@ -121,7 +121,7 @@ function loadCopy(connection: Connection, { name, body }: Copy): void {
   }
 }
 
-/** The first field of a message names its command. */
+/** Whether the message is a driver's monitoring command. The name of a message's first field is its command. */
 function isHeartbeat(request: Buffer): boolean {
   const start = HEAD_BYTES + BEFORE_NAME_BYTES;
   if (request.length <= start || request.readInt32LE() !== request.length) return false;

@@ -1,6 +1,6 @@
 /**
  * Tracks data changes in MongoDB. `dbHash` shows which small collections have changed, and those are reread. In large
- * collections, only the documents that `mongodb-writes.ts` finds are reread.
+ * collections, only the documents that `writes.ts` finds are reread.
  */
 import type { Document } from "bson";
 import type { Data } from "../../../engine/contract/history.ts";
@@ -274,7 +274,8 @@ export function openMongodb(access: ServerAccess): Store {
       }
     },
     save() {
-      // Track large collections only now. Runs that never call `save` read them just twice, so tracking would not pay off.
+      // Start tracking the writes to large collections here. A run that never calls `save` reads them only twice, so tracking
+      // would not pay off.
       trackLarge();
       return (undoAll) => {
         // Kill the sessions, because a MongoDB transaction outlives the connection that began it.

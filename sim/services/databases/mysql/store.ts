@@ -1,6 +1,6 @@
 /**
  * Tracks data changes in MariaDB or MySQL. Hashes show which small tables have changed, and those are reread. In large tables,
- * only the rows that `mysql-writes.ts` finds are reread.
+ * only the rows that `writes.ts` finds are reread.
  */
 import { logIn, quoted, resultOf, runScript } from "./client.ts";
 import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
@@ -198,7 +198,7 @@ export function openMysql(access: ServerAccess): Store {
     save() {
       const tables = listTables();
       const known = new Set(tables.map(placeOf));
-      // Install the triggers only now. Runs that never call `save` read the tables just twice, and need no triggers.
+      // Install the logging triggers here. A run that never calls `save` reads the tables only twice, and needs no triggers.
       writes.begin(tables);
       const counters = new Map(run(COUNTERS).map((names) => [placeOf(names), names[2]]));
       return (undoAll) => {

@@ -17,7 +17,10 @@ const CREATE_LOG = `create table if not exists ${LOG}
   (id bigint unsigned primary key, table_number int, kind int, row_key mediumblob) engine = InnoDB`;
 /** The kinds of logged write: to plain values only, to the row's keys (or a delete), or to a value that foreign keys reference. */
 const KIND = { values: 0, links: 1, referenced: 2 };
-/** This query and `CASCADING` are joined in JavaScript, since the server joins `information_schema` views slowly. */
+/**
+ * Lists the columns of all foreign keys. We join the result with that of `CASCADING` in JavaScript, since the server joins
+ * `information_schema` views slowly.
+ */
 const FOREIGN_KEYS = `select table_schema, table_name, constraint_name, referenced_table_schema, referenced_table_name, column_name,
   referenced_column_name from information_schema.key_column_usage where referenced_table_name is not null order by ordinal_position`;
 const CASCADING = `select constraint_schema, table_name, constraint_name, delete_rule from information_schema.referential_constraints
@@ -127,7 +130,8 @@ export class MysqlWrites {
     }
     const logged = run(`select id, table_number, kind, row_key from ${LOG} order by id`);
     const { keys, whole } = this.suspectsOf(logged);
-    // Hit any lock error before changing the snapshot, since a retry needs the old parent rows to find their children.
+    // Do all reads that can fail on a lock before changing the snapshot, since a retry needs the old parent rows to find their
+    // children.
     const found = this.tracked.flatMap((table) => {
       if (whole.has(table) || ids.get(table.place) !== this.ids.get(table.place)) {
         whole.add(table);

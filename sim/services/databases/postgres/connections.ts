@@ -4,7 +4,7 @@ import { type Input, withoutWaiting } from "../../../engine/wire/input.ts";
 import { errorMessage, type Problem, readFirstMessage } from "./wire.ts";
 
 export const PORT = 5432;
-/** How long a server spends on crash recovery before it accepts clients. */
+/** How long a simulated PostgreSQL server rejects clients after a restart, to imitate crash recovery. */
 export const RECOVERY_MS = 200;
 export const STARTING: Problem = {
   severity: "FATAL",

@@ -48,7 +48,7 @@ const ROLES = `select format('CREATE ROLE %I %s;', rolname, concat_ws(' ', case 
   union all select format('ALTER DATABASE postgres OWNER TO %s;', datdba::regrole) from pg_database where datname = current_database()`;
 const RESTRICTED_ROLES = `select rolname from pg_roles
   where rolcanlogin and not rolsuper and rolname <> 'postgres'`;
-/** `pg_dump` omits the privileges on the database, and the default ones on `public`, which changed in PostgreSQL 15. */
+/** Generates the `GRANT` statements that `pg_dump` omits: those on the database, and the default ones on the schema `public`. */
 const GRANTS = `select 'REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC;'
   union all select format('GRANT %s ON %s TO %s;', privilege_type, object, case grantee when 0 then 'PUBLIC' else grantee::regrole::text end)
     from (select 'DATABASE postgres', coalesce(datacl, acldefault('d', datdba)) from pg_database where datname = current_database()

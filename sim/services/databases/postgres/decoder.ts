@@ -46,7 +46,7 @@ export const isPostgres = (first: Buffer): boolean =>
 
 interface Statement {
   readonly sql: string;
-  /** The result columns are stored because clients request their description only once. */
+  /** The statement's result columns. They are kept because a client requests their description only once. */
   columns: readonly Column[];
 }
 
@@ -133,7 +133,7 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
     if (expected[0]?.type === "execute" && expected[1]?.type !== "sync") answerFirst(result);
   }
 
-  /** After an error the server skips everything up to the next `Sync`. */
+  /** Fails the current call and all pending ones up to the next `Sync`, which the server skips after an error. */
   function failed(error: ReadonlyMap<string, string>): void {
     let answer = failure(error.get("C") ?? "", error.get("M") ?? "");
     // For a foreign key violation, only the detail field names the other table. Omit the key's value, which may be private.

@@ -35,7 +35,7 @@ const CONFIG = {
   max_wal_senders: 0,
   superuser_reserved_connections: 0,
   shared_buffers: "16MB",
-  // With the default of one second, clients would time out before they saw the deadlock error.
+  // Detect deadlocks at once. With the default of one second, clients would time out before they saw the deadlock error.
   deadlock_timeout: "1ms",
   timezone: "UTC",
   log_timezone: "UTC",
@@ -139,7 +139,7 @@ function select(connection: Connection, database: string, sql: string): string[]
 const roleOf = (copy: Copy | undefined, user: string): string =>
   copy?.restrictedRoles?.includes(user) === true ? user : "postgres";
 
-/** The simulated name of any recorded database but the first. The first one is always loaded as `postgres`. */
+/** Returns the database name under which an additional copy is loaded. The first copy is always loaded as `postgres`. */
 const nameOf = ({ database = "" }: Copy): string =>
   database === "postgres" ? "recorded postgres" : database;
 

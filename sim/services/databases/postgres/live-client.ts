@@ -28,7 +28,7 @@ const AUTHENTICATION = { ok: 0, cleartext: 3, md5: 5, sasl: 10 };
 export const TIMEOUTS = "set local lock_timeout = '5s'; set local statement_timeout = 0";
 /** Statements of `pg_dump` that we replace. They would lock even tables that the user cannot read, and wait for locks forever. */
 const REPLACED = /^(?:LOCK TABLE|SET lock_timeout) /;
-/** `pg_dump` reads each sequence although it writes no data here, and a role with only `USAGE` may not do that. */
+/** Matches the query with which `pg_dump` reads a sequence. We fake its result, since a role with only `USAGE` may not run it. */
 const SEQUENCE_STATE = /^SELECT last_value, is_called FROM /;
 const LOCK_NOT_AVAILABLE = "55P03";
 

@@ -75,7 +75,7 @@ export async function loadPostgres(
   let database: Database;
   const prepare = async (): Promise<void> =>
     void (database = await (creating ??= createDatabase(file, saved ?? schema, startMs)));
-  // Store the result of applying the schema, so that a thread that only validates it need not create the database.
+  // Keep the schema's notes on disk, so that a later command that only needs the notes does not have to create the database.
   const notes =
     saved !== undefined || schema.scripts.length === 0
       ? (saved ?? schema).notes

@@ -41,7 +41,7 @@ const settingsQuery = (column: string): string => `select name,
       else concat(${column}, case when unit !~ '^[0-9]' and ${column} !~ '^-' then unit end) end,
     ${column} is distinct from boot_val
   from pg_settings where name !~ '[.]'`;
-/** `pg_settings` does not list custom settings, so they are requested by name. */
+/** Builds a query for custom settings. `pg_settings` does not list them, so they are requested by name. */
 const customQuery = (custom: readonly string[]): string => `select name, current_setting(name, true), true
   from unnest(array[${custom.map(quoted).join()}]::text[]) name where current_setting(name, true) is not null`;
 
@@ -108,7 +108,8 @@ export function postgresTarget(
     rules: RULES,
     read: () => postgresProfile(select, { role, custom, column: "setting" }),
     async set(name, value) {
-      // The simulator shortens the default on purpose, so that clients see deadlocks before they time out.
+      // Keep the simulator's short `deadlock_timeout` unless the user changed the setting, so that clients see deadlocks before
+      // they time out.
       if (name === "deadlock_timeout" && !changed.includes(name)) return;
       const statement = `format('alter database %I set %I to %L', current_database(), ${quoted(name)}, ${quoted(value)})`;
       await select(`set transaction read write; do ${quoted(`begin execute ${statement}; end`)}`);

@@ -93,7 +93,7 @@ const UNCAPTURED = `
   union all select 'database ' || d.datname from pg_database d join pg_stat_database s on datid = d.oid
     where not datistemplate and d.datname not in (current_database(), 'postgres') and (numbackends > 0 or tup_inserted > 0)`;
 const WITHOUT_TRIGGERS = "set local session_replication_role = replica; set local cache_sim.is_undo = 'on';";
-/** Terminates all client sessions, because one that sleeps or waits for a lock does not notice that its client is gone. */
+/** SQL that terminates all client sessions. A session that sleeps or waits for a lock does not notice that its client is gone. */
 const END_SESSIONS = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and pid <> pg_backend_pid()`;
 /** These settings last for one transaction only, since on PGlite we share the session with the clients. */

@@ -19,7 +19,7 @@ export function readCopyTexts({ kind, body }: Pick<Copy, "kind" | "body">, sink:
   ({ postgres: readPostgres, mysql: readMysql, mongodb: readMongodb, redis: readRedis })[kind](body, sink);
 }
 
-/** The keys of nested objects count as values, since they may be user names. */
+/** Passes every string and number in `data` to the sink. The keys of nested objects are included, since they may be user names. */
 function readValue(data: unknown, sink: TextSink): void {
   if (typeof data === "string") {
     const parsed = tryJsonObject(data);

@@ -17,11 +17,14 @@ import { type Vocabulary, vocabularyOf, WORD } from "./words.ts";
 type Copies = readonly Pick<Copy, "kind" | "body">[];
 type Range = [start: number, end: number];
 
-/** Timestamps, amounts and counts are not pseudonymized, because bug reports depend on them. */
+/** Matches timestamps. Like amounts and counts, they get no pseudonyms, because bug reports depend on them. */
 const TIMESTAMP = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.Z+-]*/g;
 const QUANTITY = /^(?:\d{1,8}|\d+\.\d+|[\d./-]{1,7})$/;
 const TOO_SHORT = /^(?:\w\w|.)$/;
-/** What may separate two words of a phrase. Quotes, tags and table borders may not, so that JSON and markup stay valid. */
+/**
+ * Matches the text that may separate two words of a phrase. Quotes, tags and table borders end a phrase, so that JSON and markup
+ * stay valid.
+ */
 const GAP = /^\s*[^"<>|{}[\]\s]{0,3}\s*$/;
 const ENCODED = /(?<!\\)(?:\\+x[\da-f]{12,}|[\w+/-]{12,})/g;
 

@@ -18,7 +18,7 @@ export class TextSet {
     return this.slots[this.slotOf(hashOf(text))] !== 0;
   }
 
-  /** Linear probing; 0 marks a free slot. */
+  /** Returns the array index that holds the hash, or else the free index where it belongs (linear probing; 0 means free). */
   private slotOf(hash: number): number {
     const mask = this.slots.length - 1;
     let slot = hash & mask;

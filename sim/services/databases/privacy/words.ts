@@ -2,7 +2,7 @@
 import { memoized } from "../../../engine/kernel/collections.ts";
 
 const LETTER = String.raw`[\p{L}\p{M}\p{N}]`;
-/** A pseudonym, a UUID and a number with separators each count as one word. */
+/** Matches one word. A pseudonym, a UUID and a number with separators each count as one word. */
 export const WORD = new RegExp(
   String.raw`private-[\da-f]{6}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\d+(?:[-./]\d+)+|${LETTER}+(?:_+${LETTER}+)*`,
   "gu",

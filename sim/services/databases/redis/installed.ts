@@ -22,9 +22,12 @@ const PERSISTENCE = {
   everysec: { save: "", appendonly: "yes", appendfsync: "everysec" },
   always: { save: "", appendonly: "yes", appendfsync: "always" },
 };
-/** Runs last only seconds, so the primary syncs a replica at once instead of waiting for more replicas. */
+/** Default Redis options. A run lasts only seconds, so the primary syncs a replica at once instead of waiting for more replicas. */
 const CONFIG = { "repl-diskless-sync-delay": 0, "jemalloc-bg-thread": "no", "set-proc-title": "no" };
-/** On arm64, Redis checks for a kernel bug through /proc, and would exit because the simulator makes /proc look empty. */
+/**
+ * Turns off a check for a kernel bug that Redis does on arm64. It reads /proc, which the simulator makes look empty, so Redis
+ * would exit.
+ */
 const ARM64_CONFIG = { "ignore-warnings": "ARM64-COW-BUG" };
 /** Options that users may not set, because the simulator sets them or cannot support them (I/O threads busy-wait). */
 const RESERVED =

@@ -127,7 +127,10 @@ function wordsOfComment(comment: string): string {
 
 function createSections() {
   let isUp = true;
-  /** The file's opening marker. Some markers look like ordinary comments, so they count only if the file opened in the same style. */
+  /**
+   * The marker comment with which the file begins. A plain `-- down` ends the migration only if the file began with `-- up` or
+   * similar.
+   */
   let style = "";
   return {
     isUp: (): boolean => isUp,

@@ -177,7 +177,7 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
     },
     // There is nothing to save, because restoring the disk also restores the database files.
     save: () => () => {},
-    /** Only tables with `AUTOINCREMENT` have a counter that can be moved to its own id range. */
+    /** Moves each table's next id into a separate range. Only tables with `AUTOINCREMENT` have a counter that can be moved. */
     separateIds(claim) {
       for (const path of paths()) {
         inTransaction(path, (query, connection) => {

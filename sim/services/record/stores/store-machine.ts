@@ -16,7 +16,10 @@ const EXTENSIONS = { postgres: ".sql", mysql: ".sql", mongodb: ".mongodb", redis
 
 export const copyExtension = ({ protocol }: Peer): string => EXTENSIONS[protocol as StoreProtocol];
 
-/** The result does not depend on this computer. @param copies the copies of one server, earliest first */
+/**
+ * Derives the machine's settings from the copies alone, whatever is installed here. @param copies the copies of one server,
+ * earliest first
+ */
 export function storeMachineOf(
   copies: readonly { readonly peer: Peer; readonly file: string }[],
 ): StoreMachine {

@@ -43,7 +43,7 @@ export async function createDatabase(
   contents: Schema | SavedDatabase,
   startMs = WALL_START_MS,
 ): Promise<Database> {
-  // Start at the default time, because the empty database files are shared by all simulated systems.
+  // Create the empty database at the default start time, because all simulated systems share its files.
   let present = beginning(WALL_START_MS);
   const { PGlite, file } = loadPGlite(from, () => present, Math.min(startMs, WALL_START_MS));
   const isSaved = "files" in contents;

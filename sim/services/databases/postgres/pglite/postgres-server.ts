@@ -1,5 +1,5 @@
 /**
- * The server program of a `postgres()` machine. PGlite has a single session, so clients take turns using it: a turn lasts for one
+ * The server program of a `postgres()` machine. PGlite has a single session, so one client at a time uses it for a whole
  * transaction, as if that transaction locked everything.
  */
 import { createServer, type Socket } from "node:net";
@@ -23,7 +23,10 @@ import { ChangingFunctions, createSessionSettings, type SessionSettings } from "
 import { readTimeouts, TIMEOUT_ERRORS, type TimeoutName, type Timeouts, timeoutsOf } from "./timeouts.ts";
 import { featuresIn } from "./used-features.ts";
 
-/** How long a session waits for the database by default. A longer wait may be a deadlock with the same program's other connection. */
+/**
+ * The default time that a session waits for another's transaction. A longer wait may be a deadlock between two connections of one
+ * program.
+ */
 const TURN_MS = 5000;
 
 const FULL: Problem = { severity: "FATAL", code: "53300", text: "sorry, too many clients already" };
@@ -186,7 +189,10 @@ export function serve(
     session.timers.set("queue", setTimeout(giveUp, Math.min(lockMs, statementMs)));
   }
 
-  /** Switches the database away from the current session. @returns whether its settings were left in place for the next session */
+  /**
+   * Takes the current session's settings and objects out of the database. @returns whether its settings were left in place for
+   * the next session
+   */
   function leave(next?: Session): boolean {
     if (present === null) return false;
     // Hiding and dropping session objects needs superuser rights, so the settings must be reset if there may be such objects.
@@ -309,7 +315,7 @@ export function serve(
     }
   }
 
-  /** Sends an error, unless one has been sent already, and ReadyForQuery if the group of messages ends here. */
+  /** Rejects a batch: sends the error once per `Sync`, followed by ReadyForQuery unless the batch ends with `Flush`. */
   function refuse(session: Session, batch: readonly Message[], problem?: Problem): void {
     const isEnd = batch.at(-1)?.type !== "H";
     const error = session.isRefused || problem === undefined ? [] : [errorMessage(problem)];

@@ -28,7 +28,10 @@ const NAMED = `select format('deallocate %I', name), name from pg_prepared_state
 /** An OID far above any that PostgreSQL assigns during a run. */
 const UNUSED_OID = 4_000_000_000;
 
-/** `DISCARD TEMP` drops everything that depends on the temporary schema, so hidden objects are moved to a fake schema OID. */
+/**
+ * Builds SQL that moves objects to another schema OID. Hidden objects get a fake one, so that another client's `DISCARD TEMP`
+ * keeps them.
+ */
 const moveDependents = (from: string | number, to: string | number): string =>
   `update pg_depend set refobjid = ${to} where refclassid = 'pg_namespace'::regclass and refobjid = ${from}::oid`;
 

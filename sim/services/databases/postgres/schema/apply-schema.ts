@@ -164,7 +164,7 @@ function isClientEncoding({ words }: SchemaStep): boolean {
   return words[0] === "set" && words[1] === "client_encoding";
 }
 
-/** Errors that psql prints and passes over when it restores a sound dump into an empty database. */
+/** Whether the error is expected when a valid dump is restored into an empty database. psql prints such errors and continues. */
 function isHarmlessInDump({ words }: SchemaStep, { code, text }: SqlError): boolean {
   // A dump made with `--clean` drops objects that do not exist yet.
   if (words[0] === "drop" || (words[0] === "alter" && words.includes("drop"))) return code !== "42601";

@@ -7,11 +7,11 @@ import type { Session, SqlError } from "./session.ts";
 const CODE = { foreignKey: "23503", existingObject: "42710", existingSchema: "42P06" };
 const MISSING_COLLATION = /^collation "pg_catalog\.(.+)" for encoding .* does not exist$/;
 const ABOUT_RIGHTS = /^(?:grant|revoke|alter default privileges|alter database) /;
-/** The superuser runs `schema`, and the service's role must be able to use what that creates. */
+/** SQL that lets every role use the objects that the `schema` option creates later, since those belong to the superuser. */
 const GRANT_NEW_OBJECTS = ["schemas", "tables", "sequences"]
   .map((kind) => `alter default privileges grant all on ${kind} to public;`)
   .join("\n");
-/** The `MAINTAIN` privilege was added in PostgreSQL 17, so older servers reject it. */
+/** Matches the `MAINTAIN` privilege in a grant. It was added in PostgreSQL 17, so older servers reject it. */
 const MAINTAIN = /,MAINTAIN\b|\bMAINTAIN,/;
 
 export const quotedName = (name: string): string => `"${name.replaceAll('"', '""')}"`;
