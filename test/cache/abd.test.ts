@@ -15,8 +15,8 @@ function replicasOf(key: string, replication = 3): readonly string[] {
   return createPlacement({ nodes: cluster.names, replication }).ownersOf(key);
 }
 
-describe("abd, undisturbed", () => {
-  test("what one node sets, every node gets; what one deletes, none does", async () => {
+describe("the abd policy without faults", () => {
+  test("a set or delete through one node is visible through every node", async () => {
     cluster = createCluster(5);
     await cluster.node("n1").set("k", { name: "John", tags: [1, null] });
     for (const name of cluster.names) {
@@ -31,7 +31,7 @@ describe("abd, undisturbed", () => {
     for (const name of cluster.names) expect(await cluster.node(name).get("k")).toBe("third");
   });
 
-  test("works alone, and with two", async () => {
+  test("stores and reads a value in clusters of one and two nodes", async () => {
     for (const count of [1, 2]) {
       cluster = createCluster(count);
       await cluster.node("n1").set("k", count);
@@ -40,7 +40,7 @@ describe("abd, undisturbed", () => {
     }
   });
 
-  test("the key's replicas hold the record, all of them the same, and nobody else does", async () => {
+  test("all replicas of a key hold the same record, and no other node holds it", async () => {
     cluster = createCluster(5);
     await cluster.node("n1").set("k", "v");
     const replicas = replicasOf("k");
@@ -53,7 +53,7 @@ describe("abd, undisturbed", () => {
     ).toBe(1);
   });
 
-  test("says whether this node held the value itself", async () => {
+  test("lookup reports the source as local on a replica and as remote on other nodes", async () => {
     cluster = createCluster(5);
     await cluster.node("n1").set("k", "v");
     const replicas = replicasOf("k");
@@ -82,7 +82,7 @@ describe("abd, undisturbed", () => {
     expect([...versions]).toEqual(["10.n1@1"]);
   });
 
-  test("concurrent sets by all nodes: one wins, everywhere", async () => {
+  test("after concurrent sets through all nodes, every node returns the same value", async () => {
     cluster = createCluster(5, { latencyMs: 5 });
     await cluster.await(Promise.all(cluster.names.map((name) => cluster.node(name).set("k", name))));
     const found = await cluster.await(Promise.all(cluster.names.map((name) => cluster.node(name).get("k"))));
@@ -90,8 +90,8 @@ describe("abd, undisturbed", () => {
   });
 });
 
-describe("abd and time", () => {
-  test("a value lives exactly for its ttl, counted from the call", async () => {
+describe("expiry under the abd policy", () => {
+  test("a value expires exactly one TTL after the set call", async () => {
     cluster = createCluster(3);
     await cluster.node("n1").set("k", "v", 1000);
     cluster.clock.advanceBy(999);
@@ -100,7 +100,7 @@ describe("abd and time", () => {
     expect(await cluster.node("n2").lookup("k")).toEqual({ status: "miss" });
   });
 
-  test("a read extends nothing", async () => {
+  test("a read does not extend the TTL", async () => {
     cluster = createCluster(5);
     await cluster.node("n1").set("k", "v", 1000);
     cluster.clock.advanceBy(900);
@@ -109,7 +109,7 @@ describe("abd and time", () => {
     for (const name of cluster.names) expect(await cluster.node(name).get("k")).toBeUndefined();
   });
 
-  test("an expired version does not uncover an older one that lives longer", async () => {
+  test("when the newest version expires, an older version with a longer TTL does not reappear", async () => {
     cluster = createCluster(3);
     await cluster.node("n1").set("k", "old", 3_600_000);
     cluster.network.cut(["n3"], ["n1", "n2"]);
@@ -120,7 +120,7 @@ describe("abd and time", () => {
       expect(await cluster.node(name).lookup("k")).toEqual({ status: "miss" });
   });
 
-  test("expired and deleted records are dropped after their grace, and not before", async () => {
+  test("expired and deleted records are dropped only after the grace period", async () => {
     cluster = createCluster(3, { timing: { graceMs: 60_000 } });
     await cluster.node("n1").set("short", "v", 1000);
     await cluster.node("n1").set("deleted", "v");
@@ -136,8 +136,8 @@ describe("abd and time", () => {
   });
 });
 
-describe("abd told that clocks may be wrong by 10 s", () => {
-  test("keeps expired and deleted records that much longer, since another clock may be ahead", async () => {
+describe("the abd policy with a clock skew bound of 10 s", () => {
+  test("keeps a deleted record for 10 s beyond the grace period", async () => {
     cluster = createCluster(3, { timing: { graceMs: 60_000 }, clockSkewMs: 10_000 });
     await cluster.node("n1").set("k", "v");
     await cluster.node("n1").delete("k");
@@ -147,7 +147,7 @@ describe("abd told that clocks may be wrong by 10 s", () => {
     for (const name of cluster.names) expect(cluster.node(name).getStats().cacheSize).toBe(0);
   });
 
-  test("never serves what lives no longer than that, and keeps it as the newest all the same", async () => {
+  test("a value with a TTL of at most 10 s reads as a miss, but still replaces the older value", async () => {
     cluster = createCluster(3, { clockSkewMs: 10_000 });
     await cluster.node("n1").set("k", "old", 60_000);
     await cluster.node("n1").set("k", "new", 10_000);
@@ -158,7 +158,7 @@ describe("abd told that clocks may be wrong by 10 s", () => {
 });
 
 describe("abd under partitions", () => {
-  test("a majority goes on, a minority is unavailable, which is not a miss", async () => {
+  test("the majority side keeps working, and the minority side reports unavailable, not a miss", async () => {
     cluster = createCluster(3);
     await cluster.node("n1").set("k", "v1");
     cluster.network.cut(["n3"], ["n1", "n2"]);
@@ -178,7 +178,7 @@ describe("abd under partitions", () => {
     expect(error.message).toContain("within 1000 ms");
   });
 
-  test("a write that was never sent out certainly did not happen", async () => {
+  test("a write that fails as unavailable does not take effect after the partition heals", async () => {
     cluster = createCluster(3);
     cluster.network.cut(["n3"], ["n1", "n2"]);
     const error = await cluster.failure(cluster.node("n3").set("k", "v"));
@@ -189,7 +189,7 @@ describe("abd under partitions", () => {
       expect(await cluster.await(cluster.node(name).get("k"))).toBeUndefined();
   });
 
-  test("a write that was sent out but not confirmed may happen", async () => {
+  test("a write that was sent but not acknowledged fails as indeterminate and can still take effect", async () => {
     cluster = createCluster(3, { latencyMs: 10 });
     const set = cluster.node("n1").set("k", "v", 60_000, { deadlineMs: 200 });
     // The versions are back after 20 ms; then the stores are on their way.
@@ -222,7 +222,7 @@ describe("abd under partitions", () => {
     expect(await cluster.await(cluster.node("n3").get("k"))).toBe("v");
   });
 
-  test("an operation goes on when the partition heals within its deadline", async () => {
+  test("a write completes if the partition heals before its deadline", async () => {
     cluster = createCluster(3);
     cluster.network.cut(["n1"], ["n2", "n3"]);
     const set = cluster.node("n1").set("k", "v");
@@ -232,7 +232,7 @@ describe("abd under partitions", () => {
     expect(await cluster.await(cluster.node("n2").get("k"))).toBe("v");
   });
 
-  test("replicas are equal again some rounds of repair after a partition", async () => {
+  test("background repair makes the replicas equal again after a partition heals", async () => {
     cluster = createCluster(5, { replication: 3 });
     const keys = Array.from({ length: 40 }, (_, index) => `k${index}`);
     for (const key of keys) await cluster.await(cluster.node("n1").set(key, "old"));
@@ -252,7 +252,7 @@ describe("abd under partitions", () => {
 });
 
 describe("abd when stores are full", () => {
-  test("a new key is refused before anything is sent, an old one is still written, none is evicted", async () => {
+  test("rejects a new key with StoreFullError, still updates existing keys, and evicts nothing", async () => {
     cluster = createCluster(3, { limits: { recordsMax: 2 } });
     await cluster.node("n1").set("a", 1);
     await cluster.node("n1").set("b", 1);
@@ -268,7 +268,7 @@ describe("abd when stores are full", () => {
 });
 
 describe("abd's health checks", () => {
-  test("a silent peer becomes degraded, then unhealthy; two answers make it healthy", async () => {
+  test("a silent peer becomes degraded, then unhealthy, and is healthy again after two responses", async () => {
     cluster = createCluster(3, { timing: { healthMs: 1000 } });
     const status = () => cluster.node("n1").getStateSnapshot().nodes.get("n3");
     await cluster.pass(3000);
@@ -290,7 +290,7 @@ describe("abd's health checks", () => {
     expect(status()).toMatchObject({ status: "healthy", consecutiveErrors: 0 });
   });
 
-  test("a peer that is down is an error at once, not after a round of silence", async () => {
+  test("a health check of a crashed peer records a connection reset rather than a timeout", async () => {
     cluster = createCluster(2, { timing: { healthMs: 1000 } });
     cluster.crash("n2");
     await cluster.pass(2100);

@@ -7,7 +7,7 @@ import { type Cluster, createCluster } from "./cluster.ts";
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-test("what a node has done alone is there for those who join it, and goes on from there", async () => {
+test("data written to a single-node cluster stays readable and writable after other nodes join", async () => {
   cluster = createCluster(3, { policy: policyNamed("paxos"), members: ["n1"] });
   const cache = cluster.node("n1");
   const add = async (through: string): Promise<number> => {
@@ -27,7 +27,7 @@ test("what a node has done alone is there for those who join it, and goes on fro
   expect(cache.peek("k")).toBeUndefined();
 });
 
-test("a node that has stopped tells nothing, though it was alone", async () => {
+test("peek and get fail after the only node of a cluster has stopped", async () => {
   cluster = createCluster(1, { policy: policyNamed("paxos") });
   const cache = cluster.node("n1");
   await cluster.await(cache.set("k", "v"));
@@ -36,7 +36,7 @@ test("a node that has stopped tells nothing, though it was alone", async () => {
   await expect(cache.get("k")).rejects.toThrow("stopped");
 });
 
-test("a node stores at once what no other node owns, with all that is notified of a write, and says so", async () => {
+test("set on a cluster's only member stores synchronously, logs the write and returns STORED", async () => {
   cluster = createCluster(3, { policy: policyNamed("paxos"), members: ["n1"] });
   const cache = cluster.node("n1");
   expect(cache.set("k", "v")).toBe(STORED);
@@ -50,7 +50,7 @@ test("a node stores at once what no other node owns, with all that is notified o
   await cluster.await(writing);
 });
 
-test("a node gives no value that has ended while others had their turn", async () => {
+test("get does not return a value that expired while the call yielded to other tasks", async () => {
   let isBusy = false;
   const giveWay = () => (isBusy ? Promise.resolve().then(() => cluster.clock.advanceBy(200)) : null);
   cluster = createCluster(1, {

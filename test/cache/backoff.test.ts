@@ -18,8 +18,8 @@ function timesOf(firstMs: number, maxMs: number, random: () => number): number[]
   return times;
 }
 
-describe("a backoff", () => {
-  test("waits as long as asked at first, then twice as long each time, up to its bound, at most by half less", () => {
+describe("Backoff", () => {
+  test("doubles the delay from firstMs up to a maximum, with jitter that at most halves it", () => {
     const share = fc.double({ min: 0, max: 1, noNaN: true, maxExcluded: true });
     fc.assert(
       fc.property(
@@ -45,7 +45,7 @@ describe("a backoff", () => {
     );
   });
 
-  test("begins anew for something new that is waited for", () => {
+  test("startAnew resets the delay to firstMs", () => {
     const clock = createControlledClock(0);
     const times: number[] = [];
     const backoff = new Backoff({ clock, firstMs: 100, maxMs: 400, random: () => 0 }, () =>
@@ -61,7 +61,7 @@ describe("a backoff", () => {
   });
 });
 
-test("an operation that is cut off asks each silent replica four to six times before its deadline, not ten", async () => {
+test("a read on a partitioned node sends only four to six requests to a replica before its deadline", async () => {
   const clock = createControlledClock(0);
   const nodes = ["n1", "n2", "n3"];
   const network = createInMemoryNetwork({ nodes });

@@ -29,7 +29,7 @@ async function backUp(node: string) {
 
 describe("a backup", () => {
   test.each(["abd", "paxos", "multi-paxos"])(
-    "through a node that missed writes has the acknowledged values, under %s",
+    "contains all acknowledged writes even if taken through a node that missed some (%s)",
     async (policy) => {
       const cache = start(policy);
       for (const key of ["kept", "replaced", "deleted"]) await cluster.await(cache.set(key, "old"));
@@ -62,7 +62,7 @@ describe("a backup", () => {
     expect(values).toEqual(Object.fromEntries(entries));
   });
 
-  test("fails without a majority, instead of saving what one node has", async () => {
+  test("fails as unavailable when the node cannot reach a majority", async () => {
     await start("paxos").set("k", 1);
     cluster.network.cut(["n1"], ["n2", "n3"]);
     expect((await cluster.failure(backupsOf("n1").readPage(0))).code).toBe("unavailable");

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { StartTimes } from "../../src/base/start-times.ts";
 
-test("knows when the first began of what is not over, in whatever order things end", () => {
+test("StartTimes tracks the oldest start and the count of open entries, whatever order they end in", () => {
   const step = fc.oneof(
     fc.record({ begin: fc.nat(1000) }),
     fc.record({ end: fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }) }),

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { createCache } from "../../src/index.ts";
 
-test("the page of the cache has every operation in its table", async () => {
+test("the Operations table in docs/cache/start.md lists exactly the methods of the cache", async () => {
   const page = readFileSync(new URL("../../docs/cache/start.md", import.meta.url), "utf8");
   const table = page.slice(page.indexOf("## Operations"), page.indexOf("## Guarantees"));
   const rows = table.split("\n").map((line) => line.split("|")[1] ?? "");

@@ -29,7 +29,7 @@ function single(options: Partial<CacheOptions> = {}) {
 }
 
 describe.each(presentSubjects(policies))("a single node with policy $name", (policy) => {
-  test("stores, finds, replaces, deletes and expires", async () => {
+  test("get returns the latest value set, and undefined after expiry or delete", async () => {
     const { clock } = single({ policy });
     await cache.set("user:123", { name: "John" }, 60_000);
     expect(await cache.get("user:123")).toEqual({ name: "John" });
@@ -46,7 +46,7 @@ describe.each(presentSubjects(policies))("a single node with policy $name", (pol
     await cache.delete("user:123");
   });
 
-  test("copies values at its boundary", async () => {
+  test("mutating an object passed to set or returned by get does not change the stored value", async () => {
     single({ policy });
     const value = { list: [1, 2] };
     await cache.set("k", value);
@@ -58,13 +58,13 @@ describe.each(presentSubjects(policies))("a single node with policy $name", (pol
 
   test.each(
     [null, false, "", 0, [], {}, "🙂 ключ \u0000 \ud800", "x".repeat(100_000)].map((value) => [value]),
-  )("keeps %j", async (value) => {
+  )("returns the value %j unchanged", async (value) => {
     single({ policy });
     await cache.set("k", value);
     expect(await cache.lookup("k")).toMatchObject({ status: "hit", value });
   });
 
-  test("counts what it does", async () => {
+  test("getStats counts hits, misses, writes and failures", async () => {
     single({ policy });
     await cache.set("k", "v");
     await cache.get("k");
@@ -112,16 +112,19 @@ describe("bad arguments", () => {
     ["a ttl of a million years", "invalid-ttl", (it) => it.set("k", 1, 3e16)],
     ["a deadline in the past", "invalid-deadline", (it) => it.get("k", { deadlineMs: -1 })],
     ["half a millisecond", "invalid-deadline", (it) => it.delete("k", { deadlineMs: 0.5 })],
-  ])("%s: %s, nothing sent, nothing logged", async (_name, code, call) => {
-    const clock = createControlledClock(0);
-    const network = createScriptedNetwork(["a", "b"], () => clock.flush());
-    cache = createCache({ transport: network.join("a"), clock });
-    await expect(call(cache)).rejects.toBeInstanceOf(InvalidArgumentError);
-    await expect(call(cache)).rejects.toMatchObject({ code });
-    expect(network.inFlight).toEqual([]);
-    expect(cache.getAuditLog()).toEqual([]);
-    expect(cache.getStats().failuresByKind).toEqual({ [code]: 2 });
-  });
+  ])(
+    "rejects %s with code %s, without sending a message or writing to the audit log",
+    async (_name, code, call) => {
+      const clock = createControlledClock(0);
+      const network = createScriptedNetwork(["a", "b"], () => clock.flush());
+      cache = createCache({ transport: network.join("a"), clock });
+      await expect(call(cache)).rejects.toBeInstanceOf(InvalidArgumentError);
+      await expect(call(cache)).rejects.toMatchObject({ code });
+      expect(network.inFlight).toEqual([]);
+      expect(cache.getAuditLog()).toEqual([]);
+      expect(cache.getStats().failuresByKind).toEqual({ [code]: 2 });
+    },
+  );
 
   test.each<[string, Partial<CacheOptions>]>([
     ["replication", { replication: 4 }],
@@ -135,7 +138,7 @@ describe("bad arguments", () => {
     ["clockSkewMs", { clockSkewMs: -1 }],
     ["clockSkewMs", { clockSkewMs: Number.NaN }],
     ["clockSkewMs", { clockSkewMs: Number.POSITIVE_INFINITY }],
-  ])("option %s is refused by name", (name, options) => {
+  ])("createCache rejects an invalid %s option and names it in the error", (name, options) => {
     single();
     const network = createInMemoryNetwork({ nodes: ["a", "b", "c"] });
     const create = () =>
@@ -146,7 +149,7 @@ describe("bad arguments", () => {
 });
 
 describe("the audit log", () => {
-  test("has one start and one end for each operation, whatever becomes of it", async () => {
+  test("has one start and one end entry for each operation, whether it succeeds or fails", async () => {
     const cluster = createCluster(3, { latencyMs: 3 });
     cache = cluster.node("n1");
     const operations: Promise<unknown>[] = [];
@@ -205,14 +208,14 @@ describe("the audit log", () => {
     ]);
   });
 
-  test("is bounded", async () => {
+  test("keeps only the newest journalEntriesMax entries", async () => {
     single({ limits: { journalEntriesMax: 10 } });
     for (let index = 0; index < 50; index++) await cache.get("k");
     expect(cache.getAuditLog()).toHaveLength(10);
     expect(cache.getAuditLog().at(-1)).toMatchObject({ operation: "only@1#50" });
   });
 
-  test("that refuses an entry, or a listener that throws, fails no operation", async () => {
+  test("does not fail an operation when the log is full or the onEvent listener throws", async () => {
     const clock = createControlledClock(0);
     const journal = createJournal<CacheEvent>({ clock, maxEntries: 1, overflow: "bounded:error" });
     single({
@@ -226,7 +229,7 @@ describe("the audit log", () => {
     expect(cache.getStats()).toMatchObject({ hits: 1, writes: 1, failures: 0, journalErrors: 3 });
   });
 
-  test("is told to a listener as it is written", async () => {
+  test("passes each event to the onEvent listener", async () => {
     const events: CacheEvent[] = [];
     single({ onEvent: (event) => events.push(event) });
     await cache.set("k", "v");
@@ -234,8 +237,8 @@ describe("the audit log", () => {
   });
 });
 
-describe("frames that are no messages", () => {
-  test("are counted, change nothing, and the node stays up", async () => {
+describe("malformed frames", () => {
+  test("are counted as rejected, change no records, and do not stop the node from responding", async () => {
     const cluster = createCluster(3);
     cache = cluster.node("n1");
     const clock = createControlledClock(0);
@@ -262,8 +265,8 @@ describe("frames that are no messages", () => {
   });
 });
 
-describe("stopping", () => {
-  test("ends what is open, leaves no timer, and lets nothing start", async () => {
+describe("stopping a cache", () => {
+  test("fails pending operations, cancels all timers, and rejects new operations", async () => {
     const clock = createControlledClock(0);
     const network = createScriptedNetwork(["a", "b", "c"], () => clock.flush());
     cache = createCache({ transport: network.join("a"), clock });
@@ -301,7 +304,7 @@ describe("stopping", () => {
 });
 
 describe("background work", () => {
-  test("statistics are written into the log", async () => {
+  test("writes statistics to the audit log every statisticsMs", async () => {
     const { clock } = single({ timing: { statisticsMs: 1000 } });
     await cache.set("k", "v");
     await cache.get("k");
@@ -314,7 +317,7 @@ describe("background work", () => {
     expect(snapshots.at(-1)).toMatchObject({ operation: null, stats: { hits: 1, hitRate: 1, cacheSize: 1 } });
   });
 
-  test("a snapshot of the state is never touched again", async () => {
+  test("a state snapshot is not changed by later writes", async () => {
     single();
     await cache.set("a", 1);
     const snapshot = cache.getStateSnapshot();

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { shifted } from "../../sim/cache/fuzzers/harness/skew.ts";
 import { createCache } from "../../src/index.ts";
 
-test("a process that stands still while it asks for a namespace does not take the deadline for a wrong argument", async () => {
+test("batch calls on a namespace do not reject their deadline as invalid after a process pause", async () => {
   const shift = { wallMs: 0, monoMs: 0 };
   const cache = createCache({ clock: shifted(createControlledClock({ initialTime: 1_000_000 }), shift) });
   const part = cache.namespace("part");
@@ -14,7 +14,7 @@ test("a process that stands still while it asks for a namespace does not take th
   await cache.stop();
 });
 
-test("what is no key is refused alone, also when the time of the call is over", async () => {
+test("getMany rejects only the invalid key, even after the call's deadline has passed", async () => {
   const shift = { wallMs: 0, monoMs: 0 };
   const cache = createCache({ clock: shifted(createControlledClock({ initialTime: 1_000_000 }), shift) });
   const reading = cache.getMany(["k", 5 as unknown as string], { deadlineMs: 10, concurrency: 1 });
@@ -26,7 +26,7 @@ test("what is no key is refused alone, also when the time of the call is over", 
   await cache.stop();
 });
 
-test("a write to a namespace is refused and counted if it has no time, or if its node was stopped", async () => {
+test("a namespace write is rejected and counted if its deadline is 0 or its node has stopped", async () => {
   const cache = createCache();
   const part = cache.namespace("part");
   await expect(part.set("k", 1, 60_000, { deadlineMs: 0 })).rejects.toMatchObject({

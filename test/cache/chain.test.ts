@@ -52,7 +52,7 @@ test("a write goes from the head to the tail, which acknowledges it and answers 
   ]);
 });
 
-test("with CRAQ every replica serves a clean record, and asks the tail about a dirty one", async () => {
+test("with CRAQ every replica serves a clean record, and queries the tail for a dirty record", async () => {
   const { at, ended, sent, cutOff } = await cluster(1);
   await ended(at(HEAD).set("k", "clean"));
   sent.length = 0;
@@ -69,7 +69,7 @@ test("with CRAQ every replica serves a clean record, and asks the tail about a d
 });
 
 test.each(REPLICAS)(
-  "removing %s, which is cut off, repairs the chain, and it serves no old value",
+  "removing the partitioned replica %s repairs the chain, and that replica serves no stale value",
   async (lost) => {
     const { at, ended, cutOff } = await cluster(1);
     cutOff.add(lost);
@@ -81,7 +81,7 @@ test.each(REPLICAS)(
   },
 );
 
-test("a silent new replica does not block a change, and reports no miss afterwards", async () => {
+test("an unresponsive new replica does not block a membership change, and later serves the value", async () => {
   const { at, ended, cutOff } = await cluster(1);
   cutOff.add(OTHER);
   expect(await ended(at(HEAD).changeMembers({ remove: [MIDDLE] }))).toMatchObject({ epoch: 3 });

@@ -6,7 +6,7 @@ const NODES = ["a", "b", "c", "d", "e", "f"];
 const members = NODES.slice(0, 5);
 const timing = { retryMs: 20, retryMsMax: 80, repairMs: 100, healthMs: 250 };
 
-test("a change of members waits for two empty nodes, though its node had not heard of their restarts", async () => {
+test("a membership change completes when two nodes restarted empty without its coordinator knowing", async () => {
   const clock = createControlledClock({ initialTime: 1_000_000 });
   const network = createInMemoryNetwork({ nodes: NODES });
   const start = (node: string, how: "new" | "rejoin"): Cache =>

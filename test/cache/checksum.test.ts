@@ -79,7 +79,7 @@ describe("the checksum", () => {
     );
   });
 
-  test.each(SAMPLES)("no one, two or three flipped bits of a whole $type frame go unnoticed", (sample) => {
+  test.each(SAMPLES)("detects every flip of one, two or three bits in a $type frame", (sample) => {
     const frame = codec.encode(sample);
     const body = frame.length - 4;
     const bits = frame.length * 8;
@@ -104,7 +104,7 @@ describe("the checksum", () => {
     }
   });
 
-  test("every one and two flipped bits of a small frame are refused, tried one by one", () => {
+  test("makes decoding reject every one-bit and two-bit flip of a small frame", () => {
     const frame = codec.encode(SAMPLES[1] as Message).slice();
     const bits = frame.length * 8;
     for (let a = 0; a < bits; a++) {
@@ -119,7 +119,7 @@ describe("the checksum", () => {
     }
   });
 
-  test("up to three flipped bits of any frame are refused", () => {
+  test("makes decoding reject random frames with up to three flipped bits", () => {
     const places = fc.uniqueArray(fc.nat(), { minLength: 1, maxLength: 3 });
     fc.assert(
       fc.property(message, places, (original, chosen) => {

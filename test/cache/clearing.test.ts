@@ -22,7 +22,7 @@ function start(options: Partial<CacheOptions> = {}, latencyMs = 0) {
   return cluster.names.map((name) => cluster.node(name).namespace("users"));
 }
 
-describe("a read that waits to hear whether its namespace was cleared", () => {
+describe("a read that waits for the check of whether its namespace was cleared", () => {
   const WAIT_MS = 200;
 
   async function startSlow(ttlMs: number) {
@@ -42,13 +42,13 @@ describe("a read that waits to hear whether its namespace was cleared", () => {
     return users;
   }
 
-  test("gives no value that has ended meanwhile", async () => {
+  test("does not return a value that expired during the wait", async () => {
     const users = await startSlow(WAIT_MS / 2);
     const found = await cluster.await(Promise.all([users.get("a"), users.read("a"), users.remainingMs("a")]));
     expect(found).toEqual([undefined, { value: undefined, version: null, remainingMs: 0 }, undefined]);
   });
 
-  test("takes the wait off the time that is left", async () => {
+  test("subtracts the wait from the remaining TTL", async () => {
     const users = await startSlow(5000);
     const [{ expireAtMs = 0 } = {}] = cluster.node("n1").getStateSnapshot().records.values();
     const leftMs = expireAtMs - cluster.clock.now().wallMs - WAIT_MS;
@@ -59,7 +59,7 @@ describe("a read that waits to hear whether its namespace was cleared", () => {
 
 describe("clearing a namespace", () => {
   test.each(["abd", "quorum", "async-primary"])(
-    "deletes its keys for all nodes, and no others, with %s",
+    "deletes its keys on all nodes and leaves keys outside the namespace, under policy %s",
     async (name) => {
       const [here, there] = start({ policy: policyNamed(name) });
       const others = cluster.node("n1").namespace("others");
@@ -82,7 +82,7 @@ describe("clearing a namespace", () => {
     },
   );
 
-  test("does not make a write happen twice whose node has not heard of it", async () => {
+  test("does not apply an increment twice on a node that is unaware of the clear", async () => {
     const [here, there] = start({ policy: policyNamed("paxos") });
     await cluster.await(here!.increment("a"));
     await cluster.await(there!.clear());
@@ -91,7 +91,7 @@ describe("clearing a namespace", () => {
     expect(changes).toHaveLength(2);
   });
 
-  test("leaves a write the value that it was given, whatever becomes of that meanwhile", async () => {
+  test("set and compareAndSet store the value as of the call, even if the caller mutates it later", async () => {
     const [here] = start({ policy: policyNamed("paxos") });
     const value = { items: [1] };
     const writing = here!.set("a", value);
@@ -105,7 +105,7 @@ describe("clearing a namespace", () => {
     expect(await cluster.await(here!.get("a"))).toEqual({ items: [1, 2] });
   });
 
-  test("does not make a read count twice whose node has not heard of it", async () => {
+  test("counts a read only once on a node that is unaware of the clear", async () => {
     const [here, there] = start();
     await cluster.await(here!.set("a", 1));
     await cluster.await(there!.clear());
@@ -117,7 +117,7 @@ describe("clearing a namespace", () => {
     expect(here!.getStats()).toMatchObject({ hits: 0, misses: 3, getErrors: 0 });
   });
 
-  test("counts a write that fails since nobody says which keys are there now", async () => {
+  test("counts a write error when the check for a clear times out", async () => {
     const [here] = start({ policy: policyNamed("paxos") });
     await cluster.await(here!.set("a", 1));
     for (const other of ["n2", "n3"]) await cluster.node(other).stop();
@@ -125,7 +125,7 @@ describe("clearing a namespace", () => {
     expect(here!.getStats()).toMatchObject({ writes: 1, writeErrors: 1 });
   });
 
-  test("does not make a deadline of what is none", async () => {
+  test("a namespace write rejects a negative, fractional, huge or non-numeric deadlineMs", async () => {
     const [here] = start({}, 10);
     for (const deadlineMs of [-5, 1.5, 1e12, "1000" as unknown as number]) {
       const writing = cluster.await(here!.set("a", 1, 60_000, { deadlineMs }));
@@ -133,7 +133,7 @@ describe("clearing a namespace", () => {
     }
   });
 
-  test("gives versions that no earlier value had", async () => {
+  test("values written after a clear never reuse an earlier version", async () => {
     const [here, there] = start({ policy: policyNamed("async-primary") });
     const versions: (string | null)[] = [];
     for (let round = 1; round <= 3; round++) {
@@ -149,7 +149,7 @@ describe("clearing a namespace", () => {
     expect(new Set(versions).size).toBe(3);
   });
 
-  test("does not give an operation more time than it has", async () => {
+  test("a write that is retried because of a clear still fails at its original deadline", async () => {
     const [here, there] = start({}, 40);
     await cluster.await(there!.set("a", 1));
     await cluster.await(here!.clear());
@@ -163,7 +163,7 @@ describe("clearing a namespace", () => {
     expect(await Promise.race([hasFailed, Promise.resolve("under way")])).toBe(true);
   });
 
-  test("lets what is missing be loaded again, and keeps out what began to be loaded before", async () => {
+  test("getOrLoad loads again after a clear, and a load started before the clear is not stored", async () => {
     const [here, there] = start();
     let give = (_value: string): void => {};
     const old = here!.getOrLoad("a", () => new Promise<string>((resolve) => (give = resolve)));
@@ -175,7 +175,7 @@ describe("clearing a namespace", () => {
     expect(await cluster.await(here!.get("a"))).toBe("new");
   });
 
-  test("is seen through near copies within their bound, and at once where it was done", async () => {
+  test("invalidates near-cache copies at once on the clearing node, and within staleMsMax elsewhere", async () => {
     const [here, there] = start({ nearCopies: { staleMsMax: 200 } });
     await cluster.await(here!.set("a", 1));
     for (const each of [here, there]) {
@@ -190,7 +190,7 @@ describe("clearing a namespace", () => {
     expect(await cluster.await(there!.get("a"))).toBeUndefined();
   });
 
-  test("is seen at once by whoever has the same namespace there", async () => {
+  test("takes effect at once for another handle to the same namespace on the same node", async () => {
     const [here, there] = start({ nearCopies: {} });
     const again = cluster.node("n1").namespace("users");
     await cluster.await(here!.set("a", 1));
@@ -203,7 +203,7 @@ describe("clearing a namespace", () => {
     }
   });
 
-  test("that was lost with a primary leaves nobody alone in what it had begun", async () => {
+  test("after a clear is lost with a crashed primary, other nodes still see the clearing node's writes", async () => {
     cluster = createCluster(5, { policy: policyNamed("async-primary"), latencyMs: 10 });
     const replicas = createPlacement({ nodes: cluster.names }).ownersOf(generationKeyOf("users"));
     const [primary = "", ...followers] = replicas;
@@ -219,7 +219,7 @@ describe("clearing a namespace", () => {
     expect(await cluster.await(there!.get("a"))).toBe(1);
   });
 
-  test("that has reached one replica hides nothing that a client has written since, under quorum", async () => {
+  test("a clear that reached only one replica does not hide later writes under the quorum policy", async () => {
     const group = generationKeyOf("users");
     let isHealed = false;
     const codec = createCodec({ frameBytesMax: 1_000_000 });
@@ -250,7 +250,7 @@ describe("clearing a namespace", () => {
     expect(await cluster.await(users.get("a"))).toBe(1);
   });
 
-  test("costs who has met it no further reads, nor counts any", async () => {
+  test("a new handle to an already known cleared namespace counts no extra hits or misses", async () => {
     const [, there] = start();
     await cluster.await(there!.clear());
     const cache = cluster.node("n1");
@@ -262,7 +262,7 @@ describe("clearing a namespace", () => {
     expect(cache.getStats()).toMatchObject({ hits: hits + 1, misses });
   });
 
-  test("is seen at once where it was done, also if a read from before is answered later", async () => {
+  test("takes effect at once on the clearing node, even if an earlier read's response arrives later", async () => {
     let late: (() => void)[] | null = null;
     const create = (setup: CacheSetup) => {
       const { transport } = setup;
@@ -292,7 +292,7 @@ describe("clearing a namespace", () => {
     expect(await cluster.await(here.get("a"))).toBeUndefined();
   });
 
-  test("costs a loader no time while all other nodes are gone, and leaves it to say what there is", async () => {
+  test("with all other nodes down, namespace loads return the loader's value without waiting", async () => {
     const [here] = start();
     await cluster.await(here!.set("a", 1));
     for (const name of ["n2", "n3"]) cluster.crash(name);
@@ -312,7 +312,7 @@ describe("clearing a namespace", () => {
     await expect(cluster.await(here!.clear())).rejects.toThrow("within");
   });
 
-  test("leaves a load within its deadline when the others are silent", async () => {
+  test("namespace loads end within their deadline when the other nodes are unreachable", async () => {
     const [here] = start();
     cluster.network.cut(["n1"], ["n2", "n3"]);
     const startedMs = cluster.clock.now().monoMs;
@@ -325,7 +325,7 @@ describe("clearing a namespace", () => {
     expect(cluster.clock.now().monoMs - startedMs).toBeLessThanOrEqual(310);
   });
 
-  test("refuses what cannot be at once, also when nobody answers", async () => {
+  test("namespace calls reject invalid arguments at once, even when no other node is reachable", async () => {
     const [here] = start();
     cluster.network.cut(["n1"], ["n2", "n3"]);
     const calls = [
@@ -342,7 +342,7 @@ describe("clearing a namespace", () => {
     );
   });
 
-  test("does not keep a caller waiting who has given up a load", async () => {
+  test("an aborted namespace load fails with AbortedError without waiting for other nodes", async () => {
     const [here] = start({}, 40);
     const giveUp = new AbortController();
     const { signal } = giveUp;
@@ -356,7 +356,7 @@ describe("clearing a namespace", () => {
     );
   });
 
-  test("does not make a wrong read wait for an answer before it is refused", async () => {
+  test("after a clear, a read with invalid arguments is rejected without waiting for other nodes", async () => {
     const [here] = start({}, 5);
     await cluster.await(here!.clear());
     await cluster.await(here!.get("a"));
@@ -367,7 +367,7 @@ describe("clearing a namespace", () => {
     expect(cluster.node("n1").getStats().failuresByKind["invalid-key"]).toBe(3);
   });
 
-  test("is refused by a policy without versions, and with options that are none", async () => {
+  test("is rejected under a policy without versions, and with invalid options", async () => {
     const [here] = start({ policy: policyNamed("naive") });
     await expect(here!.clear()).rejects.toThrow(NotSupportedError);
     await expect(here!.clear({ deadline: 1 } as never)).rejects.toThrow("deadlineMs");

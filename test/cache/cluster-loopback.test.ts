@@ -12,7 +12,7 @@ function stopped(cache: ClusterCache): ClusterCache {
   return cache;
 }
 
-test("nodes speak TLS, keep journals in folders, and have them again", async () => {
+test("a node of a TLS cluster restarts from its log folder with its data and membership", async () => {
   const folder = mkdtempSync(join(tmpdir(), "cluster-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const options = { tls: TEST_IDENTITY, secret: "s", ...QUIET };
@@ -48,7 +48,7 @@ test("nodes speak TLS, keep journals in folders, and have them again", async () 
   });
 });
 
-test("nodes take a certificate for the name that members gives", async () => {
+test("a joining node accepts a TLS certificate issued for the host name in the members option", async () => {
   const options = { tls: NAMED_IDENTITY, listen: "127.0.0.1:0", expect: 1, ...QUIET };
   const first = stopped(await joinCluster({ ...options, name: "a" }));
   const waiting = new AbortController();
@@ -66,7 +66,7 @@ test("nodes take a certificate for the name that members gives", async () => {
   expect(stopped(second).members().members).toHaveLength(2);
 });
 
-test("a journal is not read with another number of copies", async () => {
+test("a node does not start from a write-ahead log written with another replication factor", async () => {
   const folder = mkdtempSync(join(tmpdir(), "cluster-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const options = { listen: "127.0.0.1:0", name: "a", folder, ...QUIET };

@@ -81,7 +81,7 @@ describe("a cluster", () => {
     await expectAll(more[0]);
   });
 
-  test("can be asked for its keys by every member after another one has come", async () => {
+  test("serves countKeys and ask calls through every member after a new member joins", async () => {
     const [a, b, c] = start([1, 2, 3]) as [Machine, Machine, Machine];
     await ready([a, b, c]);
     await write(a);
@@ -94,7 +94,7 @@ describe("a cluster", () => {
     }
   });
 
-  test("reaches nodes that take any free port, and say only at which address they are", async () => {
+  test("admits nodes that listen on port 0 and advertise only a host address", async () => {
     const first = start([1]);
     const others = [2, 3].flatMap((number) =>
       start([number], {
@@ -107,7 +107,7 @@ describe("a cluster", () => {
     expect(namesOf(others[0] as Machine)).toEqual(["n1", "n2", "n3"]);
   });
 
-  test("passes over an address that only the machine that reports it can use", async () => {
+  test("forms even if a node sees its peers at a link-local IPv6 address", async () => {
     const net = machines.internet.machine("10.0.0.1");
     const remote = { host: "fe80::1%eth0", port: 40_000 };
     const sockets: Sockets = {
@@ -118,7 +118,7 @@ describe("a cluster", () => {
     await ready([...start([1], { sockets, members: "10.0.0.1" }), ...start([2, 3])]);
   });
 
-  test("gives the place of a node that has left to the next one that comes", async () => {
+  test("replaces a node that has left with the next node that joins", async () => {
     const first = start([1, 2, 3]);
     await ready(first);
     await write(first[0]);
@@ -132,7 +132,7 @@ describe("a cluster", () => {
   });
 
   test.each(["takes long", "is asked for twice"])(
-    "keeps the only copies when a departure %s",
+    "loses no data at replication 1 when a node's departure %s",
     async (kind) => {
       const options = { members: addresses([1, 2]), replication: 1 };
       const [a, b] = start([1, 2], options) as [Machine, Machine];
@@ -154,7 +154,7 @@ describe("a cluster", () => {
   );
 
   test.each(["goes on", "stands still"])(
-    "waits longer for a slow handover only while it goes on: it %s",
+    "extends the time limit of a slow handover only while it makes progress (handover %s)",
     async (kind) => {
       let syncMs = 1;
       const [a, b] = [1, 2].flatMap((number) =>
@@ -180,7 +180,7 @@ describe("a cluster", () => {
   );
 
   test.each(["are down", "are cut off", "are there"])(
-    "says whether a node has left without handing over, when the others %s",
+    "reports a leave without handover only if no other member is reachable (the others %s)",
     async (kind) => {
       const [a, ...others] = start([1, 2, 3]) as [Machine, Machine, Machine];
       await ready([a, ...others]);
@@ -197,7 +197,7 @@ describe("a cluster", () => {
   );
 
   test.each([Number.POSITIVE_INFINITY, 0.5])(
-    "keeps a node that is to leave within %d ms",
+    "rejects leave with limitMs %d and keeps the node as a member",
     async (limitMs) => {
       const all = start([1, 2, 3, 4], { expect: 4 });
       await ready(all);
@@ -208,7 +208,7 @@ describe("a cluster", () => {
     },
   );
 
-  test("keeps little for a member that takes nothing, also with a limit that is given as undefined", async () => {
+  test("bounds the send buffer for a member that reads nothing, even if a limit option is undefined", async () => {
     const net = machines.internet.machine("10.0.0.1");
     const connections: Connection[] = [];
     const noted = (connection: Connection) => (connections.push(connection), connection);
@@ -226,12 +226,12 @@ describe("a cluster", () => {
     expect(Math.max(...connections.map(({ waitingBytes }) => waitingBytes))).toBeLessThan(5 * longest);
   });
 
-  test("takes a node that expects another number of members and has as many copies", async () => {
+  test("admits a node with a different expect option but the same replication factor", async () => {
     await ready(start([1, 2, 3]));
     await ready(start([4], { expect: 4 }));
   });
 
-  test("takes nodes that name the usual value of a parameter, and no other value", async () => {
+  test("admits nodes that spell out a policy option's default, and rejects a different value", async () => {
     const policy = "quorum";
     await ready([
       ...start([1], { policy }),
@@ -244,7 +244,7 @@ describe("a cluster", () => {
     expect(wrong.error).toMatchObject({ problem: "other-options" });
   });
 
-  test("replaces a machine that is gone for good after a while", async () => {
+  test("removes an unreachable member after removeAfterMs and keeps its replacement", async () => {
     const first = start([1, 2, 3], { removeAfterMs: 20_000 });
     await ready(first);
     await write(first[0]);
@@ -259,7 +259,7 @@ describe("a cluster", () => {
     await expectAll(next[0]);
   });
 
-  test("knows in which zones its members are after they have restarted in others", async () => {
+  test("updates the zones of members that restart in different zones", async () => {
     const disks = [1, 2, 3].map(() => new FakeDisk());
     const all = disks.flatMap((disk, index) => start([index + 1], { disk }));
     await ready(all);
@@ -282,7 +282,7 @@ describe("a cluster", () => {
     await expectAll(last);
   });
 
-  test("goes on when two of three machines are replaced under their names", async () => {
+  test("accepts writes after two of three machines are replaced by new ones with the same names", async () => {
     const first = start([1, 2, 3]);
     await ready(first);
     for (const machine of first.slice(1)) machine.kill();
@@ -295,7 +295,7 @@ describe("a cluster", () => {
     await expectAll(first[0]);
   });
 
-  test("has everything when all were down, with journals", async () => {
+  test("keeps all data after a full restart when nodes have write-ahead logs", async () => {
     const disks = [1, 2, 3].map(() => new FakeDisk());
     const startAll = () => disks.flatMap((disk, index) => start([index + 1], { disk }));
     const first = startAll();
@@ -310,7 +310,7 @@ describe("a cluster", () => {
     expect(again.flatMap(({ events }) => events).filter(isFounding)).toEqual([]);
   });
 
-  test("does not start a node from its journal whose start was ended", async () => {
+  test("does not restart a node from its log if the abort signal has already fired", async () => {
     const options = { disk: new FakeDisk(), expect: 1 };
     const first = start([1], { ...options, members: undefined });
     await ready(first);
@@ -320,7 +320,7 @@ describe("a cluster", () => {
     expect(ended.error).toBe("enough");
   });
 
-  test("catches up with others when its disk is lost, and begins nothing alone", async () => {
+  test("lets a node with a lost disk catch up from the others, but not form a new cluster", async () => {
     const disks = [1, 2, 3].map(() => new FakeDisk());
     const first = disks.flatMap((disk, index) => start([index + 1], { disk }));
     await ready(first);
@@ -339,7 +339,7 @@ describe("a cluster", () => {
     await expectAll(again[0]);
   });
 
-  test("begins without a machine that was met, was lost, and is not in the DNS any more", async () => {
+  test("forms without a discovered machine that became unreachable, once DNS no longer lists it", async () => {
     const { internet } = machines;
     internet.names.set("cache.internal", addresses([1, 2]));
     const options = { members: "cache.internal:7400", expect: 3 };
@@ -360,19 +360,22 @@ describe("a cluster", () => {
     ["::1", "EAFNOSUPPORT", true],
     // Another machine may have IPv6, and a node.
     ["fd00::7", "EADDRNOTAVAIL", false],
-  ])("without IPv6, where a name stands for %s too (%s), begins: %s", async (address, code, begins) => {
-    machines.internet.names.set("localhost", [address, "10.0.0.1"]);
-    const net = machines.internet.machine("10.0.0.1");
-    const problem = problemOf(Object.assign(new Error(code), { code }), "no connection");
-    const sockets: Sockets = {
-      ...net,
-      connect: (endpoint) => (endpoint.host === address ? Promise.reject(problem) : net.connect(endpoint)),
-    };
-    const [a] = start([1], { members: "localhost", expect: 1, sockets }) as [Machine];
-    expect(await machines.until(() => a.cache !== null, 5000)).toBe(begins);
-  });
+  ])(
+    "forms without IPv6 only if the host's IPv6 address is loopback (%s, error %s, forms: %s)",
+    async (address, code, begins) => {
+      machines.internet.names.set("localhost", [address, "10.0.0.1"]);
+      const net = machines.internet.machine("10.0.0.1");
+      const problem = problemOf(Object.assign(new Error(code), { code }), "no connection");
+      const sockets: Sockets = {
+        ...net,
+        connect: (endpoint) => (endpoint.host === address ? Promise.reject(problem) : net.connect(endpoint)),
+      };
+      const [a] = start([1], { members: "localhost", expect: 1, sockets }) as [Machine];
+      expect(await machines.until(() => a.cache !== null, 5000)).toBe(begins);
+    },
+  );
 
-  test("begins without a machine that was lost after it had offered to begin, and is not in the DNS any more", async () => {
+  test("forms after losing the machine that proposed forming it, once DNS no longer lists it", async () => {
     const { internet } = machines;
     internet.names.set("cache.internal", addresses([1, 2, 3]));
     const options = { members: "cache.internal:7400" };
@@ -405,7 +408,7 @@ describe("a cluster", () => {
     expect(namesOf(rest[0] as Machine)).toEqual(["n2", "n3", "n4"]);
   });
 
-  test("begins empty when all were down, without journals", async () => {
+  test("starts empty after a full restart when nodes have no write-ahead logs", async () => {
     const first = start([1, 2, 3]);
     await ready(first);
     await write(first[0]);
@@ -416,7 +419,7 @@ describe("a cluster", () => {
   });
 
   test.each(["memory", "journals"])(
-    "says what to do when most members lose everything while they change (%s)",
+    "advises stopping all nodes when a majority loses its %s during a membership change",
     async (kind) => {
       const disks = new Map<number, FakeDisk>();
       const startAll = (numbers: readonly number[]): Machine[] =>
@@ -451,7 +454,7 @@ describe("a cluster", () => {
   );
 
   test.each([1, 2])(
-    "does not give up on one member that takes long to catch up during a change (replication %d)",
+    "waits for a member that catches up slowly during a membership change (replication %d)",
     async (replication) => {
       const [a, b, c] = start([1, 2, 3], { replication }) as [Machine, Machine, Machine];
       await ready([a, b, c]);
@@ -471,7 +474,7 @@ describe("a cluster", () => {
     },
   );
 
-  test("does not give up on two members of four that take long to catch up during a change", async () => {
+  test("waits for two of four members that catch up slowly during a membership change", async () => {
     const options = { replication: 4, expect: 4 };
     const [a, b, c, d] = start([1, 2, 3, 4], options) as [Machine, Machine, Machine, Machine];
     await ready([a, b, c, d]);
@@ -492,7 +495,7 @@ describe("a cluster", () => {
     expect(all.flatMap(({ problems }) => problems.map(({ code }) => code))).not.toContain("lost-memory");
   });
 
-  test("makes room for new keys though a node was killed while it left", async () => {
+  test("frees expired records for new keys even after a node was killed while leaving", async () => {
     const options = { limits: { recordsMax: 40 }, timing: { expiryMs: 100, graceMs: 600_000 } };
     const [a, b, c] = start([1, 2, 3], options) as [Machine, Machine, Machine];
     await ready([a, b, c]);
@@ -507,7 +510,7 @@ describe("a cluster", () => {
     }
   });
 
-  test("gives a new member as long as any other before it is removed", async () => {
+  test("waits the full removeAfterMs before removing a newly joined member", async () => {
     const options = { removeAfterMs: 20_000 };
     const [a, b, c] = start([1, 2, 3], options) as [Machine, Machine, Machine];
     await ready([a, b, c]);
@@ -520,7 +523,7 @@ describe("a cluster", () => {
     expect(await machines.until(() => namesOf(b)?.length === 3, 30_000)).toBe(true);
   });
 
-  test("removes nobody who is back a moment later than the others after all were cut off", async () => {
+  test("restarts the removal timer of an unreachable member after a cluster-wide partition heals", async () => {
     const all = start([1, 2, 3, 4], { removeAfterMs: 5000, expect: 4 });
     await ready(all);
     const cutOff = ({ address }: Machine): void => {
@@ -535,7 +538,7 @@ describe("a cluster", () => {
     expect(await machines.until(isRemoved, 30_000)).toBe(true);
   });
 
-  test("links two members that have only heard of each other, however long they were kept apart", async () => {
+  test("connects two members that have never been connected, even after a long partition", async () => {
     await ready(start([1, 2, 3]));
     const [d] = start([4]) as [Machine];
     await ready([d]);
@@ -549,7 +552,7 @@ describe("a cluster", () => {
     expect(await done(d.cache?.ask("n5", "name", null))).toBe("e");
   });
 
-  test("takes a member back that it has removed while it was cut off", async () => {
+  test("readmits a member that was removed during a partition", async () => {
     const first = start([1, 2, 3, 4], { removeAfterMs: 5000, expect: 4, replication: 3 });
     await ready(first);
     await write(first[0]);
@@ -563,14 +566,14 @@ describe("a cluster", () => {
   });
 });
 
-test("nodes that say raft and multi-paxos are one cluster", async () => {
+test("can mix nodes configured with policy raft and with policy multi-paxos", async () => {
   const all = ["raft", "multi-paxos", "raft"].flatMap((policy, index) => start([index + 1], { policy }));
   await ready(all);
   await write(all[0]);
   await expectAll(all[1]);
 });
 
-describe("a node that was started wrongly", () => {
+describe("a misconfigured node", () => {
   test.each<[Partial<ClusterOptions>, string, RegExp]>([
     [{ secret: "sesame" }, "wrong-secret", /10\.0\.0\.[123]:7400 has another secret/],
     [{ cluster: "shop" }, "other-cluster", /belongs to the cluster "cache", not to "shop"/],
@@ -581,7 +584,7 @@ describe("a node that was started wrongly", () => {
     ],
     [{ policy: "multi-paxos" }, "other-options", /has policy paxos, and this node multi-paxos: give/],
     [{ name: "n2" }, "name-taken", /has the name "n2"|another node of the name "n2"/],
-  ])("says why it cannot join: %j", async (options, problem, message) => {
+  ])("fails to join and reports the reason, given options %j", async (options, problem, message) => {
     await ready(start([1, 2, 3]));
     const [wrong] = start([4], options);
     await machines.until(() => wrong?.error !== null, 20_000);
@@ -594,32 +597,35 @@ describe("a node that was started wrongly", () => {
     [{ cluster: "shop" }, "other-cluster", /belongs to the cluster "cache", not to "shop"/],
     [{ policy: "abd" }, "other-options", /has policy paxos, and this node abd: give this node the same/],
     [{ replication: 1 }, "other-options", /has replication 3, and this node 1: give this node the same/],
-  ])("says why it cannot come back with its journal: %j", async (options, problem, message) => {
-    const disks = [1, 2, 3].map(() => new FakeDisk());
-    const all = disks.flatMap((disk, index) => start([index + 1], { disk }));
-    await ready(all);
-    await write(all[0]);
-    all[1]?.kill();
-    const [wrong] = start([2], { disk: disks[1], ...options }) as [Machine];
-    await machines.until(() => wrong.error !== null, 20_000);
-    expect(wrong.error).toMatchObject({ name: "ClusterError", code: "not-joined", problem });
-    expect(String(wrong.error)).toMatch(message);
-    wrong.kill();
-    const again = start([2], { disk: disks[1] });
-    await ready(again);
-    await expectAll(again[0]);
-  });
+  ])(
+    "fails to restart from its write-ahead log and reports the reason, given options %j",
+    async (options, problem, message) => {
+      const disks = [1, 2, 3].map(() => new FakeDisk());
+      const all = disks.flatMap((disk, index) => start([index + 1], { disk }));
+      await ready(all);
+      await write(all[0]);
+      all[1]?.kill();
+      const [wrong] = start([2], { disk: disks[1], ...options }) as [Machine];
+      await machines.until(() => wrong.error !== null, 20_000);
+      expect(wrong.error).toMatchObject({ name: "ClusterError", code: "not-joined", problem });
+      expect(String(wrong.error)).toMatch(message);
+      wrong.kill();
+      const again = start([2], { disk: disks[1] });
+      await ready(again);
+      await expectAll(again[0]);
+    },
+  );
 
   test.each<[Partial<ClusterOptions>, RegExp]>([
     [{ limits: { recordsMax: 0 } }, /option limits.recordsMax: expected a whole number/],
     [{ ttlJitter: 2 }, /option ttlJitter: expected a number from 0 to 1/],
-  ])("does not wait for others to say what is wrong with its cache: %j", async (options, message) => {
+  ])("reports the invalid cache options %j without waiting for other nodes", async (options, message) => {
     const [wrong] = start([1], options);
     await machines.pass(100);
     expect(String(wrong?.error)).toMatch(message);
   });
 
-  test("is reported by a running node, though it has called while that one looked for its cluster", async () => {
+  test("is reported by a running node, even if it first connected while that node was still starting", async () => {
     const [a] = start([1]) as [Machine];
     const [early] = start([4], { secret: "sesame" }) as [Machine];
     await machines.pass(500);
@@ -630,7 +636,7 @@ describe("a node that was started wrongly", () => {
     expect(a.problems).toMatchObject([{ code: "wrong-secret" }]);
   });
 
-  test("keeps nobody else from starting", async () => {
+  test("does not prevent the other nodes from starting", async () => {
     const disks = [1, 2, 3].map(() => new FakeDisk());
     const first = disks.flatMap((disk, index) => start([index + 1], { disk }));
     await ready(first);
@@ -648,7 +654,7 @@ describe("a node that was started wrongly", () => {
     ]);
   });
 
-  test("may evict what others refuse, so that nodes can change one by one", async () => {
+  test("may join with a different eviction setting, to allow rolling changes", async () => {
     const disks = [1, 2, 3].map(() => new FakeDisk());
     const all = disks.flatMap((disk, index) => start([index + 1], { disk }));
     await ready(all);
@@ -656,7 +662,7 @@ describe("a node that was started wrongly", () => {
     await ready(start([3], { disk: disks[2], eviction: "lru" }));
   });
 
-  test("says what it waits for by now", async () => {
+  test("causes a waiting node to add the option mismatch to its reason for waiting", async () => {
     const disks = [1, 2, 3].map(() => new FakeDisk());
     const first = disks.flatMap((disk, index) => start([index + 1], { disk }));
     await ready(first);
@@ -672,7 +678,7 @@ describe("a node that was started wrongly", () => {
     ]);
   });
 
-  test("waits for others, and says whom it has asked", async () => {
+  test("reports that it is waiting for its cluster, and why each address failed", async () => {
     const [alone] = start([1], { members: ["10.0.0.1", "10.0.0.2", "cache.internal"] });
     machines.internet.cut("10.0.0.1", "10.0.0.2");
     await machines.pass(5000);
@@ -698,7 +704,7 @@ describe("a node that was started wrongly", () => {
     [{ listen: PORT, mebmers: "x" }, /option mebmers: .*did you mean "members"\?/],
     [{ listen: PORT, transport: {} }, /option transport: expected a known name/],
     [{ listen: PORT, expect: 2, replication: 3 }, /option replication: expected a whole number from 1 to 2/],
-  ])("is refused at once: %j", async (options, message) => {
+  ])("is rejected at once for the invalid options %j", async (options, message) => {
     await expect(joinCluster(options as never)).rejects.toThrow(message);
   });
 });

@@ -49,7 +49,7 @@ const store: Message = {
 };
 
 describe("the codec", () => {
-  test("gives back every message as it was", () => {
+  test("round-trips every message", () => {
     fc.assert(
       fc.property(message, (original) => {
         const codec = newCodec();
@@ -58,7 +58,7 @@ describe("the codec", () => {
     );
   });
 
-  test("tells the epoch of the frame that it decoded last", () => {
+  test("exposes the epoch of the last decoded frame", () => {
     fc.assert(
       fc.property(message, fc.maxSafeNat(), (original, epoch) => {
         const codec = newCodec();
@@ -68,7 +68,7 @@ describe("the codec", () => {
     );
   });
 
-  test("never writes again what it handed out", () => {
+  test("does not overwrite an earlier frame when it encodes another", () => {
     fc.assert(
       fc.property(fc.array(message, { minLength: 2, maxLength: 20 }), (originals) => {
         const codec = newCodec();
@@ -79,7 +79,7 @@ describe("the codec", () => {
     );
   });
 
-  test("refuses every truncation", () => {
+  test("rejects every truncated frame", () => {
     fc.assert(
       fc.property(message, fc.nat(), (original, cut) => {
         const codec = newCodec();
@@ -90,7 +90,7 @@ describe("the codec", () => {
     );
   });
 
-  test("refuses every frame in which one byte was changed", () => {
+  test("rejects every frame in which one byte was changed", () => {
     fc.assert(
       fc.property(message, fc.nat(), fc.integer({ min: 1, max: 255 }), (original, place, change) => {
         const codec = newCodec();
@@ -102,7 +102,7 @@ describe("the codec", () => {
     );
   });
 
-  test("answers random bytes with its own error or a message, even when the checksum is right", () => {
+  test("decodes random bytes to a message or a codec error, even with a valid checksum", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         errorKind(() => newCodec().decode(bytes));
@@ -112,7 +112,7 @@ describe("the codec", () => {
     );
   });
 
-  test("answers a body of garbage behind a good header the same way", () => {
+  test("decodes a valid header with a random body to a message or a codec error", () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 20 }), fc.uint8Array({ maxLength: 200 }), (type, bytes) => {
         errorKind(() => newCodec().decode(sealed([WIRE_VERSION, 1, type, 1, 1, ...bytes])));
@@ -121,7 +121,7 @@ describe("the codec", () => {
     );
   });
 
-  test("refuses bytes after the end of the message", () => {
+  test("rejects bytes after the end of the message", () => {
     // Without its last field, which may be left out, a pull reply has not ended.
     const ended = message.filter((each) => each.type !== "pull-reply" || each.forgotten !== undefined);
     fc.assert(
@@ -133,19 +133,19 @@ describe("the codec", () => {
     );
   });
 
-  test("refuses a number of so many bytes that it is none", () => {
+  test("rejects a 200-byte varint as malformed", () => {
     const ping = newCodec().encode({ type: "ping", incarnation: 1, request: 1 });
     const endless = sealed([...ping.subarray(0, -5), ...new Uint8Array(200).fill(0x80), 0]);
     expect(errorKind(() => newCodec().decode(endless))).toBe("malformed");
   });
 
-  test("goes on after a frame that it refused", () => {
+  test("decodes a valid frame after rejecting an invalid one", () => {
     const codec = newCodec();
     expect(errorKind(() => codec.decode(sealed([WIRE_VERSION, 1, 3, 1])))).toBe("truncated");
     expect(codec.decode(codec.encode(store))).toEqual(store);
   });
 
-  test("names what is wrong", () => {
+  test("reports the matching error kind for each type of invalid frame", () => {
     const codec = newCodec();
     const kinds = (frame: Uint8Array) => errorKind(() => codec.decode(frame));
     expect(kinds(new Uint8Array(0))).toBe("truncated");
@@ -164,7 +164,7 @@ describe("the codec", () => {
     );
   });
 
-  test("carries a text of any size in a frame of its own", () => {
+  test("round-trips ASCII and multi-byte keys of up to 30,000 characters", () => {
     const codec = newCodec();
     for (const length of [0, 1, 127, 8191, 8192, 30_000]) {
       for (const character of ["x", "é", "€", "🙂"]) {
@@ -180,7 +180,7 @@ describe("the codec", () => {
     }
   });
 
-  test("takes 41 bytes for a small record", () => {
+  test("encodes a small record in 41 bytes", () => {
     expect(newCodec().encode(store).length).toBe(41);
   });
 });

@@ -28,7 +28,7 @@ async function versionOf(cache: Cache, key: string): Promise<string | null> {
 }
 
 describe.each(["async-primary", "paxos", "multi-paxos"])("compareAndSet, with %s", (policy) => {
-  test("sets when the expected version is there, and otherwise changes nothing and says what is", async () => {
+  test("sets the value if the version matches, and otherwise returns the current version and value", async () => {
     const { caches } = clusterOf(policy);
     const [a, b] = caches as [Cache, Cache];
     const first = await a.compareAndSet("k", null, 1);
@@ -46,7 +46,7 @@ describe.each(["async-primary", "paxos", "multi-paxos"])("compareAndSet, with %s
     expect(await a.get("k")).toBe(2);
   });
 
-  test("expects null where it is remembered that there is no value, and where a value is stale", async () => {
+  test("treats a cached miss and a stale value as version null", async () => {
     const { caches, clock } = clusterOf(policy);
     const [a, b] = caches as [Cache, Cache];
     await a.lookupOrLoad("none", () => undefined, { negativeTtlMs: 1000 });
@@ -62,7 +62,7 @@ describe.each(["async-primary", "paxos", "multi-paxos"])("compareAndSet, with %s
     expect((await b.compareAndSet("known", version, 1)).isSet).toBe(true);
   });
 
-  test("expects null where a value was deleted or has expired", async () => {
+  test("treats a deleted or expired value as version null", async () => {
     const { caches, clock } = clusterOf(policy);
     const [a, b] = caches as [Cache, Cache];
     await a.set("gone", 1);
@@ -79,7 +79,7 @@ describe.each(["async-primary", "paxos", "multi-paxos"])("compareAndSet, with %s
     expect((await b.compareAndSet("old", null, 2)).isSet).toBe(true);
   });
 
-  test("goes on from what was read, whether there was a value or not", async () => {
+  test("succeeds exactly once with the version from read, whether or not the key had a value", async () => {
     const { caches, clock } = clusterOf(policy);
     const [a, b] = caches as [Cache, Cache];
     await a.set("deleted", 1);
@@ -99,7 +99,7 @@ describe.each(["async-primary", "paxos", "multi-paxos"])("compareAndSet, with %s
     }
   });
 
-  test("counts right when all nodes add at once", async () => {
+  test("loses no update when all nodes increment a counter concurrently", async () => {
     const { caches, clock } = clusterOf(policy);
     async function add(cache: Cache): Promise<void> {
       for (;;) {
@@ -121,7 +121,7 @@ describe.each(["async-primary", "paxos", "multi-paxos"])("compareAndSet, with %s
     expect(stats.some(({ conflicts = 0 }) => conflicts > 0)).toBe(true);
   });
 
-  test("stands in the audit log from its start to its end", async () => {
+  test("writes a started and a completed entry to the audit log", async () => {
     const [cache] = clusterOf(policy).caches as [Cache];
     const { version } = await cache.compareAndSet("k", null, 1);
     const entries = cache.getAuditLog({ type: "cache.compare_and_set" });
@@ -131,7 +131,7 @@ describe.each(["async-primary", "paxos", "multi-paxos"])("compareAndSet, with %s
     ]);
   });
 
-  test("is refused by a policy that cannot do it, before anything is sent", async () => {
+  test("fails with NotSupportedError under the abd policy", async () => {
     const [cache] = clusterOf("abd").caches as [Cache];
     const refused = cache.compareAndSet("k", null, 1);
     await expect(refused).rejects.toThrow(NotSupportedError);
@@ -139,7 +139,7 @@ describe.each(["async-primary", "paxos", "multi-paxos"])("compareAndSet, with %s
     expect(cache.getStats().failuresByKind).toEqual({ "not-supported": 1 });
   });
 
-  test("refuses what is no version", async () => {
+  test("rejects an empty string as the expected version", async () => {
     const [cache] = clusterOf(policy).caches as [Cache];
     await expect(cache.compareAndSet("k", "", 1)).rejects.toThrow(InvalidArgumentError);
   });

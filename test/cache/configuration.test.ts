@@ -44,7 +44,7 @@ test.each<[string, unknown]>([
     "the systemd example",
     [join(process.cwd(), "examples/deploy/phyxius-cache.env"), { journal: "/data", maxMemory: "128mb" }],
   ],
-])("the plan for %s has the server's options and no password", (_, config) => {
+])("a simulation plan built from %s has the server's options but not its password", (_, config) => {
   const scenario = load({ config });
   const plan = valueOf(loadPlan(JSON.stringify(drawPlan(scenario))));
   expect(plan).toMatchObject({ policy: "multi-paxos", cluster: { durability: "journal", replication: 3 } });
@@ -86,7 +86,7 @@ test.each<[object, object]>([
     },
     { deadlineMs: 300, timing: { retryMsMax: 200 }, thresholds: { suspectedAfter: 4, hintsMax: 5 } },
   ],
-])("%j decides the plan", (fields, expected) => {
+])("the scenario fields %j produce the expected simulation plan", (fields, expected) => {
   expect(planWith(fields)).toMatchObject(expected);
 });
 
@@ -96,7 +96,7 @@ test.each([
   [{ limits: { recordsMax: 5 }, eviction: "lru" }, true, false],
   [{ limits: { bytesMax: 50 } }, false, true],
 ])(
-  "%j excuses evictions (%s) and rejections (%s) only if ten keys can fill a node",
+  "a plan with cache options %j tolerates evictions (%s) and rejected writes (%s)",
   (cache, mayEvict, mayReject) => {
     const plan = planWith({ cache });
     expect([evicts(plan), refuses(plan)]).toEqual([mayEvict, mayReject]);
@@ -104,13 +104,13 @@ test.each([
   },
 );
 
-test("overridden and unused options are named", () => {
+test("a scenario's remarks list the cache options that are overridden or ignored", () => {
   const scenario = load({ cache: { replication: 2, nearCopies: {} }, cluster: { replication: 3 } });
   expect(scenario.cluster.replication).toBe(3);
   expect(configurationRemarks(scenario).join()).toMatch(/cluster.replication overrides.*ignored: nearCopies/);
 });
 
-test("a scenario object takes a program's options, and names those that are code", () => {
+test("a scenario accepts createCache options and warns about those that are code, such as onEvent", () => {
   const transport = createInMemoryNetwork({ nodes: ["a"] }).join("a");
   const cache = { policy: policyNamed("paxos"), transport, onEvent() {}, limits: { bytesMax: Infinity } };
   expect(drawPlan({ ...BASE, cache }).policy).toBe("paxos");
@@ -127,12 +127,12 @@ test.each<[object, RegExp]>([
   [{ config: SERVER }, /expected the path/],
   [{ config: saved("comment.yaml", "password: a #hunter2\n") }, /comment.yaml: password: .*line 1/],
   [{ config: { replication: 5 }, cluster: { machines: 3 } }, /config: cluster.replication/],
-])("%j is rejected without its secrets", (fields, message) => {
+])("the scenario fields %j are rejected without showing secrets in the error", (fields, message) => {
   expect(() => load(fields)).toThrow(message);
   expect(() => load(fields)).not.toThrow(/hunter2/);
 });
 
-test("a study's settings change single values of its configuration", () => {
+test("a study's setting overrides one value of its config file and keeps the others", () => {
   const settings = { now: {}, larger: { config: { "max-memory": "1gb" } } };
   const study = {
     name: "own",

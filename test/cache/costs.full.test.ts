@@ -38,7 +38,7 @@ test.each<[string, () => (key: string, place: number) => void]>([
       return (_key, place) => void slots.add(place);
     },
   ],
-])("%s costs no more for each key where there are many", async (_name, create) => {
+])("insertion time per key does not grow with the number of keys in %s", async (_name, create) => {
   const fill = (count: number) => () => {
     for (let filled = 0; filled < MANY; filled += count) {
       const add = create();
@@ -50,7 +50,7 @@ test.each<[string, () => (key: string, place: number) => void]>([
   expect(await leastCpuMs(fill(MANY))).toBeLessThan(10 * fewMs + 1000);
 });
 
-test("a write to a full cache costs no more where it has many keys", async () => {
+test("a write to a full LRU cache takes about as long with 30,000 keys as with 200", async () => {
   const WRITES = 1000;
 
   async function writeMs(recordsMax: number): Promise<number> {

@@ -3,7 +3,7 @@ import { createLoadWaits } from "../../src/operations/load-waits.ts";
 
 // Node keeps each AsyncLocalStorage that is in use, and each makes all promises of the process dearer.
 
-test("a cache that crashes while a loader runs forgets who asked", () => {
+test("a cache that crashes during a load no longer reports that it waits for the caller's loader", () => {
   const freeing: (() => void)[] = [];
   const waits = createLoadWaits({ whenCutOff: (free) => freeing.push(free) });
   waits.run(1, () => {

@@ -16,26 +16,26 @@ import recorded from "./frames-of-eea0d04.json" with { type: "json" };
 const frames = recorded as unknown as { epoch: number; frame: string; message: Message }[];
 const codec = createCodec({ frameBytesMax: 10_000 });
 
-describe("a frame of the release before", () => {
-  test("of every type is there", () => {
+describe("frames recorded from the previous release", () => {
+  test("cover every message type", () => {
     expect(new Set(frames.map(({ message }) => message.type))).toEqual(new Set(MESSAGE_TYPES));
   });
 
-  test("is read as that release reads it", () => {
+  test("decode to the recorded message and epoch", () => {
     for (const { epoch, frame, message } of frames) {
       expect(codec.decode(Buffer.from(frame, "base64"))).toEqual(message);
       expect(codec.epoch).toBe(epoch);
     }
   });
 
-  test("is written as that release wrote it", () => {
+  test("are reproduced byte for byte by the current encoder", () => {
     for (const { epoch, frame, message } of frames) {
       expect(Buffer.from(codec.encode(message, epoch)).toString("base64")).toBe(frame);
     }
   });
 });
 
-describe("the touch of a loaded value, to a release that has no word for it", () => {
+describe("the revision created by touching a loaded value", () => {
   const node = fc.constantFrom("n1", "n10", "n2");
   const number = fc.integer({ min: 1, max: 3 });
   const revision: fc.Arbitrary<Revision> = fc.record(
@@ -48,7 +48,7 @@ describe("the touch of a loaded value, to a release that has no word for it", ()
     revision: plainRevision(whole as Revision),
   });
 
-  test("is a revision like any other, at the same place among them", () => {
+  test("keeps its sort order and round-trips in the form that older releases understand", () => {
     const write = { counter: 1, node: "n1", incarnation: 1 };
     fc.assert(
       fc.property(revision, revision, (one, other) => {
@@ -66,7 +66,7 @@ describe("the touch of a loaded value, to a release that has no word for it", ()
 });
 
 test.each([1, 127, 128, 1_843_200_000_000_000])(
-  "a promised counter of %i in a pull reply stays apart from a dropped one, and is the same number to earlier releases",
+  "a pull reply keeps counter %i as promised or forgotten, and older releases read the same number",
   (counter) => {
     const recordedReply = frames.map(({ message }) => message).find(({ type }) => type === "pull-reply");
     const { forgotten: _forgotten, ...plain } = recordedReply as PullReply;

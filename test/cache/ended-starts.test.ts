@@ -9,7 +9,7 @@ const MEMBERS = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
 const ASKED_TO_END = new Error("told to end");
 
 test.each([55, 100, 130, 520, 580, 640])(
-  "nodes that are told to end before they are ready leave no place behind: after %i ms",
+  "nodes aborted %i ms into joining do not remain in the member list",
   async (afterMs) => {
     const machines = createMachines("ended");
     const first = [1, 2, 3].map((number) => machines.start(number, { members: MEMBERS }));
@@ -42,7 +42,7 @@ test.each([55, 100, 130, 520, 580, 640])(
   },
 );
 
-test("a node that ends its own incarnation while it starts says so", async () => {
+test("joining fails with the invariant's message if the node fail-stops during startup", async () => {
   const machines = createMachines("failed");
   const first = [1, 2, 3].map((number) => machines.start(number, { members: MEMBERS, disk: new FakeDisk() }));
   expect(await machines.until(() => first.every(({ cache }) => cache !== null), 10_000)).toBe(true);

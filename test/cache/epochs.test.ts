@@ -8,7 +8,7 @@ const replicas = fc.integer({ min: 1, max: 9 });
 const epoch = fc.integer({ min: 0, max: 2 ** 20 });
 
 describe("epochs", () => {
-  test("the next one is the lowest above that belongs to the replica", () => {
+  test("nextEpoch returns the lowest higher epoch that belongs to the replica", () => {
     fc.assert(
       fc.property(replicas, fc.nat(), epoch, (count, place, above) => {
         const rank = place % count;
@@ -20,7 +20,7 @@ describe("epochs", () => {
     );
   });
 
-  test("a later epoch is above every sequence of an earlier one", () => {
+  test("a later epoch's first counter is above every counter of an earlier epoch", () => {
     fc.assert(
       fc.property(epoch, fc.integer({ min: 0, max: 2 ** 32 - 1 }), (earlier, sequence) => {
         const counter = counterAt(earlier) + sequence;

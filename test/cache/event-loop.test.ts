@@ -5,7 +5,7 @@ test.each([
   [1, "abd"],
   [3, "abd"],
   [1, "paxos"],
-])("operations in a row let timers ring, in a cluster of %d with %s", async (count, policy) => {
+])("back-to-back operations do not starve timers, in a cluster of %d with %s", async (count, policy) => {
   const nodes = ["n1", "n2", "n3"].slice(0, count);
   const network = createInMemoryNetwork({ nodes });
   const caches = nodes.map((node) => createCache({ transport: network.join(node), policy }));

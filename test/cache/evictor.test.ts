@@ -12,7 +12,7 @@ function recordOf(key: string, value: string | null, expireAtMs = 1000): CacheRe
   return { key, version, value, expireAtMs, operation: 1 };
 }
 
-test("an evictor tells how far its list differs from what is held", () => {
+test("LruEvictor.differencesFrom counts the keys on which its list and the store disagree", () => {
   const held = RecordMap.of([recordOf("a", "1"), recordOf("b", "1")]);
   const evictor = new LruEvictor();
   for (const record of held.values()) evictor.noteHeld(held, record);
@@ -21,7 +21,7 @@ test("an evictor tells how far its list differs from what is held", () => {
   expect(evictor.differencesFrom(held.delete("a").set("c", recordOf("c", "1")))).toBe(2);
 });
 
-test("an evictor gives up what has expired, in the order of the ends, before what was used longest ago", () => {
+test("LruEvictor evicts expired records first, in expiry order, then the least recently used", () => {
   const records = [
     recordOf("first used", "1", 9000),
     recordOf("ends second", "1", 300),
@@ -38,7 +38,7 @@ test("an evictor gives up what has expired, in the order of the ends, before wha
   }
 });
 
-test("a value that nobody reads outlives all that expire after it was written", async () => {
+test("an unread long-lived value is not evicted while expired values can be evicted instead", async () => {
   cluster = createCluster(3, { eviction: "lru", limits: { recordsMax: 20 } });
   const node = cluster.node("n1");
   await cluster.await(node.set("session", "ada", 86_400_000));

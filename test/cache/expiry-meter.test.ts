@@ -40,7 +40,7 @@ function meterOf(clockDriftPpm = 0) {
   return { boot, send, allowanceUs };
 }
 
-test("a move costs what the best message from the receiver took, and three owners make seven of them", () => {
+test("the expiry allowance for three replicas grows by seven times the fastest reverse message delay", () => {
   const { boot, send, allowanceUs } = meterOf();
   const [a, b] = [boot("a"), boot("b")];
   const nothingUs = allowanceUs();
@@ -62,7 +62,7 @@ test("a move costs what the best message from the receiver took, and three owner
   expect(allowanceUs(touched)).toBe(allowanceUs([], 2));
 });
 
-test("another life is another clock, and what was known of it before is not worth anything", () => {
+test("the expiry allowance ignores message delays measured for a node's previous incarnation", () => {
   const { boot, send, allowanceUs } = meterOf();
   const a = boot("a");
   const nothingUs = allowanceUs();
@@ -73,7 +73,7 @@ test("another life is another clock, and what was known of it before is not wort
   expect(allowanceUs()).toBe(nothingUs + 7 * 3000);
 });
 
-test("where rates may be wrong, what is known grows old", () => {
+test("with clock drift, the expiry allowance grows with the age of the last delay measurement", () => {
   const { boot, send, allowanceUs } = meterOf(1000);
   const [a, b] = [boot("a"), boot("b")];
   const nothingUs = allowanceUs();

@@ -50,7 +50,7 @@ async function endOf(work: Promise<unknown>): Promise<string> {
   return ends[0] ?? "open";
 }
 
-test("a state that must never be is told once, with its values", () => {
+test("failStop.holds reports only the first violated invariant, with its message", () => {
   const reported: string[] = [];
   const failStop = createFailStop((problem) => reported.push(problem));
   expect(failStop.holds(true, () => "never asked")).toBe(true);
@@ -60,7 +60,7 @@ test("a state that must never be is told once, with its values", () => {
   expect(reported).toEqual(["1 is not 2"]);
 });
 
-describe("a node in such a state", () => {
+describe("a node with a violated invariant", () => {
   /** It counts answers of incarnations that it knows to be over. */
   const countsFormerIncarnations: Partial<NodeParts> = {
     createIncarnations(...given) {
@@ -72,7 +72,7 @@ describe("a node in such a state", () => {
     },
   };
 
-  test("ends its incarnation rather than confirm a write that may be lost, and the others go on", async () => {
+  test("stops rather than acknowledge a write that may be lost, while the other nodes keep working", async () => {
     const wrong = start("n1", countsFormerIncarnations, { start: "new" });
     const [second, third] = [start("n2"), start("n3")];
     expect(await endOf(wrong.set("k", "v"))).toBe("unavailable");
@@ -85,7 +85,7 @@ describe("a node in such a state", () => {
     expect(await endOf(third.get("k"))).toBe("ok");
   });
 
-  test("sends nothing any more, not even the answer that it was about to give", async () => {
+  test("sends no further message, not even the response that it was preparing", async () => {
     const joined = network.join("n1");
     let sent = 0;
     const policy: Policy = {
@@ -118,7 +118,7 @@ describe("a node in such a state", () => {
     expect(sent).toBe(0);
   });
 
-  test("leads no key in an epoch below one that it has heard of", async () => {
+  test("stops rather than lead a key in an epoch lower than the highest it has seen", async () => {
     let kit: PolicyKit | undefined;
     const policy = {
       ...asyncPrimary,

@@ -20,7 +20,7 @@ const failovers = (sim: Sim, name: string): readonly unknown[] =>
   sim.node(name).getAuditLog({ type: "cache.failover" });
 
 describe("when the primary of a key crashes", () => {
-  test("the next replica takes over from what the others hold, and nothing that they had is lost", () =>
+  test("the next replica takes over and keeps the replicated value", () =>
     simulate(CLUSTER, async (sim) => {
       await sim.node(third).set("k", "kept");
       await sim.sleep(REPLICATED_MS);
@@ -35,7 +35,7 @@ describe("when the primary of a key crashes", () => {
       expect(sim.node(second).getStats().failover).toEqual({ takeovers: 1, deposed: 0, writesLost: 0 });
     }));
 
-  test.each([1, 2, 4])("the next replica takes over after %i pings that nobody answers", (count) =>
+  test.each([1, 2, 4])("the next replica takes over after %i missed pings", (count) =>
     simulate({ ...CLUSTER, cache: { health: { suspectedAfter: count } } }, async (sim) => {
       await sim.sleep(SUSPECTED_MS);
       await sim.node(third).set("k", "kept");
@@ -49,7 +49,7 @@ describe("when the primary of a key crashes", () => {
     }),
   );
 
-  test("it comes back empty and leads again only with what the others hold", () =>
+  test("the primary restarts empty and fetches the current value before it leads again", () =>
     simulate(CLUSTER, async (sim) => {
       await sim.node(first).set("k", "before");
       await sim.sleep(REPLICATED_MS);
@@ -68,7 +68,7 @@ describe("when the primary of a key crashes", () => {
       expect(new Set(versions.map((record) => record?.version.counter)).size).toBe(1);
     }));
 
-  test("it does not lead from nothing: with nobody to ask it says that it cannot answer", () =>
+  test("a restarted empty primary reports unavailable while it cannot reach any other replica", () =>
     simulate(CLUSTER, async (sim) => {
       await sim.node(first).set("k", "v");
       // Without the partition, it would learn from refused connections that the others are down.
@@ -88,7 +88,7 @@ describe("when the primary of a key crashes", () => {
 });
 
 describe("when the primary of a key is cut off", () => {
-  test("it counts what it acknowledged in vain when it hears of its successor, and all copies converge", () =>
+  test("the old primary counts its lost writes once it learns of its successor, and replicas converge", () =>
     simulate(CLUSTER, async (sim) => {
       await sim.node(first).set("k", "common");
       await sim.sleep(1000);
@@ -110,7 +110,7 @@ describe("when the primary of a key is cut off", () => {
       }
     }));
 
-  test("what it acknowledged comes back when its successor has written nothing", () =>
+  test("the old primary's writes reappear after healing if its successor wrote nothing", () =>
     simulate(CLUSTER, async (sim) => {
       sim.partition([first], [second, third]);
       await sim.node(first).set("k", "late");
@@ -123,7 +123,7 @@ describe("when the primary of a key is cut off", () => {
     }));
 });
 
-test("a replica that was away gets what it missed, and the primary forgets that it was", () =>
+test("a partitioned replica receives the writes that it missed, without a failover", () =>
   simulate(CLUSTER, async (sim) => {
     sim.partition([third], [first, second]);
     for (let value = 1; value <= 20; value++) await sim.node(first).set("k", value);

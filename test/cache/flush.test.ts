@@ -34,7 +34,7 @@ async function filled(options: ManualOptions, { keys = 20, hasDisks = false } = 
 }
 
 describe.each(soundPolicies)("a flush under %s", (policy) => {
-  test("touches no record, and fails no write that is under way", async () => {
+  test("empties all nodes without visiting each record, and fails no concurrent write", async () => {
     const { cluster, first, third, work, sizes } = await filled({ policy, latencyMs: 10 }, { keys: 100 });
     expect(await cluster.await(flush(first))).toBe(true);
     await cluster.pass(500);
@@ -47,7 +47,7 @@ describe.each(soundPolicies)("a flush under %s", (policy) => {
 
   // A chain takes no writes while a replica is cut off.
   test.skipIf(policy === "chain")(
-    "is not undone by a node that was cut off, its near copies, or what others kept for it",
+    "is not undone by a partitioned node's records, near-cache copies or hinted handoff",
     async () => {
       const { cluster, first, third, sizes } = await filled({ policy, nearCopies: { staleMsMax: 500 } });
       await cluster.await(Promise.all([first.get("key:1"), third.get("key:1")]));
@@ -71,22 +71,25 @@ describe.each(soundPolicies)("a flush under %s", (policy) => {
     },
   );
 
-  test.each([2, 30])("outlives a restart of all, as do %i keys of a namespace", async (kept) => {
-    const { cluster, first, sizes, openAll } = await filled({ policy }, { hasDisks: true });
-    await cluster.await(first.namespace("kept").setMany(entriesOf(kept)));
-    const { version } = await cluster.await(first.read("key:0"));
-    cluster.crash("n3");
-    expect(await cluster.await(flush(first))).toBe(true);
-    for (const name of ["n1", "n2"]) cluster.crash(name);
-    const [next] = await openAll();
-    await cluster.pass(1500);
-    expect(sizes()).toEqual([kept, kept, kept]);
-    await cluster.await(next.set("key:0", 1));
-    const again = await cluster.await(next.read("key:0"));
-    expect(Number.parseInt(again.version ?? "", 10)).toBeGreaterThan(Number.parseInt(version ?? "", 10));
-  });
+  test.each([2, 30])(
+    "survives a restart of all nodes, and keeps the %i keys of another namespace",
+    async (kept) => {
+      const { cluster, first, sizes, openAll } = await filled({ policy }, { hasDisks: true });
+      await cluster.await(first.namespace("kept").setMany(entriesOf(kept)));
+      const { version } = await cluster.await(first.read("key:0"));
+      cluster.crash("n3");
+      expect(await cluster.await(flush(first))).toBe(true);
+      for (const name of ["n1", "n2"]) cluster.crash(name);
+      const [next] = await openAll();
+      await cluster.pass(1500);
+      expect(sizes()).toEqual([kept, kept, kept]);
+      await cluster.await(next.set("key:0", 1));
+      const again = await cluster.await(next.read("key:0"));
+      expect(Number.parseInt(again.version ?? "", 10)).toBeGreaterThan(Number.parseInt(version ?? "", 10));
+    },
+  );
 
-  test("keeps out what a loader had read before", async () => {
+  test("prevents a load that started before it from storing its result", async () => {
     const { cluster, first, third, sizes } = await filled({ policy });
     const loading = third.lookupOrLoad("new", () => flush(first));
     expect(await cluster.await(loading)).toMatchObject({ value: true, isStored: false });
@@ -94,7 +97,7 @@ describe.each(soundPolicies)("a flush under %s", (policy) => {
   });
 });
 
-test("nothing is flushed while a member does not support it, there or away", async () => {
+test("flush returns false and deletes nothing if a member lacks support, even an unreachable member", async () => {
   const { cluster, first, sizes } = await filled({ policy: "abd" });
   cluster.crash("n3");
   cluster.create("n3", { policy: { ...abd, supportsFlush: false } });

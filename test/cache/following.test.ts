@@ -16,8 +16,8 @@ afterEach(() => cluster.stop());
 
 const everything = (): number => heard.filter((change) => change === null).length;
 
-describe("who follows changes", () => {
-  test("hears of each from all nodes that hold the key, as reads name it, and of nothing else", async () => {
+describe("a followChanges listener", () => {
+  test("receives each write and delete from every replica of the key, until it unsubscribes", async () => {
     await cluster.await(cluster.node("n2").set("k", 1));
     await cluster.await(cluster.node("n3").namespace("shop").set("k", 1));
     await cluster.await(cluster.node("n3").get("k"));
@@ -38,7 +38,7 @@ describe("who follows changes", () => {
     expect(heard).toHaveLength(3);
   });
 
-  test("goes on hearing after its listener has thrown", async () => {
+  test("keeps receiving changes after it throws", async () => {
     const keys: (string | undefined)[] = [];
     const following = cluster.node("n2").followChanges((change) => {
       keys.push(change?.key);
@@ -52,20 +52,20 @@ describe("who follows changes", () => {
     expect(keys).toEqual(["one", "one", "one", "two", "two", "two"]);
   });
 
-  test("hears nothing once it has ended, not even of a node that was silent by then", async () => {
+  test("receives nothing after it unsubscribes, even if a node was unreachable at the time", async () => {
     cluster.network.cut(["n1"], ["n2", "n3"]);
     end();
     await cluster.pass(5000);
     expect(heard).toEqual([]);
   });
 
-  test("hears that everything may have changed when all with a tag are deleted", async () => {
+  test("receives an invalidate-all notification after deleteTag", async () => {
     await cluster.await(cluster.node("n2").deleteTag("t"));
     await cluster.pass(50);
     expect(everything()).toBeGreaterThan(0);
   });
 
-  test("hears nothing of locks", async () => {
+  test("is not notified when a lock is acquired, expires or is released", async () => {
     const lock = await cluster.await(cluster.node("n2").lock("k", { ttlMs: 1000 }));
     await cluster.pass(5000);
     await cluster.await(lock?.release() ?? Promise.reject(new Error("the lock was free")));
@@ -73,7 +73,7 @@ describe("who follows changes", () => {
     expect(heard).toEqual([]);
   });
 
-  test("hears it once of a node that is down, and again when it is back", async () => {
+  test("receives one invalidate-all notification when a node crashes, and another when it restarts", async () => {
     cluster.crash("n3");
     await cluster.pass(60_000);
     expect(everything()).toBe(1);
@@ -86,7 +86,7 @@ describe("who follows changes", () => {
     expect(heard).toHaveLength(3);
   });
 
-  test("hears it again and again while a node is silent, which may still answer reads", async () => {
+  test("receives repeated invalidate-all notifications while a node is unreachable", async () => {
     cluster.network.cut(["n1"], ["n3"]);
     await cluster.pass(4000);
     expect(everything()).toBe(1);
@@ -103,7 +103,7 @@ describe("who follows changes", () => {
 });
 
 test.each(["abd", "quorum"])(
-  "a follower hears who has touched what somebody else had loaded, under %s",
+  "a change notification for a touch names the touching operation, not the earlier load (%s)",
   async (policy) => {
     await cluster.stop();
     cluster = createCluster(3, { policy: policyNamed(policy) });
@@ -118,7 +118,7 @@ test.each(["abd", "quorum"])(
   },
 );
 
-test("a follower keeps nothing of the changes that it has reported", async () => {
+test("followChanges does not accumulate cleanup callbacks for changes that it has delivered", async () => {
   const clock = createControlledClock();
   const answers = Array.from({ length: 100 }, (_, index) => [1, index, [["k", "v", "o", true]]]);
   /** What is to be cleaned up when the tasks end that are under way. */

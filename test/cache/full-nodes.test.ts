@@ -21,13 +21,13 @@ async function fill(policy: string, options: Partial<CacheOptions>): Promise<Cac
 }
 
 describe.each(soundPolicies)("full nodes under %s", (policy) => {
-  test.each([FEW, SMALL])("delete a key that is not there, with %j", async (limits) => {
+  test.each([FEW, SMALL])("accept the delete of a missing key, with limits %j", async (limits) => {
     const cache = await fill(policy, limits);
     await cluster.await(cache.delete("c"));
     expect(await cluster.await(cluster.node("n2").get("c"))).toBeUndefined();
   });
 
-  test("take a deleted key again, though others were deleted that are not there", async () => {
+  test("accept a rewrite of a deleted key, even after deletes of missing keys", async () => {
     const cache = await fill(policy, FEW);
     for (const key of ["c", "a"]) await cluster.await(cache.delete(key));
     await cluster.await(cache.set("a", 2));
@@ -35,7 +35,7 @@ describe.each(soundPolicies)("full nodes under %s", (policy) => {
     await expect(cluster.await(cache.set("c", 2))).rejects.toMatchObject({ code: "store-full" });
   });
 
-  test("say that a larger value was certainly not written, and take one as large", async () => {
+  test("reject a larger value as store-full, and accept a value of the same size", async () => {
     const cache = await fill(policy, SMALL);
     // Also where this node has written last, and where another one has.
     for (const name of ["n1", "n2", "n1", "n1"]) {
@@ -49,7 +49,7 @@ describe.each(soundPolicies)("full nodes under %s", (policy) => {
     await cluster.await(cache.set("a", 22));
   });
 
-  test("give what they load, and do not store it", async () => {
+  test("return the result of getOrLoad without storing it", async () => {
     const cache = await fill(policy, FEW);
     for (const key of ["c", "d", "e"]) {
       expect(await cluster.await(cache.getOrLoad(key, () => key))).toBe(key);
@@ -57,7 +57,7 @@ describe.each(soundPolicies)("full nodes under %s", (policy) => {
     for (const name of cluster.names) expect(cluster.node(name).getStateSnapshot().records.size).toBe(2);
   });
 
-  test("keep out what was loaded before a key was deleted, though there is room by then", async () => {
+  test("do not store a load that started before the key was deleted, even once capacity is free", async () => {
     const cache = await fill(policy, SMALL);
     let give: (value: string) => void = () => {};
     const source = new Promise<string>((resolve) => {
@@ -73,7 +73,7 @@ describe.each(soundPolicies)("full nodes under %s", (policy) => {
 });
 
 test.each(soundPolicies)(
-  "what one replica has kept can be read, though the others are full, under %s",
+  "all nodes read the same result for a key stored by one replica while the others were full (%s)",
   async (policy) => {
     cluster = createCluster(3, { limits: { recordsMax: 2 }, policy: policyNamed(policy), latencyMs: 1 });
     // Each replica has room when it is asked, and hears of its own key first.
@@ -92,7 +92,7 @@ test.each(soundPolicies)(
 );
 
 test.each(soundPolicies)(
-  "an evicted key can be written again, however many keys were deleted that are not there, under %s",
+  "an evicted key can be written again after deletes of missing keys, under %s",
   async (policy) => {
     const limits = { recordsMax: 2, stubsMax: 2 };
     cluster = createCluster(3, { limits, eviction: "lru", policy: policyNamed(policy) });
@@ -104,7 +104,7 @@ test.each(soundPolicies)(
   },
 );
 
-test("full replicas of a key are asked before a larger value is written by a node that holds nothing of it", async () => {
+test("a write through a non-replica fails as store-full if the larger value does not fit the replicas", async () => {
   cluster = createCluster(4, { limits: { bytesMax: 2 }, policy: policyNamed("paxos") });
   const replicas = createPlacement({ nodes: cluster.names }).ownersOf("a");
   const other = cluster.node(cluster.names.find((name) => !replicas.includes(name)) as string);
@@ -114,7 +114,7 @@ test("full replicas of a key are asked before a larger value is written by a nod
   expect(await cluster.await(other.get("a"))).toBe(3);
 });
 
-test("a node alone that is full deletes a key that is not there", async () => {
+test("a full single-node cache accepts the delete of a missing key", async () => {
   cluster = createCluster(1, { limits: { recordsMax: 2 }, policy: policyNamed("paxos") });
   const cache = cluster.node("n1");
   for (const key of ["a", "b"]) await cluster.await(cache.set(key, 1));

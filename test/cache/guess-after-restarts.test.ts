@@ -7,7 +7,7 @@ const members = NODES.slice(0, 3);
 const timing = { retryMs: 20, retryMsMax: 80, repairMs: 100, healthMs: 250, deadlineMs: 500 };
 
 test.each(["there", "away"])(
-  "paxos: a client that was %s does not build on a value that two forgetful replicas had replaced",
+  "paxos: an increment ignores a value lost when two replicas restarted empty (client was %s)",
   async (where) => {
     const clock = createControlledClock({ initialTime: 1_000_000 });
     const network = createInMemoryNetwork({ nodes: NODES });

@@ -16,7 +16,7 @@ function start(options: Parameters<typeof createCluster>[1]): Cache {
 
 const bytesOf = (cache: Cache): number => cache.getUsage().find(({ what }) => what === "bytes")?.level ?? 0;
 
-test("a node whose values have as many bytes as they may refuses more, and larger ones, until something goes", async () => {
+test("a node at bytesMax rejects new keys and larger values until space is freed", async () => {
   const cache = start({});
   for (const key of ["a", "b", "c"]) await cluster.await(cache.set(key, megabyte(key)));
   expect(bytesOf(cache)).toBe(3 * (MEGABYTE + 3));
@@ -32,7 +32,7 @@ test("a node whose values have as many bytes as they may refuses more, and large
   expect(bytesOf(cache)).toBe(2 * (MEGABYTE + 3) + 8 + 2);
 });
 
-test("with eviction the values used longest ago make way", async () => {
+test("with LRU eviction, a node at bytesMax evicts the least recently used values", async () => {
   const cache = start({ eviction: "lru" });
   for (const key of ["a", "b", "c", "d"]) await cluster.await(cache.set(key, megabyte(key)));
   expect(bytesOf(cache)).toBe(2 * (MEGABYTE + 3));
@@ -41,7 +41,7 @@ test("with eviction the values used longest ago make way", async () => {
 });
 
 test.each(soundPolicies)(
-  "with eviction a value larger than all the room is refused, and the others stay, under %s",
+  "with LRU eviction, a value larger than bytesMax is rejected and evicts nothing, under %s",
   async (policy) => {
     const cache = start({ eviction: "lru", policy: policyNamed(policy) });
     for (const key of ["a", "b"]) await cluster.await(cache.set(key, key));
@@ -53,7 +53,7 @@ test.each(soundPolicies)(
   },
 );
 
-test("with eviction a node with less room than the others gives up what is too large for it, and nothing else", async () => {
+test("with LRU eviction, a node with a lower bytesMax drops only the value that is too large for it", async () => {
   const bytesMax = { n1: 100, n2: 100, n3: 20 };
   cluster = createCluster(3, {
     create: (options) => {

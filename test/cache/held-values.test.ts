@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { createCluster } from "./cluster.ts";
 
-test("a node asks for the generations of many values at a time when it lists them", async () => {
+test("listKeys checks the tags of 100 keys in batches, not with one round trip per key", async () => {
   const cluster = createCluster(3, { latencyMs: 10 });
   const cache = cluster.node("n1");
   const keys = Array.from({ length: 100 }, (_, number) => `k${number}`);

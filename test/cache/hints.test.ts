@@ -16,7 +16,7 @@ const record = (key: string, counter: number): CacheRecord => ({
   operation: counter,
 });
 
-describe("hints", () => {
+describe("hints for hinted handoff", () => {
   test("keep the newest record of a key for each replica", () => {
     const hints = createHints(10);
     hints.add("n2", record("a", 2), 0);
@@ -28,7 +28,7 @@ describe("hints", () => {
     expect(hints.owners()).toEqual(["n2", "n3"]);
   });
 
-  test("are bounded: what is there may be replaced, nothing is added", () => {
+  test("at the limit, an existing hint can be replaced but a new hint is rejected", () => {
     const hints = createHints(2);
     expect([hints.add("n2", record("a", 1), 0), hints.add("n3", record("b", 1), 0)]).toEqual([true, true]);
     expect(hints.add("n2", record("c", 1), 0)).toBe(false);
@@ -36,7 +36,7 @@ describe("hints", () => {
     expect(hints.size).toBe(2);
   });
 
-  test("go when the replica has the record or a newer one, not when it has an older one", () => {
+  test("are removed only when their replica acknowledges at least the hinted version", () => {
     const hints = createHints(10);
     hints.add("n2", record("a", 2), 0);
     hints.settle("n2", record("a", 1));
@@ -46,28 +46,28 @@ describe("hints", () => {
     expect([hints.size, hints.owners()]).toEqual([0, []]);
   });
 
-  test("are given out the oldest first, as many as asked for", () => {
+  test("are returned oldest first, up to the requested count", () => {
     const hints = createHints(10);
     for (const key of ["a", "b", "c"]) hints.add("n2", record(key, 1), 0);
     expect(hints.for("n2", 2).map(({ key }) => key)).toEqual(["a", "b"]);
     expect(hints.for("n9", 2)).toEqual([]);
   });
 
-  test("are given up when the key has other replicas", () => {
+  test("are dropped when their node is no longer a replica of the key", () => {
     const hints = createHints(10);
     for (const replica of ["n2", "n3"]) for (const key of ["a", "b"]) hints.add(replica, record(key, 1), 0);
     hints.keepFor((node, key) => node === "n2" && key === "b");
     expect([hints.size, hints.owners(), hints.for("n2", 9)]).toEqual([1, ["n2"], [record("b", 1)]]);
   });
 
-  test("are counted by when they were written", () => {
+  test("countSince counts the hints written at or after the given time", () => {
     const hints = createHints(10);
     hints.add("n2", record("a", 1), 100);
     hints.add("n3", record("a", 1), 200);
     expect([0, 101, 200, 201].map((sinceMs) => hints.countSince(sinceMs))).toEqual([2, 1, 1, 0]);
   });
 
-  test("are given up when they are old, each by its own age", () => {
+  test("dropOlder drops only the hints written before the given time", () => {
     const hints = createHints(10);
     hints.add("n2", record("a", 1), 100);
     hints.add("n2", record("b", 1), 200);
@@ -83,7 +83,7 @@ describe("hints", () => {
 test.each<[string, number, Partial<Hints>]>([
   ["is given up", 0, {}],
   ["that stays is noticed, however often the owner takes it", 1, { settle() {} }],
-])("a hint that its replica has taken %s", async (_, expected, change) => {
+])("a hint that was delivered to its replica %s", async (_, expected, change) => {
   const counts: (() => number)[] = [];
   const holds = (what: string, count: () => number): void => {
     if (what === "records kept long for other owners") counts.push(count);
@@ -106,7 +106,7 @@ test.each<[string, number, Partial<Hints>]>([
   await cluster.stop();
 });
 
-test("a long value is not sent again while it is on its way to its replica", async () => {
+test("a hint with a large value is not resent while it is still in flight", async () => {
   let count = 0;
   const cluster = createCluster(3, {
     policy: policyNamed("quorum"),

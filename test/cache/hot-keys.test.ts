@@ -66,7 +66,7 @@ describe.each(SETUPS)("%s", (_name, options) => {
   });
 });
 
-test("followers get values back that they evict before they hear of a hit", async () => {
+test("followers regain hot values that they evicted before learning of the leader's hits", async () => {
   await start({ policy: "multi-paxos" });
   const cache = cluster.node("n1");
   const fill = (count: number) =>

@@ -13,21 +13,21 @@ function clockAt(wallMs: number, aheadMsMax = 500) {
 }
 
 describe("a hybrid clock", () => {
-  test("follows the wall, and counts when it stands still", () => {
+  test("follows the wall clock, and increments a counter while the wall clock stands still", () => {
     const { wall, clock } = clockAt(1000);
     expect([clock.next(), clock.next()]).toEqual([1_024_000, 1_024_001]);
     wall.ms = 1001;
     expect(clock.next()).toBe(1_025_024);
   });
 
-  test("never goes back with the wall", () => {
+  test("keeps increasing when the wall clock jumps back", () => {
     const { wall, clock } = clockAt(5000);
     const before = clock.next();
     wall.ms = 10;
     expect(clock.next()).toBe(before + 1);
   });
 
-  test("comes after what it has seen", () => {
+  test("issues a timestamp above any timestamp that it has observed", () => {
     const fast = clockAt(5400).clock.next();
     const { clock } = clockAt(5000);
     expect(clock.observe(fast)).toBe(true);
@@ -37,14 +37,17 @@ describe("a hybrid clock", () => {
   test.each([
     { aheadMs: 500, isTaken: true },
     { aheadMs: 501, isTaken: false },
-  ])("of a stamp $aheadMs ms ahead, allowed 500, taken over: $isTaken", ({ aheadMs, isTaken }) => {
-    const stamp = clockAt(5000 + aheadMs).clock.next();
-    const { clock } = clockAt(5000);
-    expect(clock.observe(stamp)).toBe(isTaken);
-    expect(clock.next() > stamp).toBe(isTaken);
-  });
+  ])(
+    "with a limit of 500 ms, adopts a timestamp that is $aheadMs ms ahead: $isTaken",
+    ({ aheadMs, isTaken }) => {
+      const stamp = clockAt(5000 + aheadMs).clock.next();
+      const { clock } = clockAt(5000);
+      expect(clock.observe(stamp)).toBe(isTaken);
+      expect(clock.next() > stamp).toBe(isTaken);
+    },
+  );
 
-  test("more than a millisecond's worth of stamps at once stays in order, and the wall overtakes it again", () => {
+  test("keeps 3000 timestamps of one millisecond in order, then follows the wall clock again", () => {
     const { wall, clock } = clockAt(1000);
     let last = clock.next();
     for (let count = 0; count < 3000; count++) {
@@ -56,7 +59,7 @@ describe("a hybrid clock", () => {
     expect(clock.next()).toBe(1010 * 1024);
   });
 
-  test("what was caused by another has the higher stamp, however wrong clocks are within the band", () => {
+  test("gives an effect a higher timestamp than its cause, for any clock skew within the bound", () => {
     const step = fc.record({
       from: fc.nat(2),
       to: fc.nat(2),

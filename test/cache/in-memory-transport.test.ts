@@ -14,7 +14,7 @@ function listen(transport: Transport) {
 const bytes = (...values: number[]) => new Uint8Array(values);
 
 describe("the in-memory network", () => {
-  test("delivers in order, after the sender's turn", async () => {
+  test("delivers frames asynchronously and in order", async () => {
     const clock = createControlledClock(0);
     const network = createInMemoryNetwork({ nodes: ["a", "b", "c"] });
     const a = network.join("a");
@@ -28,7 +28,7 @@ describe("the in-memory network", () => {
     expect(frames).toEqual(["a:1", "a:2"]);
   });
 
-  test("with a clock, frames take their time", async () => {
+  test("delays frames by latencyMs when given a clock", async () => {
     const clock = createControlledClock(0);
     const network = createInMemoryNetwork({ nodes: ["a", "b"], clock, latencyMs: 5 });
     const a = network.join("a");
@@ -42,7 +42,7 @@ describe("the in-memory network", () => {
     expect(frames).toEqual(["a:1"]);
   });
 
-  test("a cut is silent, in both directions, until it heals", async () => {
+  test("a partition drops frames in both directions without a connection reset, until it heals", async () => {
     const clock = createControlledClock(0);
     const network = createInMemoryNetwork({ nodes: ["a", "b", "c"] });
     const [a, b, c] = ["a", "b", "c"].map((name) => network.join(name)) as [Transport, Transport, Transport];
@@ -62,7 +62,7 @@ describe("the in-memory network", () => {
     expect(atB.frames).toEqual(["a:2"]);
   });
 
-  test("reports a node that left, and whoever sends to it", async () => {
+  test("reports a connection reset when a node leaves, and again on a later send to that node", async () => {
     const clock = createControlledClock(0);
     const network = createInMemoryNetwork({ nodes: ["a", "b"] });
     const a = network.join("a");
@@ -76,7 +76,7 @@ describe("the in-memory network", () => {
     expect(atA.resets).toEqual(["b", "b"]);
   });
 
-  test("a former incarnation neither sends nor receives", async () => {
+  test("a node's old transport neither sends nor receives after the node rejoins", async () => {
     const clock = createControlledClock(0);
     const network = createInMemoryNetwork({ nodes: ["a", "b"] });
     const former = network.join("a");
@@ -93,7 +93,7 @@ describe("the in-memory network", () => {
     expect(next.frames).toEqual(["b:2"]);
   });
 
-  test("knows its nodes", () => {
+  test("join throws for an unknown node name and lists the valid names", () => {
     const network = createInMemoryNetwork({ nodes: ["a", "b"] });
     expect(() => network.join("z")).toThrow('"z" is not a node of this network; it has a, b');
   });

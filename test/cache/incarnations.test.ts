@@ -14,7 +14,7 @@ function createKnown(members: Set<string>) {
 /** The wire gives the same list again while nothing in it changes. */
 const REPORTED = [{ node: "n2", incarnation: 5 }];
 
-test("a node that was forgotten is known again when the same is notified of it once more", () => {
+test("a forgotten node's incarnation is learned again when the same report arrives again", () => {
   const incarnations = createKnown(new Set(["n1", "n2"]));
   incarnations.learnAll(REPORTED);
   incarnations.forget("n2");
@@ -23,7 +23,7 @@ test("a node that was forgotten is known again when the same is notified of it o
   expect(incarnations.latestOf("n2")).toBe(5);
 });
 
-test("a stranger is known as soon as it belongs to the cluster", () => {
+test("a node's reported incarnation is ignored until the node is a member", () => {
   const members = new Set(["n1"]);
   const incarnations = createKnown(members);
   incarnations.learnAll(REPORTED);

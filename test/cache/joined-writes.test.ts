@@ -24,8 +24,8 @@ function writeAll(deadlinesMs: readonly number[]): Promise<string[]> {
   );
 }
 
-describe("writes of one key that wait at the same node", () => {
-  test("take no longer together than two of them, and the last one is there", async () => {
+describe("concurrent writes of one key through the same node", () => {
+  test("are batched so that 20 take about two round trips, and the last write wins", async () => {
     start();
     await cluster.await(cluster.node("n1").set("k", "before"));
     const sinceMs = cluster.clock.now().monoMs;
@@ -35,7 +35,7 @@ describe("writes of one key that wait at the same node", () => {
     expect(await cluster.await(cluster.node("n2").get("k"))).toBe(19);
   });
 
-  test("are made all the same when the one that was to write for them gives up first", async () => {
+  test("still succeed when the first write in the queue times out", async () => {
     start();
     cluster.network.cut(["n1"], ["n2", "n3"]);
     const ends = writeAll([100, 2000, 2000, 2000]);
@@ -45,7 +45,7 @@ describe("writes of one key that wait at the same node", () => {
     expect(await cluster.await(cluster.node("n2").get("k"))).toBe(3);
   });
 
-  test("that have given up before they were written are not written", async () => {
+  test("a write that times out in the queue is not applied", async () => {
     start();
     cluster.network.cut(["n1"], ["n2", "n3"]);
     const ends = writeAll([2000, 2000, 2000, 100]);
@@ -58,7 +58,7 @@ describe("writes of one key that wait at the same node", () => {
   test.each([
     ["an evicting", { eviction: "lru", limits: { bytesMax: 100 } }],
     ["a full", { limits: { bytesMax: 10 } }],
-  ] as const)("are refused for what they need themselves, by %s node", async (_, options) => {
+  ] as const)("only the writes that are too large are rejected by %s node", async (_, options) => {
     cluster = createCluster(3, { latencyMs: LATENCY_MS, policy: paxos, ...options });
     const n1 = cluster.node("n1");
     await cluster.await(n1.set("k", "12345678"));
@@ -78,7 +78,7 @@ describe("writes of one key that wait at the same node", () => {
     expect(["as large", "the same"]).toContain(await cluster.await(cluster.node("n2").get("k")));
   });
 
-  test("say that they may have happened when nobody knows", async () => {
+  test("none is reported as written if a partition cuts the node off before acknowledgement", async () => {
     start();
     await cluster.await(cluster.node("n1").set("k", "before"));
     const ends = writeAll([200, 200, 1000]);

@@ -58,7 +58,7 @@ test.each([
   { appliers: ["n2"], appended: KEYS.length },
   { appliers: ["n3"], appended: KEYS.length },
 ])(
-  "if $appliers have applied the entry, the new leader appends $appended records again",
+  "if only $appliers applied a large entry before failover, the new leader resends $appended records",
   async ({ appliers, appended }) => {
     const sent = await crashLeader(appliers);
     for (const key of ["key0", "key1099"]) expect(await cluster.await(cluster.node("n2").get(key))).toBe(key);
@@ -69,7 +69,7 @@ test.each([
   },
 );
 
-test("a voter starts no election while the new leader prepares the entry", async () => {
+test("a follower starts no election while the new leader is preparing a large entry", async () => {
   const sent = await crashLeader([], new Set(["n2"]));
   // The timeouts that the original entry stretched must be back to normal.
   await cluster.pass(3500);

@@ -36,7 +36,7 @@ async function filled(count: number, options: ManualOptions = {}) {
 }
 
 test.each([1, 3, 5])(
-  "of %i nodes, idle rounds and a count touch no record, and a page few",
+  "with %i nodes, idle time and countKeys visit no record, and a listKeys page visits only a few",
   async (count) => {
     const { cluster, node, work } = await filled(count);
     await cluster.pass(6000);
@@ -47,7 +47,7 @@ test.each([1, 3, 5])(
   },
 );
 
-test("a replica that has missed deletions and writes changes neither listing nor count", async () => {
+test("listKeys and countKeys are correct through a replica that missed deletes and writes", async () => {
   const { cluster, node } = await filled(3, { timing: { repairMs: 600_000 } });
   cluster.network.cut(["n1"], ["n2", "n3"]);
   const other = cluster.node("n2");
@@ -59,7 +59,7 @@ test("a replica that has missed deletions and writes changes neither listing nor
   expect(valuesAt(node)).toBe(KEYS.length);
 });
 
-test("a node that comes back empty has all its keys when it may vote", async () => {
+test("a node that restarts empty has all its records again once catch-up is done", async () => {
   const { cluster } = await filled(4, { timing: { repairMs: 600_000 } });
   const before = cluster.node("n2").getStateSnapshot().records.toObject();
   cluster.crash("n2");
@@ -86,12 +86,12 @@ test("expired values and those of a cleared namespace are not counted, and then 
   expect(await cluster.await(users.get("new"))).toBe(1);
 });
 
-test("only a node without peers drops all its keys at once", async () => {
+test("the fast path that drops all keys returns false on a node with peers", async () => {
   const { cluster, node } = await filled(3);
   expect(await cluster.await(dropAllOf(node)?.([undefined]) as Promise<boolean>)).toBe(false);
 });
 
-test("keys that were dropped at once stay gone after a restart, and later writes stay", async () => {
+test("keys dropped in bulk stay deleted after a restart, and later writes survive", async () => {
   const options = {
     policy: "paxos",
     durability: "journal",
@@ -113,7 +113,7 @@ test("keys that were dropped at once stay gone after a restart, and later writes
 });
 
 test.each(["refuse", "lru"] as const)(
-  "without other limits, a store that must %s stays within its share of the heap",
+  "a store with eviction mode %s and only a heap limit stays close to heapBytesMax",
   (eviction) => {
     const clock = createControlledClock({ initialTime: 0 });
     const first = {
@@ -149,7 +149,7 @@ test.each(["refuse", "lru"] as const)(
   },
 );
 
-test("a long log in any order gives the newest record of each key, with its vote, in short steps", async () => {
+test("replaying an unordered log yields each key's newest record and vote, in steps of at most 1024", async () => {
   const replayed = new ReplayedRecords();
   const expected = new Map<string, readonly [counter: number, isVoted: boolean]>();
   for (let index = 0; index < 18_000; index++) {
@@ -178,7 +178,7 @@ test("a long log in any order gives the newest record of each key, with its vote
   expect(Object.fromEntries(found)).toEqual(Object.fromEntries(expected));
 });
 
-test("hints stay within their share of the heap, and give it back", () => {
+test("handoff hints stay within their heap limit, and dropping them frees the space", () => {
   const hints = createHints(1000, 5000);
   const rest = {
     version: { counter: 1, node: "n1", incarnation: 1 },

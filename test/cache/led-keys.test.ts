@@ -3,7 +3,7 @@ import { NO_HOOKS } from "../../src/base/hooks.ts";
 import { policyNamed } from "../../src/index.ts";
 import { createCluster } from "./cluster.ts";
 
-test("a primary that clears away what it leads no more does not count that as a use of the others", async () => {
+test("pruning a primary's table of led keys does not change the LRU eviction order", async () => {
   const cluster = createCluster(1, {
     policy: policyNamed("async-primary"),
     eviction: "lru",

@@ -85,7 +85,7 @@ function connect(bytesPerSecond: number) {
 const LONG = new Uint8Array(1_000_000);
 const SHORT = new Uint8Array(1000);
 
-test("a message may take a minute to arrive, also while another one comes from there", async () => {
+test("a link delivers a message that takes almost a minute, even with traffic in both directions", async () => {
   const { events, link, other, pass } = connect(20_000);
   link.send(LONG);
   await pass(55);
@@ -96,21 +96,21 @@ test("a message may take a minute to arrive, also while another one comes from t
   expect(events.slice(1).sort()).toEqual(["0 has 1000000 bytes", "1 has 1000000 bytes"]);
 });
 
-test("many short messages may wait for a peer that has nothing to say", async () => {
+test("a link with a backlog of short messages stays open although the peer sends no messages", async () => {
   const { events, link, pass } = connect(100_000);
   for (let count = 0; count < 100; count++) link.send(new Uint8Array(10_000));
   await pass(12);
   expect(events).toEqual(Array.from({ length: 100 }, () => "1 has 10000 bytes"));
 });
 
-test("a message that is still on its way is not sent again", async () => {
+test("a link does not resend a message that is still in transit", async () => {
   const { events, link, pass } = connect(100_000);
   await pass(9, () => link.send(LONG));
   await pass(20);
   expect(events).toEqual(["1 has 1000000 bytes"]);
 });
 
-test("nobody asks again and again while a long answer arrives", async () => {
+test("a link suppresses repeats of a request while a long response is arriving", async () => {
   const { events, link, other, pass } = connect(100_000);
   other.send(LONG);
   await pass(9, () => link.send(SHORT));
@@ -120,7 +120,7 @@ test("nobody asks again and again while a long answer arrives", async () => {
   expect(events.slice(2)).toEqual(["0 has 1000000 bytes", "1 has 1000 bytes"]);
 });
 
-test("a question without an answer is asked again, though long messages arrive without a pause", async () => {
+test("a link still resends a request now and then while long messages arrive continuously", async () => {
   const { events, link, other, pass } = connect(100_000);
   const sendLong = (): void => other.send(new Uint8Array(333_333));
   sendLong();
@@ -147,7 +147,7 @@ test("a connection on which a long message stops, or hardly moves, is closed aft
   }
 });
 
-test("whatever follows a damaged length is no sign of life", async () => {
+test("a link closes after a corrupted frame length, even though more bytes keep arriving", async () => {
   const { events, near, link, pass } = connect(1_000_000);
   near.damage = (bytes) => {
     // The second byte of the length: the frame seems to have more than a million bytes.

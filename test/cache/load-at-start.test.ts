@@ -2,7 +2,7 @@ import { createControlledClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import { type Cache, createCache, createInMemoryNetwork } from "../../src/index.ts";
 
-test("a load does not wait until its node has caught up, and then stores nothing", async () => {
+test("a load on a node that is still catching up returns at once and stores nothing", async () => {
   const clock = createControlledClock({ initialTime: 1_000_000 });
   const network = createInMemoryNetwork({ nodes: ["a", "b"] });
   const [a, b] = (["new", "rejoin"] as const).map((start, place) =>

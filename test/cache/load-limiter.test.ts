@@ -68,7 +68,7 @@ test("a caller that retries right after aborting gets a new load", async () => {
   expect(await cluster.await(second)).toBe("b");
 });
 
-test("a stale value is served without a refresh while no slot is free", async () => {
+test("a stale value is served without a refresh while the node is at loadsMax", async () => {
   const { cache, load, finish, shed } = start({ loadsMax: 1, queuedLoadsMax: 0 });
   const options = { ttlMs: 100, staleMs: 60_000 };
   await cluster.await(cache.getOrLoad("k", () => "old", options));
@@ -79,7 +79,7 @@ test("a stale value is served without a refresh while no slot is free", async ()
   expect(shed).toEqual(["k no-callers"]);
 });
 
-test("nested loads run one at a time in their parent's slot, also one that was queued before", async () => {
+test("nested loads run one at a time in their parent's concurrency slot, even if already queued", async () => {
   const { cache, load, query, finish } = start({ loadsMax: 1, queuedLoadsMax: 2 });
   const outer = cache.getOrLoad("outer", async () => {
     await query("outer");
@@ -90,7 +90,7 @@ test("nested loads run one at a time in their parent's slot, also one that was q
   expect(await cluster.await(outer)).toEqual(["b", "c", "d"]);
 });
 
-test("a batch takes one place in the queue and one slot", async () => {
+test("a getOrLoadMany batch counts as one load towards loadsMax and queuedLoadsMax", async () => {
   const { cache, load, query, finish } = start({ loadsMax: 1, queuedLoadsMax: 1 });
   const keys = Array.from({ length: 40 }, (_, index) => `k${index}`);
   void load("a");

@@ -36,8 +36,8 @@ function start(given: Partial<CacheOptions> & { create?: (setup: CacheSetup) => 
   return { loads, load };
 }
 
-describe("a load that others are waited for", () => {
-  test.each(soundPolicies)("is one in the whole cluster, with %s", async (name) => {
+describe("a load with waitForOthersMs", () => {
+  test.each(soundPolicies)("runs only once in the whole cluster, with %s", async (name) => {
     const { loads, load } = start({ policy: policyNamed(name) });
     // The time of the load does not include the first election.
     if (name === "multi-paxos")
@@ -52,7 +52,7 @@ describe("a load that others are waited for", () => {
     expect(cluster.clock.now().monoMs - startedMs).toBeLessThan(LOAD_MS + 150);
   });
 
-  test("gives no value that has ended while a caller who shares it waited for its tags", async () => {
+  test("does not return a value that expired while a second caller was waiting for its tag lookup", async () => {
     const codec = createCodec({ frameBytesMax: 65_536 });
     const slow = new Set<number>();
     let isSlow = false;
@@ -81,13 +81,13 @@ describe("a load that others are waited for", () => {
     expect(await cluster.await(second)).toMatchObject({ status: "loaded", value: "from n2" });
   });
 
-  test("is one for each node without the option", async () => {
+  test("runs once on each node when waitForOthersMs is 0", async () => {
     const { loads, load } = start();
     await cluster.await(Promise.all(cluster.names.map((node) => load(node, { waitForOthersMs: 0 }))));
     expect(loads).toHaveLength(5);
   });
 
-  test("is not waited for when its node dies, or for longer than was said", async () => {
+  test("is taken over by another node within waitForOthersMs when the loading node crashes", async () => {
     const { loads, load } = start();
     const startedMs = cluster.clock.now().monoMs;
     void load("n1", {}, 10_000).catch(() => {});
@@ -99,7 +99,7 @@ describe("a load that others are waited for", () => {
     expect(cluster.clock.now().monoMs - startedMs).toBeLessThanOrEqual(50 + 1000 + LOAD_MS + 150);
   });
 
-  test("that fails is followed by the next, one at a time", async () => {
+  test("is retried by the waiting nodes one at a time when the loader fails", async () => {
     const { load } = start();
     let running = 0;
     let most = 0;
@@ -120,7 +120,7 @@ describe("a load that others are waited for", () => {
     expect(await cluster.await(load("n1"))).toMatchObject({ status: "loaded", isStored: true });
   });
 
-  test("is made again by who meets a delete meanwhile", async () => {
+  test("runs again for a caller that arrives after the key was deleted during the first load", async () => {
     const { loads, load } = start();
     const first = load("n1");
     await cluster.pass(100);
@@ -132,7 +132,7 @@ describe("a load that others are waited for", () => {
     expect(loads).toEqual(["n1", "n3"]);
   });
 
-  test("refreshes a stale value for all", async () => {
+  test("refreshes a stale value once for all nodes", async () => {
     const { loads, load } = start();
     const more = { ttlMs: 1000, staleMs: 60_000 };
     await cluster.await(load("n1", more));
@@ -143,7 +143,7 @@ describe("a load that others are waited for", () => {
     expect(loads).toHaveLength(2);
   });
 
-  test("waits for nobody while all other nodes are gone", async () => {
+  test("does not wait when all other nodes are down", async () => {
     const { load } = start();
     for (const name of ["n2", "n3", "n4", "n5"]) cluster.crash(name);
     const startedMs = cluster.clock.now().monoMs;
@@ -151,7 +151,7 @@ describe("a load that others are waited for", () => {
     expect(cluster.clock.now().monoMs - startedMs).toBeLessThanOrEqual(LOAD_MS + 50);
   });
 
-  test("takes whole milliseconds", async () => {
+  test("rejects a negative waitForOthersMs", async () => {
     const { load } = start();
     await expect(load("n1", { waitForOthersMs: -1 })).rejects.toMatchObject({ code: "invalid-deadline" });
   });

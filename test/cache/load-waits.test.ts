@@ -23,7 +23,7 @@ async function timed(work: Promise<unknown>): Promise<{ readonly end: unknown; r
   return { end: await cluster.await(end), tookMs: endMs - startMs };
 }
 
-describe("a loader that waits for itself fails at once", () => {
+describe("loader deadlock detection", () => {
   test.each<[string, (cache: Cache) => Promise<unknown>]>([
     [
       "by its own key",
@@ -70,7 +70,7 @@ describe("a loader that waits for itself fails at once", () => {
         return cache.getOrLoad("a", loaders.a);
       },
     ],
-  ])("%s", async (_name, work) => {
+  ])("a loader that waits for itself %s fails at once", async (_name, work) => {
     const { end, tookMs } = await timed(work(start()));
     expect(end).toMatchObject({
       code: "load-failed",
@@ -79,7 +79,7 @@ describe("a loader that waits for itself fails at once", () => {
     expect(tookMs).toBeLessThan(500);
   });
 
-  test("and one that only asks for others does not, nor does one that reads its own key", async () => {
+  test("a loader may load other keys, and may get its own key", async () => {
     const cache = start();
     const sum = await timed(
       cache.getOrLoad("sum", async (key) => {
@@ -95,7 +95,7 @@ describe("a loader that waits for itself fails at once", () => {
     expect(sum.end).toBe(4);
   });
 
-  test("a stale value is still given to its own loader", async () => {
+  test("a refreshing loader that calls getOrLoad on its own key receives the stale value", async () => {
     const cache = start();
     const options = { ttlMs: 1000, staleMs: 60_000 };
     await cluster.await(cache.getOrLoad("count", () => 1, options));
@@ -107,7 +107,7 @@ describe("a loader that waits for itself fails at once", () => {
   });
 });
 
-describe("a signal", () => {
+describe("an abort signal passed to getOrLoad", () => {
   test("has one listener for a hundred calls, and none afterwards", async () => {
     const cache = start();
     const { signal } = new AbortController();
@@ -120,7 +120,7 @@ describe("a signal", () => {
     expect(listeners()).toBe(0);
   });
 
-  test("has none for a call whose time is up, though the load goes on", async () => {
+  test("loses its listener when the call times out, although the load continues", async () => {
     const { signal } = new AbortController();
     const endless = new Promise<number>(() => {});
     const call = timed(start().getOrLoad("k", () => endless, { signal, deadlineMs: 100 }));
@@ -128,7 +128,7 @@ describe("a signal", () => {
     expect(getEventListeners(signal, "abort")).toHaveLength(0);
   });
 
-  test("ends the waiting for an answer of the cache too, and only that of its callers", async () => {
+  test("aborts a call that waits for other nodes, without affecting other callers of the key", async () => {
     const cache = start();
     cluster.network.cut(["n1"], ["n2", "n3"]);
     const quitter = new AbortController();
@@ -142,7 +142,7 @@ describe("a signal", () => {
   });
 });
 
-test("reads of near copies count in the hit rate, and in that of the audit log", async () => {
+test("near-cache hits count towards the hit rate in getStats and in the audit log", async () => {
   cluster = createCluster(4, { policy: policyNamed("abd"), nearCopies: { staleMsMax: 60_000 } });
   const cache = cluster.node("n4");
   await cluster.await(cluster.node("n1").set("k", 1));

@@ -41,7 +41,7 @@ function heldLoader<T>() {
 }
 
 describe("single flight", () => {
-  test("a hundred misses of one key are one load, and each caller has a value of its own", async () => {
+  test("a hundred concurrent misses of one key run one load, and each caller gets its own copy", async () => {
     const cache = start();
     const loader = heldLoader<{ list: number[] }>();
     const callers = Array.from({ length: 100 }, () => cache.getOrLoad("k", loader.load));
@@ -65,7 +65,7 @@ describe("single flight", () => {
     expect(new Set(results.map((result: Loaded<number>) => JSON.stringify(result))).size).toBe(1);
   });
 
-  test("who asks after the time of what is being loaded has a load of its own", async () => {
+  test("a caller that arrives after the TTL of a running load has passed starts a new load", async () => {
     const cache = start();
     const slow = heldLoader<string>();
     const first = cache.getOrLoad("k", slow.load, { ttlMs: 1000 });
@@ -78,7 +78,7 @@ describe("single flight", () => {
     expect(await cluster.await(Promise.all([first, sharing, late]))).toEqual(["old", "old", "new"]);
   });
 
-  test("a load that fails fails for all, is not remembered, and tells its cause", async () => {
+  test("a failed load rejects all callers with its cause, and the failure is not cached", async () => {
     const cache = start();
     const loader = heldLoader<string>();
     const callers = [1, 2, 3].map(() => cache.getOrLoad("k", loader.load).catch((error: unknown) => error));
@@ -96,7 +96,7 @@ describe("single flight", () => {
     });
   });
 
-  test("what the loader gives that cannot be kept is an error, and nothing is stored", async () => {
+  test("a loader result that cannot be serialized fails with LoadError, and nothing is stored", async () => {
     const cache = start();
     const cycle: unknown[] = [];
     cycle.push(cycle);
@@ -107,7 +107,7 @@ describe("single flight", () => {
     expect(await cluster.await(cache.lookup("k"))).toEqual({ status: "miss" });
   });
 
-  test("each caller has its own deadline, and the load goes on", async () => {
+  test("one caller's timeout does not cancel the load for other callers", async () => {
     const cache = start();
     const loader = heldLoader<string>();
     const hasty = cache.getOrLoad("k", loader.load, { deadlineMs: 50 }).catch((error: unknown) => error);
@@ -118,7 +118,7 @@ describe("single flight", () => {
     expect(loader.calls()).toBe(1);
   });
 
-  test("who gives up takes nobody along", async () => {
+  test("one caller's abort does not cancel the load for other callers", async () => {
     const cache = start();
     const loader = heldLoader<string>();
     const quitter = new AbortController();
@@ -134,7 +134,7 @@ describe("single flight", () => {
     await expect(cache.getOrLoad("k", loader.load, { signal: quitter.signal })).rejects.toThrow(AbortedError);
   });
 
-  test("a loader that hangs is given up, and the next caller loads again", async () => {
+  test("a hanging loader times out after loadMs, and the next caller loads again", async () => {
     const cache = start();
     const hung = cache.getOrLoad("k", () => new Promise<never>(() => {}), { loadMs: 500 });
     const error: unknown = await cluster.await(hung.catch((thrown: unknown) => thrown));
@@ -143,7 +143,7 @@ describe("single flight", () => {
     expect(await cluster.await(cache.getOrLoad("k", () => 1))).toBe(1);
   });
 
-  test("stopping the cache ends loads and those who wait", async () => {
+  test("stopping the cache rejects callers that wait for a load with StoppedError", async () => {
     const cache = start();
     const waiting = cache.getOrLoad("k", () => new Promise<never>(() => {})).catch((error: unknown) => error);
     await cluster.pass(100);
@@ -152,7 +152,7 @@ describe("single flight", () => {
   });
 });
 
-describe.each(soundPolicies)("a late fill, with %s", (policyName) => {
+describe.each(soundPolicies)("a slow load that races with a write, under %s", (policyName) => {
   test.each(["set", "delete"] as const)("does not undo a %s of another node", async (kind) => {
     const cache = start(policyName);
     const other = cluster.node("n2");
@@ -170,7 +170,7 @@ describe.each(soundPolicies)("a late fill, with %s", (policyName) => {
     }
   });
 
-  test("who has met a delete does not share a load from before it", async () => {
+  test("a caller that arrives after a delete does not share a load started before the delete", async () => {
     const cache = start(policyName);
     const before = heldLoader<string>();
     const first = cache.getOrLoad("k", before.load);
@@ -184,7 +184,7 @@ describe.each(soundPolicies)("a late fill, with %s", (policyName) => {
   });
 });
 
-describe.each(soundPolicies)("what was loaded, with %s", (policyName) => {
+describe.each(soundPolicies)("a loaded value, under %s", (policyName) => {
   test("is stored though the same node has written other keys since the load began", async () => {
     const cache = start(policyName);
     const loader = heldLoader<string>();
@@ -196,7 +196,7 @@ describe.each(soundPolicies)("what was loaded, with %s", (policyName) => {
     for (const name of cluster.names) expect(await cluster.await(cluster.node(name).get("k"))).toBe("v");
   });
 
-  test("is kept, however much longer than an operation the loader took", async () => {
+  test("is stored even if the loader takes longer than the operation deadline", async () => {
     const cache = start(policyName);
     const load = async () => {
       await cluster.clock.sleep(ms(5000));
@@ -210,7 +210,7 @@ describe.each(soundPolicies)("what was loaded, with %s", (policyName) => {
     expect(await cluster.await(cluster.node("n2").get("k"))).toBe("v");
   });
 
-  test("is kept, though a replica has not forgotten what was there before", async () => {
+  test("is stored even if one replica still holds the key's old record", async () => {
     const timing = { graceMs: 1000, expiryMs: 100, repairMs: 3_600_000 };
     cluster = createCluster(3, { latencyMs: 10, policy: policyNamed(policyName), timing });
     const placement = createPlacement({ nodes: cluster.names, replication: 3 });
@@ -235,7 +235,7 @@ describe.each(soundPolicies)("stale values, with %s", (policyName) => {
   test.each([
     { name: "has no value any more", value: undefined, ttlMs: 1000 },
     { name: "gives one that is not to be kept", value: "new", ttlMs: 0 },
-  ])("end when the source $name", async ({ value, ttlMs }) => {
+  ])("are no longer served once a refresh finds that the source $name", async ({ value, ttlMs }) => {
     const cache = start(policyName);
     const times = { staleMs: 60_000 };
     await cluster.await(cache.getOrLoad("k", () => "old", { ttlMs: 1000, ...times }));
@@ -246,7 +246,7 @@ describe.each(soundPolicies)("stale values, with %s", (policyName) => {
     expect(await load()).toBe(value);
   });
 
-  test("are given out at once while one load refreshes them, and are gone after their time", async () => {
+  test("are served at once while a single load refreshes them, and expire after staleMs", async () => {
     const cache = start(policyName);
     const options = { ttlMs: 1000, staleMs: 5000 };
     await cluster.await(cache.getOrLoad("k", () => "v1", options));
@@ -275,7 +275,7 @@ describe.each(soundPolicies)("stale values, with %s", (policyName) => {
     });
   });
 
-  test("a refresh that fails leaves the old value to the end of its time", async () => {
+  test("are still served after a failed refresh, until staleMs has passed", async () => {
     const cache = start(policyName);
     const options = { ttlMs: 1000, staleMs: 3000 };
     const fail = () => Promise.reject(new Error("down"));
@@ -289,8 +289,8 @@ describe.each(soundPolicies)("stale values, with %s", (policyName) => {
   });
 });
 
-describe("no value", () => {
-  test("is remembered for as long as asked, and told apart from a miss", async () => {
+describe("a loader result of undefined", () => {
+  test("is cached for negativeTtlMs, and lookup reports it as negative rather than as a miss", async () => {
     const cache = start();
     const loader = () => undefined;
     const options = { negativeTtlMs: 1000 };
@@ -309,7 +309,7 @@ describe("no value", () => {
     expect(await cluster.await(cache.get("k"))).toBe("w");
   });
 
-  test("is not remembered when that was not asked for", async () => {
+  test("is not cached without negativeTtlMs", async () => {
     const cache = start();
     let calls = 0;
     const loader = () => void calls++;
@@ -319,15 +319,15 @@ describe("no value", () => {
   });
 });
 
-describe("a cache that cannot be read", () => {
-  test("loads, and says that it stored nothing", async () => {
+describe("a load on a node that cannot reach a majority", () => {
+  test("returns the loader's value with isStored false", async () => {
     const cache = start();
     cluster.network.cut(["n1"], ["n2", "n3"]);
     const found = await cluster.await(cache.lookupOrLoad("k", () => "v"));
     expect(found).toEqual({ status: "loaded", value: "v", isStored: false });
   });
 
-  test("stores nothing later either: it may be older than what is there", async () => {
+  test("does not store its value even if the partition heals before the loader returns", async () => {
     const cache = start();
     const loader = heldLoader<string>();
     cluster.network.cut(["n1"], ["n2", "n3"]);
@@ -339,7 +339,7 @@ describe("a cache that cannot be read", () => {
     expect((await cluster.await(cache.lookup("k"))).status).toBe("miss");
   });
 
-  test("shares its load with nobody who could read it", async () => {
+  test("is not shared with a caller that arrives after the partition heals", async () => {
     const cache = start();
     const [blind, seeing] = [heldLoader<string>(), heldLoader<string>()];
     cluster.network.cut(["n1"], ["n2", "n3"]);
@@ -355,7 +355,7 @@ describe("a cache that cannot be read", () => {
     expect(await cluster.await(cache.get("k"))).toBe("seeing");
   });
 
-  test("fails if that was asked for", async () => {
+  test("fails with UnavailableError if whenUnavailable is fail", async () => {
     const cache = start();
     cluster.network.cut(["n1"], ["n2", "n3"]);
     const call = cache.getOrLoad("k", () => "v", { whenUnavailable: "fail" });
@@ -363,7 +363,7 @@ describe("a cache that cannot be read", () => {
   });
 });
 
-test("a load is in the audit log, once begun and once ended", async () => {
+test("a load writes one started and one completed entry to the audit log", async () => {
   const cache = start();
   await cluster.await(cache.getOrLoad("k", () => "v"));
   const types = cache.getAuditLog({ type: "cache.load" }).map(({ type }) => type);

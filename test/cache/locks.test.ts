@@ -30,7 +30,7 @@ async function lockAt(node: string, options = {}): Promise<Lock | undefined> {
 }
 
 describe("a lock", () => {
-  test("is held by one at a time, renewed as long as it is held, and given on with a higher token", async () => {
+  test("is exclusive, renews itself while held, and passes to the next holder with a higher token", async () => {
     const cache = start();
     const first = (await lockAt("n1")) as Lock;
     for (let round = 0; round < 4; round++) {
@@ -47,7 +47,7 @@ describe("a lock", () => {
     expect([first.isHeld(), first.signal.aborted, second.isHeld()]).toEqual([false, true, true]);
   });
 
-  test("is never renewed with the text of a renewal that failed, which others may have seen", async () => {
+  test("increments its renewal count after a failed renewal instead of reusing the number", async () => {
     const texts: string[] = [];
     const create: typeof paxos.create = (kit) => {
       const node = paxos.create(kit);
@@ -72,13 +72,13 @@ describe("a lock", () => {
     expect(texts.map((text) => readLock(text).renewals)).toEqual([0, 1, 2]);
   });
 
-  test("is not given to who has waited for the answer longer than it lasts", async () => {
+  test("is not granted if acquiring it took longer than its TTL", async () => {
     start({ latencyMs: 50 });
     expect(await lockAt("n1", { ttlMs: 100 })).toBeUndefined();
     expect((await lockAt("n1", { waitMs: 5000 }))?.isHeld()).toBe(true);
   });
 
-  test("is lost by who cannot renew it, before anybody else has it", async () => {
+  test("is lost by a partitioned holder before another node acquires it", async () => {
     start();
     const first = (await lockAt("n1")) as Lock;
     cluster.network.cut(["n1"], ["n2", "n3"]);
@@ -93,7 +93,7 @@ describe("a lock", () => {
     expect(await lockAt("n3")).toBeUndefined();
   });
 
-  test("is given up nine tenths of its time after it was requested, unless it is renewed", async () => {
+  test("counts as lost after 90% of its TTL from the request, unless it is renewed", async () => {
     start();
     await cluster.await(cluster.node("n1").get("other"));
     const requestedMs = cluster.clock.now().monoMs;
@@ -106,7 +106,7 @@ describe("a lock", () => {
     expect(lock.isHeld()).toBe(false);
   });
 
-  test("stays lost for who has heard so, though a renewal comes late", async () => {
+  test("stays lost once isHeld has returned false, even if a renewal is acknowledged late", async () => {
     start();
     const lock = (await lockAt("n1")) as Lock;
     await cluster.pass(330);
@@ -117,7 +117,7 @@ describe("a lock", () => {
     expect(lock.isHeld()).toBe(false);
   });
 
-  test("goes on to others when its holder has crashed, also to those who only ask now and then", async () => {
+  test("can be acquired by a polling node one TTL after its holder crashed", async () => {
     start();
     const first = (await lockAt("n1")) as Lock;
     cluster.crash("n1");
@@ -127,7 +127,7 @@ describe("a lock", () => {
     expect(second?.token).toBeGreaterThan(first.token);
   });
 
-  test("does not care what wall clocks show", async () => {
+  test("stays exclusive when wall clocks are minutes apart", async () => {
     start({ wallErrorsMs: { n2: 1_000_000, n3: -500_000 }, ttlMode: "relative" });
     const first = (await lockAt("n1")) as Lock;
     expect(await lockAt("n2", { waitMs: 3 * TTL_MS })).toBeUndefined();
@@ -137,14 +137,14 @@ describe("a lock", () => {
     expect(await lockAt("n2")).toBeUndefined();
   });
 
-  test("outlasts wall clocks that are wrong by minutes, though no value may live for one", async () => {
+  test("stays held when clock skew is larger than ttlMsMax", async () => {
     start({ wallErrorsMs: { n2: 5 * 60_000 }, limits: { ttlMsMax: 10_000 }, defaultTtlMs: 1000 });
     const lock = (await lockAt("n1")) as Lock;
     expect(await lockAt("n2")).toBeUndefined();
     expect(lock.isHeld()).toBe(true);
   });
 
-  test("needs an end, and has one that is allowed if none is given", async () => {
+  test("rejects an infinite TTL, and works without a TTL under a low ttlMsMax", async () => {
     const cache = start({ limits: { ttlMsMax: 5000 }, defaultTtlMs: 1000 });
     const endless = cache.lock("k", { ttlMs: Number.POSITIVE_INFINITY });
     await expect(endless).rejects.toMatchObject({ code: "invalid-ttl" });
@@ -166,7 +166,7 @@ describe("a lock", () => {
     expect(await cluster.await(cluster.node(replicas[0] as string).lock(key))).toBeDefined();
   });
 
-  test("is renewed for as long as it is held where values have all the bytes that they may", async () => {
+  test("is still renewed when the store has reached bytesMax", async () => {
     const cache = start({ limits: { bytesMax: 300 } });
     const lock = (await lockAt("n1")) as Lock;
     let isFull = false;
@@ -194,7 +194,7 @@ describe("a lock", () => {
     expect(lock?.isHeld()).toBe(true);
   });
 
-  test("is not held by a node that was stopped in the moment in which it got it", async () => {
+  test("is never reported as held if its node stops during the acquisition", async () => {
     start();
     const held = new Set<boolean>();
     for (let turns = 0; turns < 30; turns++) {
@@ -208,7 +208,7 @@ describe("a lock", () => {
     expect([...held]).toEqual([false]);
   });
 
-  test("ends with its node", async () => {
+  test("aborts its signal and is no longer held when its node stops", async () => {
     const cache = start();
     const lock = (await lockAt("n1")) as Lock;
     const heard: string[] = [];
@@ -218,7 +218,7 @@ describe("a lock", () => {
     expect(lock.isHeld()).toBe(false);
   });
 
-  test("is refused where it could be forgotten", async () => {
+  test("is not supported under async-primary or with LRU eviction", async () => {
     const refused = start({ policy: policyNamed("async-primary") }).lock("k");
     await expect(refused).rejects.toThrow(/async-primary cannot keep locks.*paxos/);
     await cluster.stop();
@@ -226,10 +226,10 @@ describe("a lock", () => {
   });
 });
 
-describe("the locks that a node has seen", () => {
+describe("the bounded table of observed locks", () => {
   const text = (token: number) => writeLock({ token, ttlMs: TTL_MS, renewals: 0 });
 
-  test("keep their places while somebody asks for them, so that their time is over some day", () => {
+  test("keeps the entries that are being polled when it is full, so that they can expire", () => {
     const clock = createControlledClock();
     const seen = createSeenLocks(clock, 2);
     const ask = () => ["a", "b", "c"].map((key) => seen.isOver(key, text(1)));
@@ -240,7 +240,7 @@ describe("the locks that a node has seen", () => {
     expect(ask()).toEqual([true, true, false]);
   });
 
-  test("make way for others also behind one that lasts long", () => {
+  test("replaces an idle entry even if an older entry has a much longer TTL", () => {
     const clock = createControlledClock();
     const seen = createSeenLocks(clock, 2);
     seen.isOver("leader", writeLock({ token: 1, ttlMs: 1000 * TTL_MS, renewals: 0 }));
@@ -251,7 +251,7 @@ describe("the locks that a node has seen", () => {
     expect(seen.isOver("b", text(3))).toBe(true);
   });
 
-  test("make way for others when nobody asks for them any more", () => {
+  test("replaces an entry that has not been polled for one TTL", () => {
     const clock = createControlledClock();
     const seen = createSeenLocks(clock, 1);
     seen.isOver("a", text(1));
@@ -262,7 +262,7 @@ describe("the locks that a node has seen", () => {
   });
 });
 
-test("released locks need no room when it is short", async () => {
+test("released locks are freed, so 60 locks in a row fit in a store of 30 records", async () => {
   const cache = start({ limits: { recordsMax: 30 }, timing: { expiryMs: 100, repairMs: 1000 } });
   for (let order = 0; order < 60; order++) {
     const lock = await cluster.await(cache.lock(`order ${order}`));

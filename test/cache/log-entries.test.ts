@@ -50,21 +50,24 @@ test.each([
   { name: "nothing if a voter runs an earlier release", last: null, epochs: 0, repeated: [] },
   { name: "nothing from before two changes", last: 11, epochs: 4, repeated: [] },
   { name: "what a flush has left", last: 11, epochs: FLUSH_EPOCHS, repeated: RECORDS.slice(1) },
-])("a new leader repeats $name", ({ last, epochs, repeated }) => {
-  const kit = kitOf();
-  const { configuration, commonOwners } = kit.membership;
-  const membership = {
-    commonOwners,
-    configuration: { ...configuration, epoch: configuration.epoch + epochs },
-  };
-  const votes = new Map([
-    ["n2", { incarnation: 1, body: { last: 11 }, record: entryOf(kit, RECORDS, "new") }],
-    ["n3", { incarnation: 1, body: { last }, record: null }],
-  ]);
-  expect(unfinishedRecords({ ...kit, membership } as PolicyKit, votes)).toEqual(repeated);
-});
+])(
+  "unfinishedRecords selects the records that a new leader must append again: $name",
+  ({ last, epochs, repeated }) => {
+    const kit = kitOf();
+    const { configuration, commonOwners } = kit.membership;
+    const membership = {
+      commonOwners,
+      configuration: { ...configuration, epoch: configuration.epoch + epochs },
+    };
+    const votes = new Map([
+      ["n2", { incarnation: 1, body: { last: 11 }, record: entryOf(kit, RECORDS, "new") }],
+      ["n3", { incarnation: 1, body: { last }, record: null }],
+    ]);
+    expect(unfinishedRecords({ ...kit, membership } as PolicyKit, votes)).toEqual(repeated);
+  },
+);
 
-test("a store keeps an entry until it gets a later record, and takes its records beyond all limits", () => {
+test("the store keeps a log entry until a later record arrives, and applies it beyond recordsMax", () => {
   const kit = kitOf({ recordsMax: 1 });
   const { store } = kit;
   store.applyAll([entryOf(kit, RECORDS, "new")]);
@@ -78,7 +81,7 @@ test("a store keeps an entry until it gets a later record, and takes its records
   ]);
 });
 
-test("a transaction stays in one message, in which an earlier release finds only a read", () => {
+test("a large transaction is sent in one message, which earlier releases parse as a single read", () => {
   kitOf();
   const write = (key: string): Command => ({
     kind: "write",

@@ -10,7 +10,7 @@ function written(write: () => void): Buffer {
 }
 
 test.each([255, 256, 257, 8192, 20_000])(
-  "a text of %i characters has the same form as a short one",
+  "a text of %i characters is encoded with the same length prefix and encoding as a short text",
   (length) => {
     for (const [last, encoding] of [
       ["ÿ", "latin1"],

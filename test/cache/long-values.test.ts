@@ -19,7 +19,7 @@ const roundOf = (text: unknown): number | string => {
   return text === textAt(round) ? round : "garbage";
 };
 
-describe("between nodes", () => {
+describe("delta encoding of long values between nodes", () => {
   let cluster: ManualCluster;
   afterEach(() => cluster.stop());
 
@@ -61,7 +61,7 @@ describe("between nodes", () => {
     ["chain", 3, "absolute"],
     ["async-primary", 3, "absolute"],
   ] as const)(
-    "%s with %d nodes sends a change of a long value, and not the value",
+    "%s with %d nodes sends only the difference when a long value changes",
     async (name, count, ttlMode) => {
       const { sent } = start(count, { policy: policyNamed(name), ttlMode, latencyMs: 1 });
       await play(0, 2 * count);
@@ -72,7 +72,7 @@ describe("between nodes", () => {
   );
 
   test.each(["multi-paxos", "paxos"])(
-    "%s bears lost messages, and a node that has forgotten the bases",
+    "%s tolerates lost messages and a restarted node that no longer has the base values",
     async (name) => {
       let count = 0;
       const { restart } = start(4, { policy: policyNamed(name), latencyMs: 1 }, () => ++count % 7 === 0);
@@ -83,7 +83,7 @@ describe("between nodes", () => {
     },
   );
 
-  test("a node that never says that it reads references gets whole values", async () => {
+  test("a node that does not announce support for value references gets whole values", async () => {
     const hasReference = (message: Message): boolean => JSON.stringify(message).includes('"reference"');
     // An earlier release sends no notices, so nobody sends it ids, and it has none to send back.
     const isNotice = (message: Message): boolean => message.type === "policy-reply" && message.request === 0;
@@ -98,10 +98,10 @@ describe("between nodes", () => {
   });
 });
 
-describe("in the journal", () => {
+describe("delta encoding of long values in the write-ahead log", () => {
   const read = (disk: FakeDisk) => readLog(new FakeDisk(disk.safe), createLogFormat());
 
-  test("a change takes little room and survives a crash, and a stop leaves nothing that earlier releases cannot read", async () => {
+  test("deltas are small and survive a crash, and a clean stop rewrites them as whole values", async () => {
     const [cluster, disk] = [createManualCluster(1, {}), new FakeDisk()];
     const node = await cluster.open("n1", { policy: "paxos", disk });
     await cluster.await(node.set("k", textAt(0)));
@@ -132,7 +132,7 @@ describe("in the journal", () => {
     ),
   });
 
-  test("what was kept is there after a crash, whichever writes the disk has refused meanwhile", async () => {
+  test("synced records survive a crash under any sequence of disk write failures", async () => {
     const life = { node: "n1", incarnation: 1, isWhole: true, known: [], membership: null, forgotten: 0 };
     const property = fc.asyncProperty(fc.array(step, { minLength: 30, maxLength: 50 }), async (steps) => {
       const [clock, disk, format] = [createControlledClock(), new FakeDisk(), createLogFormat()];

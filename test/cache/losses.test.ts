@@ -40,9 +40,9 @@ async function restartEach(): Promise<void> {
 }
 
 describe.each(["multi-paxos", "paxos", "abd", "quorum", "chain", "async-primary"] as const)(
-  "%s",
+  "expiry and eviction notifications under %s",
   (policy) => {
-    test("announces each expiry once, also if nodes restart from their journals", async () => {
+    test("each expiry is announced once, even after nodes restart from their logs", async () => {
       await start({ policy });
       await onEach("n1", (cache, key) => cache.set(key, 1, 100));
       await cluster.pass(2500);
@@ -51,7 +51,7 @@ describe.each(["multi-paxos", "paxos", "abd", "quorum", "chain", "async-primary"
       expect(announced).toHaveLength(KEYS.length);
     });
 
-    test("announces each eviction once, and no journal brings the value back", async () => {
+    test("each eviction is announced once, and a restart from the log does not restore the value", async () => {
       await start({ policy, eviction: "lru", limits: { recordsMax: KEYS.length } });
       await onEach("n1", (cache, key) => cache.set(key, 1, Infinity));
       await onEach("n1", (cache, key) => cache.set(`later ${key}`, 1, Infinity));
@@ -64,23 +64,29 @@ describe.each(["multi-paxos", "paxos", "abd", "quorum", "chain", "async-primary"
   },
 );
 
-describe.each(["multi-paxos", "paxos", "abd"] as const)("%s", (policy) => {
-  test.each(["down", "cut off"])("announces only what was not renewed while a node was %s", async (how) => {
-    await start({ policy });
-    await onEach("n2", (cache, key) => cache.set(key, 1, 3000));
-    await cluster.pass(50);
-    if (how === "down") cluster.crash("n1");
-    else cluster.network.cut(["n1"], ["n2", "n3"]);
-    await onEach("n2", (cache, key) => cache.touch(key, 60_000), KEYS.slice(0, 2));
-    await onEach("n2", (cache, key) => cache.set(key, 2, Infinity), KEYS.slice(2, 4));
-    await cluster.pass(6000);
-    expect(announced.toSorted()).toEqual(eventsOf("expired", KEYS.slice(4)));
-    if (how === "down") await open("n1");
-    else cluster.network.heal();
-    await cluster.pass(3000);
-    expect(announced).toHaveLength(2);
-  });
-});
+describe.each(["multi-paxos", "paxos", "abd"] as const)(
+  "expiry notifications during an outage, under %s",
+  (policy) => {
+    test.each(["down", "cut off"])(
+      "only keys that were not renewed are announced as expired while a node is %s",
+      async (how) => {
+        await start({ policy });
+        await onEach("n2", (cache, key) => cache.set(key, 1, 3000));
+        await cluster.pass(50);
+        if (how === "down") cluster.crash("n1");
+        else cluster.network.cut(["n1"], ["n2", "n3"]);
+        await onEach("n2", (cache, key) => cache.touch(key, 60_000), KEYS.slice(0, 2));
+        await onEach("n2", (cache, key) => cache.set(key, 2, Infinity), KEYS.slice(2, 4));
+        await cluster.pass(6000);
+        expect(announced.toSorted()).toEqual(eventsOf("expired", KEYS.slice(4)));
+        if (how === "down") await open("n1");
+        else cluster.network.heal();
+        await cluster.pass(3000);
+        expect(announced).toHaveLength(2);
+      },
+    );
+  },
+);
 
 test("a node without peers announces an expired value that is overwritten before it is freed", async () => {
   await start({ policy: "paxos" }, 1);

@@ -4,7 +4,7 @@ import { FakeDisk } from "../../sim/cache/fuzzers/harness/fake-disk.ts";
 
 const MEMBERS = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
 
-test("where two of three lose their journals, nodes without one take their places, and get one later", async () => {
+test("after two of three nodes lose their logs, they rejoin without a disk and can then add one", async () => {
   const machines = createMachines("lost journals");
   const start = (number: number, disk?: FakeDisk): Machine =>
     machines.start(number, { members: MEMBERS, disk });

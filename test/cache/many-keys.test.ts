@@ -10,8 +10,8 @@ function start(options: Partial<CacheOptions> = {}): Cache {
   return cluster.node("n1");
 }
 
-describe("many keys in one call", () => {
-  test("have a result each, in the order of the call", async () => {
+describe("getMany and setMany", () => {
+  test("return one result for each distinct key, in call order", async () => {
     const cache = start();
     const written = await cluster.await(
       cache.setMany([
@@ -37,7 +37,7 @@ describe("many keys in one call", () => {
     ]);
   });
 
-  test("are stored as they were at the call, even if the program changes them meanwhile", async () => {
+  test("store values as of the call, even if the caller mutates them afterwards", async () => {
     const cache = start();
     for (const [name, part] of [["all", cache] as const, ["shop", cache.namespace("shop")] as const]) {
       const value: { name: string } = { name };
@@ -55,7 +55,7 @@ describe("many keys in one call", () => {
     }
   });
 
-  test("fail one by one", async () => {
+  test("fail only for the keys whose replicas are unreachable", async () => {
     const names = ["n1", "n2", "n3"];
     const cache = start({ replication: 1 });
     await cluster.await(cache.setMany(names.map((name) => [`k-${name}`, name])));
@@ -70,7 +70,7 @@ describe("many keys in one call", () => {
     );
   });
 
-  test("are under way together, as many as allowed and no more", async () => {
+  test("process as many keys at once as the concurrency option allows, 16 by default", async () => {
     const cache = start();
     let open = 0;
     let most = 0;
@@ -89,7 +89,7 @@ describe("many keys in one call", () => {
 });
 
 describe("a namespace", () => {
-  test("has keys of its own", async () => {
+  test("keeps its keys separate from the root cache and from other namespaces", async () => {
     const cache = start();
     const users = cache.namespace("users");
     await cluster.await(users.set("1", "user"));
@@ -104,7 +104,7 @@ describe("a namespace", () => {
     await expect(cache.get("\u0000users\u00001")).rejects.toThrow("namespace");
   });
 
-  test("does everything that the cache does, and its loader is given the key as it was asked for", async () => {
+  test("supports loads, touch, batches and statistics, and passes unprefixed keys to loaders", async () => {
     const users = start().namespace("users");
     const asked: string[] = [];
     const load = (key: string) => {
@@ -130,13 +130,13 @@ describe("a namespace", () => {
   });
 
   test.each(["", "a\u0000b", "line\n", "\ud800", "x".repeat(129), 7 as unknown as string])(
-    "is not called %j",
+    "rejects the name %j",
     (name) => {
       expect(() => start().namespace(name)).toThrow(InvalidArgumentError);
     },
   );
 
-  test("counts its name among the bytes of a key", async () => {
+  test("counts its name towards keyBytesMax", async () => {
     const users = start({ limits: { keyBytesMax: 10 } }).namespace("users");
     await cluster.await(users.set("123", 1));
     await expect(cluster.await(users.set("1234", 1))).rejects.toThrow("keyBytesMax");
@@ -144,8 +144,8 @@ describe("a namespace", () => {
   });
 });
 
-describe("times to live", () => {
-  test("are shortened by a share drawn from the given source, and never lengthened", async () => {
+describe("TTL options", () => {
+  test("ttlJitter shortens each TTL by a random fraction and never lengthens it", async () => {
     const draws = [0, 0.5, 0.999];
     const cache = start({ ttlJitter: 0.2, defaultTtlMs: 1000, random: () => draws.shift() ?? 0 });
     draws.splice(0, draws.length, 0, 0.5, 0.999);
@@ -163,14 +163,14 @@ describe("times to live", () => {
     { defaultTtlMs: 0 },
     { defaultTtlMs: Number.NaN },
     { defaultTtlMs: Infinity },
-  ])("%j is refused", (options) => {
+  ])("%j is rejected", (options) => {
     cluster = createCluster(1);
     expect(() => createCluster(1, options)).toThrow(InvalidArgumentError);
   });
 });
 
-describe("who subscribes", () => {
-  test("hears what happens, filtered, until the end of the subscription; others' errors do no harm", async () => {
+describe("subscribe", () => {
+  test("delivers matching events until unsubscribed, even if another listener throws", async () => {
     const cache = start();
     const heard: string[] = [];
     cache.subscribe(() => {
@@ -186,7 +186,7 @@ describe("who subscribes", () => {
     expect(heard).toEqual(["cache.set.started", "cache.set.completed"]);
   });
 
-  test("may be an async function that fails", async () => {
+  test("causes no unhandled rejection when an async listener throws", async () => {
     const cache = start();
     const unhandled: unknown[] = [];
     const note = (error: unknown): void => void unhandled.push(error);
@@ -200,7 +200,7 @@ describe("who subscribes", () => {
     expect(unhandled).toEqual([]);
   });
 
-  test("is refused with a filter that would make every operation fail", async () => {
+  test("rejects a type filter that is not a string", async () => {
     const cache = start();
     const filters = { type: /error/ as never };
     expect(() => cache.subscribe(() => {}, filters)).toThrow(InvalidArgumentError);
@@ -210,7 +210,7 @@ describe("who subscribes", () => {
     await cluster.await(cache.set("k", 1));
   });
 
-  test("may end a subscription while it is told", async () => {
+  test("lets a listener unsubscribe during its own call without skipping other listeners", async () => {
     const cache = start();
     const heard: string[] = [];
     const end = cache.subscribe(() => {
@@ -223,7 +223,7 @@ describe("who subscribes", () => {
   });
 });
 
-test("latencies are counted by kind, errors too", async () => {
+test("getStats records latencies for each kind of operation, including failed ones", async () => {
   const cache = start();
   await cluster.await(cache.set("k", 1));
   await cluster.await(cache.get("k"));
@@ -236,7 +236,7 @@ test("latencies are counted by kind, errors too", async () => {
   expect(latencies.delete).toBeUndefined();
 });
 
-test("an error says what each replica that was asked has said", async () => {
+test("an unavailable error lists the response of each replica", async () => {
   const cache = start();
   await cluster.await(cache.set("k", 1));
   cluster.network.cut(["n1"], ["n2", "n3"]);

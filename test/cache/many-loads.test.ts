@@ -11,27 +11,30 @@ function start(policyName = "abd"): Cache {
   return cluster.node("n1");
 }
 
-describe("what is left of a value's time", () => {
-  test.each(soundPolicies)("is told under %s", async (name) => {
-    const cache = start(name);
-    const startMs = cluster.clock.now().monoMs;
-    const left = async (key: string) => {
-      const remainingMs = await cluster.await(cluster.node("n2").remainingMs(key));
-      return remainingMs === undefined ? undefined : remainingMs + cluster.clock.now().monoMs - startMs;
-    };
-    await cluster.await(cache.set("k", 1, 1000));
-    await cluster.await(cache.getOrLoad("loaded", () => 1, { ttlMs: 500, staleMs: 5000 }));
-    await cluster.pass(200);
-    expect(await left("k")).toBeGreaterThanOrEqual(1000);
-    expect(await left("k")).toBeLessThanOrEqual(1040);
-    expect(await left("loaded")).toBeLessThanOrEqual(700);
-    expect(await left("none")).toBeUndefined();
-    await cluster.pass(800);
-    expect(await left("k")).toBeUndefined();
-    expect(await left("loaded")).toBeUndefined();
-  });
+describe("remainingMs", () => {
+  test.each(soundPolicies)(
+    "returns the remaining TTL, or undefined for a missing or expired key, under %s",
+    async (name) => {
+      const cache = start(name);
+      const startMs = cluster.clock.now().monoMs;
+      const left = async (key: string) => {
+        const remainingMs = await cluster.await(cluster.node("n2").remainingMs(key));
+        return remainingMs === undefined ? undefined : remainingMs + cluster.clock.now().monoMs - startMs;
+      };
+      await cluster.await(cache.set("k", 1, 1000));
+      await cluster.await(cache.getOrLoad("loaded", () => 1, { ttlMs: 500, staleMs: 5000 }));
+      await cluster.pass(200);
+      expect(await left("k")).toBeGreaterThanOrEqual(1000);
+      expect(await left("k")).toBeLessThanOrEqual(1040);
+      expect(await left("loaded")).toBeLessThanOrEqual(700);
+      expect(await left("none")).toBeUndefined();
+      await cluster.pass(800);
+      expect(await left("k")).toBeUndefined();
+      expect(await left("loaded")).toBeUndefined();
+    },
+  );
 
-  test("is not known to every policy, nor without the others", async () => {
+  test("fails as not-supported under the naive policy, and as unavailable without a majority", async () => {
     await expect(start("naive").remainingMs("k")).rejects.toMatchObject({ code: "not-supported" });
     await cluster.stop();
     const cache = start();
@@ -40,10 +43,10 @@ describe("what is left of a value's time", () => {
   });
 });
 
-describe("a time to live that the value decides", () => {
+describe("the ttlMs option of getOrLoad", () => {
   const ttlMs = (minutes: number) => minutes * 60_000;
 
-  test("counts from the start of the load, as any", async () => {
+  test("may be a function that computes the TTL from the loaded value", async () => {
     const cache = start();
     for (const minutes of [1, 3])
       await cluster.await(cache.getOrLoad(`k${minutes}`, () => minutes, { ttlMs }));
@@ -54,7 +57,7 @@ describe("a time to live that the value decides", () => {
   test.each([
     ["decided by the value", ttlMs],
     ["given", 0],
-  ])("of 0, %s, gives the value to who asks, and keeps none", async (_, none) => {
+  ])("returns the value without storing or sharing it when the TTL is 0 (%s)", async (_, none) => {
     const cache = start();
     let loads = 0;
     const load = async () => {
@@ -74,7 +77,7 @@ describe("a time to live that the value decides", () => {
     expect(await cluster.await(cache.lookup("k"))).toEqual({ status: "miss" });
   });
 
-  test("of 0 is all the same to a node that is alone", async () => {
+  test("stores nothing when it is 0 on a single-node cache", async () => {
     const cache = createCache();
     expect(await cache.getOrLoad("k", () => 1, { ttlMs: 0 })).toBe(1);
     expect(await cache.getOrLoad("k", () => 2, { ttlMs: 0 })).toBe(2);
@@ -82,22 +85,25 @@ describe("a time to live that the value decides", () => {
     await cache.stop();
   });
 
-  test("of Infinity keeps the value without an end", async () => {
+  test("stores the value without expiry when the function returns Infinity", async () => {
     const cache = start();
     await cluster.await(cache.getOrLoad("k", () => 1, { ttlMs: () => Number.POSITIVE_INFINITY }));
     expect(await cluster.await(cache.remainingMs("k"))).toBe(Number.POSITIVE_INFINITY);
   });
 
-  test.each([-1, Number.NaN, "5" as never])("is refused if it is %s", async (wrong) => {
-    const loading = start().getOrLoad("k", () => 1, { ttlMs: () => wrong });
-    await expect(cluster.await(loading)).rejects.toMatchObject({
-      code: "load-failed",
-      message: expect.stringContaining("what ttlMs gives must be a number of milliseconds"),
-    });
-  });
+  test.each([-1, Number.NaN, "5" as never])(
+    "fails the load when the function returns the invalid TTL %s",
+    async (wrong) => {
+      const loading = start().getOrLoad("k", () => 1, { ttlMs: () => wrong });
+      await expect(cluster.await(loading)).rejects.toMatchObject({
+        code: "load-failed",
+        message: expect.stringContaining("what ttlMs gives must be a number of milliseconds"),
+      });
+    },
+  );
 });
 
-describe("a loader of many keys", () => {
+describe("getOrLoadMany", () => {
   /** Knows the squares of numbers. */
   function squares() {
     const calls: (readonly string[])[] = [];
@@ -111,7 +117,7 @@ describe("a loader of many keys", () => {
     };
   }
 
-  test("is called once, for what is missing", async () => {
+  test("calls the loader once, with only the missing keys", async () => {
     const cache = start();
     const { calls, load } = squares();
     await cluster.await(cache.set("2", "two"));
@@ -131,7 +137,7 @@ describe("a loader of many keys", () => {
     expect(calls).toHaveLength(1);
   });
 
-  test("is called in time, however long it takes to look up all keys", async () => {
+  test("loads all keys even if looking them up takes longer than loadMs", async () => {
     const cache = start();
     const keys = Array.from({ length: 320 }, (_, place) => `k${place}`);
     const asked: string[] = [];
@@ -144,7 +150,7 @@ describe("a loader of many keys", () => {
     expect(asked.toSorted()).toEqual(keys.toSorted());
   });
 
-  test("shares loads with others, in whatever order they ask", async () => {
+  test("loads each key once for concurrent calls that list the keys in different orders", async () => {
     const cache = start().namespace("squares");
     const { calls, load } = squares();
     const found = await cluster.await(
@@ -159,7 +165,7 @@ describe("a loader of many keys", () => {
     expect(found[2]).toBe(1);
   });
 
-  test("is called once where the tags of some keys take longer", async () => {
+  test("calls the loader once even if tag lookups take longer for some keys", async () => {
     cluster = createCluster(5, { latencyMs: 10 });
     const { calls, load } = squares();
     const keys = Array.from({ length: 12 }, (_, index) => String(index));
@@ -169,7 +175,7 @@ describe("a loader of many keys", () => {
     expect([...found.values()].map((end) => end.status)).toEqual(keys.map(() => "loaded"));
   });
 
-  test("leaves a key to another node that is loading it, and has it afterwards if that fails", async () => {
+  test("skips a key that another node is loading, and loads it later if that load fails", async () => {
     const cache = start();
     const { calls, load } = squares();
     const options = { waitForOthersMs: 2000 };
@@ -185,7 +191,7 @@ describe("a loader of many keys", () => {
     expect(calls).toEqual([["1", "3"], ["2"]]);
   });
 
-  test("that fails fails for the keys that it was asked for", async () => {
+  test("fails only the missing keys when the loader throws or does not return a Map", async () => {
     const cache = start();
     await cluster.await(cache.set("there", 1));
     const keys = ["there", "missing"];
@@ -204,17 +210,20 @@ describe("a loader of many keys", () => {
     await expect(cache.getOrLoadMany("keys", () => new Map())).rejects.toMatchObject({ code: "invalid-key" });
   });
 
-  test.each(["a", "b", "c"])("that asks for %s, one of its own keys, fails at once", async (own) => {
-    const cache = start();
-    const startMs = cluster.clock.now().monoMs;
-    const load = async () => new Map([["a", await cache.getOrLoad(own, () => 1)]]);
-    const found = await cluster.await(cache.getOrLoadMany(["a", "b", "c"], load));
-    for (const end of found.values())
-      expect(end).toMatchObject({ status: "failed", error: { code: "load-failed" } });
-    expect(cluster.clock.now().monoMs - startMs).toBeLessThan(500);
-  });
+  test.each(["a", "b", "c"])(
+    "fails at once when the loader calls getOrLoad for %s, a key of its own batch",
+    async (own) => {
+      const cache = start();
+      const startMs = cluster.clock.now().monoMs;
+      const load = async () => new Map([["a", await cache.getOrLoad(own, () => 1)]]);
+      const found = await cluster.await(cache.getOrLoadMany(["a", "b", "c"], load));
+      for (const end of found.values())
+        expect(end).toMatchObject({ status: "failed", error: { code: "load-failed" } });
+      expect(cluster.clock.now().monoMs - startMs).toBeLessThan(500);
+    },
+  );
 
-  test("has one deadline for the call", async () => {
+  test("applies one deadline to the whole call", async () => {
     const cache = start();
     const startMs = cluster.clock.now().monoMs;
     const found = await cluster.await(

@@ -63,12 +63,12 @@ async function repeatAfterOthers({ hasLeft, isFailover }: { hasLeft: boolean; is
 describe.each([
   ["the same leader", false],
   ["the next leader", true],
-])("a write that is repeated to %s after 17 other writers", (_, isFailover) => {
-  test("is acknowledged, and happens once", async () => {
+])("a write that is retried to %s after 17 other writers", (_, isFailover) => {
+  test("is acknowledged and applied only once", async () => {
     expect(await repeatAfterOthers({ hasLeft: false, isFailover })).toEqual({ answer: 1000, count: 1017 });
   });
 
-  test("is indeterminate if its node had left meanwhile, happens once, and the node can write again", async () => {
+  test("is indeterminate but applied once if its node left meanwhile, and the node can write again", async () => {
     const { answer, count } = await repeatAfterOthers({ hasLeft: true, isFailover });
     expect(count).toBe(1017);
     expect(answer).toBeInstanceOf(IndeterminateError);

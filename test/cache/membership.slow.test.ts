@@ -104,7 +104,7 @@ describe("a change of members", () => {
     ]);
   });
 
-  test("replaces all members at once, and those who left hold nothing and still pass operations on", async () => {
+  test("can replace all members at once, after which the old nodes hold no data but forward requests", async () => {
     network = createInMemoryNetwork({ nodes: [...NAMES, "n6"], clock });
     await Promise.all([...caches.values()].map((cache) => cache.stop()));
     caches.clear();
@@ -121,7 +121,7 @@ describe("a change of members", () => {
     await expectAllFrom("n4");
   });
 
-  test("completes where the nodes that stay have little room, and new keys are refused after it", async () => {
+  test("completes even if it overfills the remaining nodes, which then reject new keys", async () => {
     await Promise.all([...caches.values()].map((cache) => cache.stop()));
     network = createInMemoryNetwork({ nodes: NAMES, clock });
     const four = NAMES.slice(0, 4);
@@ -132,7 +132,7 @@ describe("a change of members", () => {
     await expect(settled(node("n1").set("new", 1))).rejects.toThrow(/full|room/);
   });
 
-  test("does without a member that is dead, and that one learns of it when it comes back", async () => {
+  test("removes a crashed member, which learns of its removal when it restarts", async () => {
     await fill();
     crash("n3");
     await settled(node("n1").changeMembers({ add: ["n4"], remove: ["n3"] }));
@@ -144,7 +144,7 @@ describe("a change of members", () => {
     await expectAllFrom("n4");
   });
 
-  test("undoes no other change that was made while its node completed an earlier one", async () => {
+  test("fails with ConflictingChangeError on a node that missed a later change, and can be retried", async () => {
     const first = node("n1").changeMembers({ add: ["n4"] });
     while (node("n3").members().previous === null) await pass(10);
     network.cut(["n3"], ["n1", "n2", "n4", "n5"]);
@@ -161,7 +161,7 @@ describe("a change of members", () => {
     expect(names(node("n1"))).toEqual(["n1", "n3", "n4", "n5"]);
   });
 
-  test("waits for a majority of the old replicas, and completes when they are back, whoever began it", async () => {
+  test("waits for a majority of the old replicas, and is not left half done if its initiator restarts", async () => {
     await fill();
     const change = node("n1").changeMembers({ add: ["n4", "n5"] }, { deadlineMs: 2000 });
     const ended = change.then(
@@ -183,7 +183,7 @@ describe("a change of members", () => {
     await expectAllFrom("n5");
   });
 
-  test("does not begin while two replicas have forgotten what they held, which nobody could complete", async () => {
+  test("does not begin while two of three replicas are recovering from data loss", async () => {
     await fill();
     for (const name of ["n2", "n3"]) crash(name);
     for (const name of ["n2", "n3"]) boot(name, { incarnation: 2, start: "rejoin" });
@@ -197,7 +197,7 @@ describe("a change of members", () => {
     expect(names(node("n3"))).toEqual([...FIRST, "n4"]);
   });
 
-  test("is made when drained nodes know, also if others have made the next change meanwhile", async () => {
+  test("resolves only when the drained node knows of it, even if a later change has completed", async () => {
     await settled(node("n1").changeMembers({ add: ["n4"] }));
     network.cut(["n4"], ["n1", "n2", "n3", "n5"]);
     let isMade = false;
@@ -214,7 +214,7 @@ describe("a change of members", () => {
     expect(names(node("n4"))).toEqual(["n1", "n2", "n3", "n5"]);
   });
 
-  test("is one at a time: of two that are asked for at once, one is notified of the other", async () => {
+  test("fails with ConflictingChangeError for one of two concurrent changes", async () => {
     const ends = await settled(
       Promise.allSettled([
         node("n1").changeMembers({ add: ["n4"] }),
@@ -261,7 +261,7 @@ describe("a change of members", () => {
     expect(await settled(node("n3").get("k1"))).toBe("last");
   });
 
-  test("whoever makes it tells the others before it asks them in the new configuration", async () => {
+  test("is announced by its initiator before requests use it, so that reads need no retry", async () => {
     await Promise.all([...caches.values()].map((cache) => cache.stop()));
     network = createInMemoryNetwork({ nodes: NAMES, clock, latencyMs: 20 });
     caches.clear();
@@ -281,7 +281,7 @@ describe("a change of members", () => {
     expect(new Set(await settled(Promise.all(reads)))).toEqual(new Set(["k1"]));
   });
 
-  test("an operation asks again soon after a move, however slowly it did before", async () => {
+  test("resets the retry backoff of pending operations", async () => {
     await Promise.all([...caches.values()].map((cache) => cache.stop()));
     network = createInMemoryNetwork({ nodes: NAMES, clock });
     caches.clear();
@@ -306,14 +306,14 @@ describe("a change of members", () => {
     [{ drain: ["n4"] }, /"n4" is not a member/],
     [{ remove: ["n1"] }, /leaves 2 members for 3 copies/],
     [{ add: ["n4"], drain: ["n1"], remove: ["n1"] }, /names a node twice/],
-  ])("%j is refused", async (change, message) => {
+  ])("the invalid change %j is rejected", async (change, message) => {
     const refused = node("n1").changeMembers(change);
     await expect(refused).rejects.toThrow(message);
     await expect(refused).rejects.toBeInstanceOf(InvalidArgumentError);
     expect(node("n1").members().epoch).toBe(1);
   });
 
-  test("a policy that moves no records refuses it", async () => {
+  test("is rejected under the naive policy, which cannot move records", async () => {
     crash("n1");
     boot("n1", { policy: policies.find(({ name }) => name === "naive") });
     await expect(node("n1").changeMembers({ add: ["n4"] })).rejects.toThrow(
@@ -361,7 +361,7 @@ describe.each(soundPolicies.filter((name) => name !== "abd"))(
       }
     });
 
-    test("keeps what was there before, whoever owns it now, and goes on from it", async () => {
+    test("keeps all values readable and writable when nodes are added and drained", async () => {
       await fill();
       await settled(node("n1").changeMembers({ add: ["n4", "n5"] }));
       for (const reader of NAMES) await expectAllFrom(reader);
@@ -373,7 +373,7 @@ describe.each(soundPolicies.filter((name) => name !== "abd"))(
       }
     });
 
-    test("loses nothing that is written while it is under way", async () => {
+    test("loses no write made during the change", async () => {
       await fill();
       const changing = node("n1").changeMembers({ add: ["n4", "n5"], remove: ["n2"] });
       for (const [place, key] of KEYS.entries()) {
@@ -390,7 +390,7 @@ describe.each(soundPolicies.filter((name) => name !== "abd"))(
   },
 );
 
-describe("with a primary for each key", () => {
+describe("a change of members under a policy with a primary for each key", () => {
   beforeEach(() => {
     for (const name of NAMES) {
       crash(name);
@@ -406,7 +406,7 @@ describe("with a primary for each key", () => {
     }
   }
 
-  test("every compare-and-set counts once while primaries change, whoever asks", async () => {
+  test("applies every compare-and-set exactly once while primaries move", async () => {
     const keys = KEYS.slice(0, 8);
     for (const key of keys) await settled(add(node("n1"), key));
     const adding: Promise<void>[] = [];
@@ -421,7 +421,7 @@ describe("with a primary for each key", () => {
       expect(await settled(node("n5").get(key))).toBe(1 + changes.length * NAMES.length);
   });
 
-  test("a first replica that has joined leads with all that there was, without a failover", async () => {
+  test("a new member serves existing values as their primary, without a failover", async () => {
     await fill();
     await settled(node("n1").changeMembers({ add: ["n4", "n5"] }));
     const placement = createPlacement({ nodes: NAMES, replication: 3 });
@@ -432,7 +432,7 @@ describe("with a primary for each key", () => {
   });
 });
 
-test("what a node drops because others own it needs no room any more", async () => {
+test("records that a node hands over to new owners no longer count towards bytesMax", async () => {
   for (const name of NAMES.slice(0, 4)) boot(name, { limits: { bytesMax: 20_000 } });
   for (const key of KEYS) await settled(node("n1").set(key, "x".repeat(400)));
   for (const change of [{ add: ["n4"] }, { drain: ["n4"] }]) await settled(node("n1").changeMembers(change));

@@ -89,8 +89,8 @@ async function pass(durationMs: number): Promise<void> {
 
 const text = (words: string) => new TextEncoder().encode(words);
 
-describe("a mesh", () => {
-  test("has one link for each pair, though both call", async () => {
+describe("the connection mesh between nodes", () => {
+  test("delivers each message once when two nodes dial each other", async () => {
     const [a, b] = [await start(1, { calls: ["10.0.0.2"] }), await start(2, { calls: ["10.0.0.1"] })];
     await pass(500);
     a.events.length = b.events.length = 0;
@@ -104,7 +104,7 @@ describe("a mesh", () => {
   });
 
   test.each([true, false])(
-    "knows that a node is gone that calls from another address only if it advertises its own: %s",
+    "detects the crash of a peer with another source address only if it advertises its own: %s",
     async (advertises) => {
       const a = await start(1);
       const b = await start(2, { calls: ["10.0.0.1"], source: "10.0.0.9", advertises });
@@ -116,7 +116,7 @@ describe("a mesh", () => {
     },
   );
 
-  test("sends a long message again only when the peer has had time to read it", async () => {
+  test("drops a duplicate of a long message until the peer has had time to read the first", async () => {
     const [a, b] = [await start(1, { calls: ["10.0.0.2"] }), await start(2)];
     await pass(500);
     b.events.length = 0;
@@ -136,7 +136,7 @@ describe("a mesh", () => {
     ]);
   });
 
-  test("sends what was said before a link was there, once, unless that was long ago", async () => {
+  test("delivers messages queued before the link was up once each, and drops those over 1 s old", async () => {
     const a = await start(1);
     a.mesh.send("n2", text("forgotten"));
     await pass(1100);
@@ -147,7 +147,7 @@ describe("a mesh", () => {
     expect(b.events).toEqual(["+n1", "n1: again", "n1: other"]);
   });
 
-  test("knows itself among those that it was told to call", async () => {
+  test("recognizes its own address in the dial list and reports no problem", async () => {
     const { mesh, events, problems } = await start(1, { calls: ["10.0.0.1"] });
     await pass(1000);
     expect(mesh.calls()).toMatchObject([{ address: "10.0.0.1:7400", outcome: { status: "self" } }]);
@@ -155,7 +155,7 @@ describe("a mesh", () => {
   });
 
   test.each([1, 2, 3, 4, 5, 6, 7, 8])(
-    "leaves no link behind that is stopped after %i ms",
+    "leaves no link at the peer when stopped %i ms into connecting",
     async (afterMs) => {
       const b = await start(2);
       const a = await start(1, { calls: ["10.0.0.2"] });
@@ -169,7 +169,7 @@ describe("a mesh", () => {
     },
   );
 
-  test("does not take a node for gone that has moved to another address", async () => {
+  test("does not report a peer as crashed after the peer has moved to another address", async () => {
     const a = await start(1);
     const before = await start(2, { calls: ["10.0.0.1"] });
     await pass(500);
@@ -184,7 +184,7 @@ describe("a mesh", () => {
     expect(a.events).toEqual(["-n2"]);
   });
 
-  test("notices the end of a node that has taken the address of one that has moved", async () => {
+  test("detects the crash of a node that reuses the old address of a moved node", async () => {
     const a = await start(1, { calls: ["10.0.0.2"] });
     const before = await start(2);
     await pass(500);
@@ -201,7 +201,7 @@ describe("a mesh", () => {
     expect(a.events).toEqual(["-n3", "gone n3"]);
   });
 
-  test("stops calling a node that was forgotten before it was taken out of the DNS", async () => {
+  test("stops dialing a forgotten node once DNS no longer lists it", async () => {
     internet.names.set("cache.internal", ["10.0.0.1", "10.0.0.2"]);
     const a = await start(1, { calls: ["cache.internal"] });
     const b = await start(2);
@@ -215,7 +215,7 @@ describe("a mesh", () => {
     expect(a.mesh.calls().map(({ address }) => address)).toEqual(["10.0.0.1:7400"]);
   });
 
-  test("tells a node that is gone from one that is silent", async () => {
+  test("distinguishes a crashed peer from an unreachable peer", async () => {
     const a = await start(1, { calls: ["10.0.0.2"] });
     await start(2);
     const c = await start(3, { calls: ["10.0.0.1"] });
@@ -235,7 +235,7 @@ describe("a mesh", () => {
     expect(new Set(a.events)).toEqual(new Set(["+n3"]));
   });
 
-  test("refuses who is not of the cluster, and both say why", async () => {
+  test("rejects a node with another secret, cluster name or wire version, and both sides report why", async () => {
     const a = await start(1);
     const strangers: readonly (readonly [Settings, string, RegExp])[] = [
       [{ secret: "other" }, "wrong-secret", /10\.0\.0\.1:7400 has another secret/],
@@ -265,14 +265,17 @@ describe("a mesh", () => {
     ["old", "new", false],
     [ROTATING, "other", false],
     ["other", ROTATING, false],
-  ])("a caller with the secret %j links to a node with %j: %s", async (caller, called, isLinked) => {
-    const a = await start(1, { secret: called });
-    const b = await start(2, { secret: caller, calls: ["10.0.0.1"] });
-    await pass(200);
-    expect([a.events, b.events]).toEqual(isLinked ? [["+n2"], ["+n1"]] : [[], []]);
-  });
+  ])(
+    "a node with the secret %j can connect to a node with the secret %j: %s",
+    async (caller, called, isLinked) => {
+      const a = await start(1, { secret: called });
+      const b = await start(2, { secret: caller, calls: ["10.0.0.1"] });
+      await pass(200);
+      expect([a.events, b.events]).toEqual(isLinked ? [["+n2"], ["+n1"]] : [[], []]);
+    },
+  );
 
-  test("lets in a later incarnation of a node when the one before is dead, and only then", async () => {
+  test("admits a second node with the same name only after the first stops responding", async () => {
     const a = await start(1);
     const first = await start(2, { calls: ["10.0.0.1"] });
     await pass(200);
@@ -288,7 +291,7 @@ describe("a mesh", () => {
     expect(first.mesh.isLinked("n1")).toBe(false);
   });
 
-  test("says whose clock is off", async () => {
+  test("reports a clock difference of 70 s on both nodes, naming the peer", async () => {
     const a = await start(1);
     const b = await start(2, { calls: ["10.0.0.1"], aheadMs: 70_000 });
     await pass(200);

@@ -95,7 +95,7 @@ function rule(
   script: Script,
   adapt = (policy: Policy) => policy,
 ): void {
-  test(`rule: ${name}`, async () => {
+  test(`multi-paxos obeys this rule, and a mutant that breaks it is caught: ${name}`, async () => {
     for (let seed = 1; seed <= amount(1, 10); seed++) await run(adapt(multiPaxos), seed, script);
     await expect(run(adapt(bug.policy), 1, script)).rejects.toMatchObject({ code: "ERR_ASSERTION" });
   });

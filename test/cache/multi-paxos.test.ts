@@ -46,7 +46,7 @@ async function start(options: ManualOptions = {}) {
   return { n1, n2, n3, lost, policies, sent: (kind: string) => sent.filter((each) => each.kind === kind) };
 }
 
-test("the writes of one turn are one append, the leader's reads one heartbeat, a follower's none, and an idle group is silent", async () => {
+test("concurrent writes share one append, leader reads share one heartbeat, and idling sends nothing", async () => {
   const { n1, n2, sent } = await start();
   const keys = Array.from({ length: 50 }, (_, index) => `key${index}`);
   await cluster.await(Promise.all(keys.map((key) => n2.set(key, key))));
@@ -57,7 +57,7 @@ test("the writes of one turn are one append, the leader's reads one heartbeat, a
   expect(sent("commands")).toHaveLength(2);
 });
 
-test("a leader and one follower of five serve nothing outdated", async () => {
+test("a follower partitioned with the old leader, two of five nodes, reports unavailable for reads", async () => {
   cluster = createCluster(5, { policy: multiPaxos, replication: 5, latencyMs: 10 });
   await cluster.await(cluster.node("n1").set("k", 0));
   cluster.network.cut(["n1", "n2"], ["n3", "n4", "n5"]);
@@ -65,56 +65,59 @@ test("a leader and one follower of five serve nothing outdated", async () => {
   expect(await cluster.await(cluster.node("n2").lookup("k"))).toMatchObject({ status: "unavailable" });
 });
 
-test("a lease serves reads without a message", async () => {
+test("a leader with a lease serves reads without sending an append", async () => {
   const { n1, sent } = await start({ policyOptions: { reads: "lease" } });
   expect([await n1.get("k"), await n1.get("absent"), sent("append")]).toEqual([0, undefined, []]);
 });
 
-test("parameters have names, also in the server's setting", async () => {
+test("policyOf parses named parameters such as raft(reads=lease), and invalid ones are rejected", async () => {
   await start(policyOf("Raft(reads = lease, window=2)"));
   expect(() => createCache(policyOf("raft(reads=leese)"))).toThrow(/must be index or lease, got leese/);
   expect(() => policyOf("raft(lease)")).toThrow(/such as multi-paxos\(reads=lease\)/);
 });
 
-describe.each([{ reads: "index" }, { reads: "lease", leaseMs: 600 }])("with %o", (policyOptions) => {
-  test("a leader that is cut off serves nothing outdated", async () => {
-    const { n1, n2 } = await start({ policyOptions });
-    cluster.network.cut(["n1"], ["n2", "n3"]);
-    await cluster.await(n2.set("k", 1));
-    expect(await cluster.await(n1.lookup("k"))).toMatchObject({ status: "unavailable" });
-  });
+describe.each([{ reads: "index" }, { reads: "lease", leaseMs: 600 }])(
+  "multi-paxos with options %o",
+  (policyOptions) => {
+    test("a partitioned leader reports unavailable instead of serving a stale value", async () => {
+      const { n1, n2 } = await start({ policyOptions });
+      cluster.network.cut(["n1"], ["n2", "n3"]);
+      await cluster.await(n2.set("k", 1));
+      expect(await cluster.await(n1.lookup("k"))).toMatchObject({ status: "unavailable" });
+    });
 
-  test("a node that cannot reach the leader is relayed, and deposes nobody", async () => {
-    const { n3, sent } = await start({ policyOptions });
-    cluster.network.cut(["n1"], ["n3"]);
-    expect(await cluster.await(n3.increment("k"))).toBe(1);
-    cluster.network.cut(["n2"], ["n3"]);
-    await cluster.await(n3.lookup("k"));
-    cluster.network.heal();
-    expect(await cluster.await(n3.get("k"))).toBe(1);
-    expect(sent("pre-vote")).not.toEqual([]);
-    expect(sent("vote")).toEqual([]);
-  });
+    test("a node that cannot reach the leader is served through a peer, and triggers no election", async () => {
+      const { n3, sent } = await start({ policyOptions });
+      cluster.network.cut(["n1"], ["n3"]);
+      expect(await cluster.await(n3.increment("k"))).toBe(1);
+      cluster.network.cut(["n2"], ["n3"]);
+      await cluster.await(n3.lookup("k"));
+      cluster.network.heal();
+      expect(await cluster.await(n3.get("k"))).toBe(1);
+      expect(sent("pre-vote")).not.toEqual([]);
+      expect(sent("vote")).toEqual([]);
+    });
 
-  test("an increment whose result was lost with the leader happens once", async () => {
-    const { n1, n2, n3, lost } = await start({ policyOptions });
-    lost.add("results");
-    const counting = n2.increment("k");
-    await cluster.pass(40);
-    expect(await cluster.await(n1.increment("k"))).toBe(2);
-    cluster.crash("n1");
-    lost.clear();
-    expect([await cluster.await(counting), await cluster.await(n3.get("k"))]).toEqual([1, 2]);
-  });
+    test("an increment whose response was lost with the leader is applied once", async () => {
+      const { n1, n2, n3, lost } = await start({ policyOptions });
+      lost.add("results");
+      const counting = n2.increment("k");
+      await cluster.pass(40);
+      expect(await cluster.await(n1.increment("k"))).toBe(2);
+      cluster.crash("n1");
+      lost.clear();
+      expect([await cluster.await(counting), await cluster.await(n3.get("k"))]).toEqual([1, 2]);
+    });
 
-  test("a leader that retires hands over before any timeout, and still serves its clients", async () => {
-    const { n1, policies, sent } = await start({ policyOptions });
-    const counting = n1.increment("k", 1, undefined, { deadlineMs: 200 });
-    policies[0]?.retire?.();
-    expect(await cluster.await(counting)).toBe(1);
-    expect(sent("pre-vote")).toEqual([]);
-  });
-});
+    test("a retiring leader hands over without an election timeout and completes pending writes", async () => {
+      const { n1, policies, sent } = await start({ policyOptions });
+      const counting = n1.increment("k", 1, undefined, { deadlineMs: 200 });
+      policies[0]?.retire?.();
+      expect(await cluster.await(counting)).toBe(1);
+      expect(sent("pre-vote")).toEqual([]);
+    });
+  },
+);
 
 describe("bad input from a peer", () => {
   const record = {
@@ -236,7 +239,7 @@ test.each(["isFull", "apply"] as const)(
   },
 );
 
-test("followers get their turn at a key that the leader changes all the time", async () => {
+test("followers' increments are not starved by the leader's increments of the same key", async () => {
   const { n1, n2, n3 } = await start();
   const busy = Array.from({ length: 60 }, () => n1.increment("k", 1, undefined, { deadlineMs: 5000 }));
   await cluster.await(
@@ -267,7 +270,7 @@ test("an uncommitted entry does not replace what a later leader has served", asy
 test.each([
   ["paxos", "multi-paxos", "raft", "paxos"],
   ["abd", "multi-paxos"],
-])("journals move from %s to %s", async (...names) => {
+])("data in the write-ahead logs survives a policy switch from %s to %s", async (...names) => {
   cluster = createManualCluster(3, {});
   const disks = cluster.names.map(() => new FakeDisk());
   for (const [round, policy] of names.entries()) {

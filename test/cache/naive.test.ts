@@ -35,8 +35,8 @@ async function isOpen(promise: Promise<unknown>, clock: ControlledClock): Promis
   return open;
 }
 
-describe("the original cache", () => {
-  test("works when nothing goes wrong", async () => {
+describe("the naive policy (the original cache)", () => {
+  test("serves a written value from every node when there are no faults", async () => {
     const { node } = cluster(4);
     await node("n1").set("k", { deep: [1] }, 60_000);
     expect(await node("n1").lookup("k")).toMatchObject({
@@ -57,7 +57,7 @@ describe("the original cache", () => {
     expect(holders).toEqual(["n1", "n2", "n3", "n4"]);
   });
 
-  test("asks peers one by one, the one with the lowest latency first", async () => {
+  test("queries peers one at a time, lowest latency first", async () => {
     const { network, caches, clock } = scripted(["a", "b", "c", "d"]);
     const asked = () => network.inFlight.map(({ to }) => to);
     const first = caches[0].get("x");
@@ -76,8 +76,8 @@ describe("the original cache", () => {
     expect(asked()).toEqual(["d"]);
   });
 
-  describe("has the defect that", () => {
-    test("a copy lives for five minutes, however short the value's own time to live", async () => {
+  describe("known defects of the naive policy", () => {
+    test("a fetched copy is served long after the value's own TTL has expired", async () => {
       const { node, clock } = cluster(5);
       await node("n1").set("k", "v", 1000);
       clock.advanceBy(900);
@@ -95,7 +95,7 @@ describe("the original cache", () => {
       expect(await node("n5").get("k")).toBe("old");
     });
 
-    test("a late fill overwrites a newer local value", async () => {
+    test("a slow remote read overwrites a newer local value", async () => {
       const { network, caches } = scripted(["a", "b"]);
       const [a, b] = caches as [Cache, Cache];
       const seeded = b.set("k", "v1");
@@ -111,7 +111,7 @@ describe("the original cache", () => {
       expect(await a.get("k")).toBe("v1");
     });
 
-    test("silence is waited for without end", async () => {
+    test("get and set wait for an unresponsive peer forever, ignoring their deadline", async () => {
       const { caches, clock } = scripted(["a", "b", "c"]);
       const get = caches[0].get("k", { deadlineMs: 100 });
       const set = caches[0].set("k", "v", 1000, { deadlineMs: 100 });
@@ -121,7 +121,7 @@ describe("the original cache", () => {
       expect(await isOpen(set, clock)).toBe(true);
     });
 
-    test("one reset leaves a peer out of everything, for good", async () => {
+    test("a peer is never written to again after a single connection reset", async () => {
       const made = cluster(3);
       made.crash("n2");
       await made.await(made.node("n1").set("k", "v"));
@@ -136,7 +136,7 @@ describe("the original cache", () => {
       expect(made.node("n2").getStateSnapshot().records.size).toBe(0);
     });
 
-    test("with no peer left a write succeeds", async () => {
+    test("a write succeeds without replication once no healthy peer is left", async () => {
       const made = cluster(2);
       made.crash("n2");
       await expect(made.await(made.node("n1").set("k", "v1"))).rejects.toMatchObject({
@@ -147,7 +147,7 @@ describe("the original cache", () => {
       expect(await made.node("n1").get("k")).toBe("v2");
     });
 
-    test("a failed write stays where it was stored", async () => {
+    test("a failed write remains readable on the local node", async () => {
       const made = cluster(2);
       made.crash("n2");
       await made.await(
@@ -166,7 +166,7 @@ describe("the original cache", () => {
       expect(made.node("n1").getAuditLog({ type: "cache.node.error" })).toHaveLength(1);
     });
 
-    test("the mean latency is never a number", async () => {
+    test("the mean latency of a peer is NaN", async () => {
       const { node } = cluster(2);
       await node("n1").get("k");
       await node("n1").get("k");
@@ -180,7 +180,7 @@ describe("the original cache", () => {
       expect(await node("n1").get("k")).toBe("v");
     });
 
-    test("nothing that expired is ever dropped", async () => {
+    test("expired records are never freed", async () => {
       const made = cluster(3);
       for (let index = 0; index < 50; index++) await made.node("n1").set(`k${index}`, index, 1000);
       await made.pass(60_000);

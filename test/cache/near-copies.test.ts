@@ -28,7 +28,7 @@ const WAYS = [
   { name: "multi-paxos", confirmed: 2 },
 ];
 
-describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
+describe.each(WAYS)("a near-cache copy, with $name $policyOptions", (way) => {
   const { name: policyName, confirmed } = way;
   const policyOptions = way.policyOptions ?? {};
 
@@ -43,7 +43,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     return cluster.node(holder);
   }
 
-  test("names the version that a read names, also after a touch", async () => {
+  test("reports the same version as read, even after a touch", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await cluster.await(cluster.node(other).touch("k", 3_600_000));
@@ -52,7 +52,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(cache.peek("k")).toMatchObject({ version });
   });
 
-  test("is read at once, without a message, and says how stale it may be", async () => {
+  test("is read synchronously by peek, which reports its staleness bound", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", { list: [1] }));
     expect(cache.peek("k")).toBeUndefined();
@@ -72,7 +72,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(cache.promises).toContain("no-expired-hit");
   });
 
-  test("lasts while its replicas answer", async () => {
+  test("stays valid while its replicas keep responding", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
@@ -80,19 +80,22 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(cache.peek("k")).toMatchObject({ value: 1 });
   });
 
-  test.each(["set", "delete", "touch"] as const)("is gone one message after a %s elsewhere", async (kind) => {
-    const cache = start();
-    await cluster.await(cluster.node(other).set("k", 1));
-    await copy("k");
-    const elsewhere = cluster.node(other);
-    if (kind === "touch") await cluster.await(elsewhere.touch("k", 500_000));
-    else await cluster.await(kind === "set" ? elsewhere.set("k", 2) : elsewhere.delete("k"));
-    await cluster.pass(10);
-    expect(cache.peek("k")).toBeUndefined();
-    expect(await cluster.await(cache.get("k"))).toBe({ set: 2, delete: undefined, touch: 1 }[kind]);
-  });
+  test.each(["set", "delete", "touch"] as const)(
+    "is invalidated one network delay after a %s on another node",
+    async (kind) => {
+      const cache = start();
+      await cluster.await(cluster.node(other).set("k", 1));
+      await copy("k");
+      const elsewhere = cluster.node(other);
+      if (kind === "touch") await cluster.await(elsewhere.touch("k", 500_000));
+      else await cluster.await(kind === "set" ? elsewhere.set("k", 2) : elsewhere.delete("k"));
+      await cluster.pass(10);
+      expect(cache.peek("k")).toBeUndefined();
+      expect(await cluster.await(cache.get("k"))).toBe({ set: 2, delete: undefined, touch: 1 }[kind]);
+    },
+  );
 
-  test("is gone at once when this node writes the key", async () => {
+  test("is invalidated at once when its own node writes the key", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
@@ -102,7 +105,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(await cluster.await(cache.get("k"))).toBe(2);
   });
 
-  test("of a value whose replicas cannot be heard is not served beyond the bound", async () => {
+  test("is not served beyond staleMsMax when its replicas are unreachable", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
@@ -117,7 +120,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(await cluster.await(cache.get("k"))).toBe(2);
   });
 
-  test("is not served beyond the bound when only replicas are heard that may have missed a write", async () => {
+  test("is not served beyond staleMsMax when only replicas that missed a write are reachable", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
@@ -130,7 +133,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(cache.peek("k")).toBeUndefined();
   });
 
-  test("never outlives its version, by the clock of this node alone", async () => {
+  test("expires shortly before its value does, never after", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1, 1000));
     await cluster.pass(300);
@@ -149,7 +152,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(lastMs).toBeGreaterThan(expireAtMs - 100);
   });
 
-  test("is not made of what has been replaced meanwhile", async () => {
+  test("is not created from a value that was overwritten during the read", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     const reading = cache.get("k");
@@ -160,7 +163,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(cache.peek("k")).toBeUndefined();
   });
 
-  test("makes way for those used later", async () => {
+  test("is evicted in least recently used order", async () => {
     const cache = start(2);
     for (const key of ["a", "b", "c"]) await cluster.await(cluster.node(other).set(key, key));
     await copy("a");
@@ -171,7 +174,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(cache.getStats().near?.copies).toBe(2);
   });
 
-  test("survives no restart of enough of its replicas", async () => {
+  test("is dropped when a write quorum of its replicas restarts", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
@@ -183,7 +186,7 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
     expect(cache.peek("k")).toBeUndefined();
   });
 
-  test("a stale value has none, and a copy of a loaded one ends when that becomes stale", async () => {
+  test("expires when its loaded value becomes stale, and is not created from a stale value", async () => {
     const cache = start();
     const options = { ttlMs: 1000, staleMs: 5000 };
     await cluster.await(cluster.node(other).getOrLoad("k", () => 1, options));
@@ -198,8 +201,8 @@ describe.each(WAYS)("a near copy, with $name $policyOptions", (way) => {
   });
 });
 
-describe("near copies", () => {
-  test("need a policy that can tell when they are outdated, and bounds that make sense", () => {
+describe("near-cache copies", () => {
+  test("are rejected under the naive policy, and with an invalid staleMsMax or recordsMax", () => {
     cluster = createCluster(1);
     const refused = [
       { policy: policyNamed("naive"), nearCopies: {} },
@@ -209,7 +212,7 @@ describe("near copies", () => {
     for (const options of refused) expect(() => createCluster(1, options)).toThrow(InvalidArgumentError);
   });
 
-  test("of a node that owns everything need nobody else", async () => {
+  test("work on a single-node cluster", async () => {
     cluster = createCluster(1, { nearCopies: {} });
     const cache = cluster.node("n1");
     await cluster.await(cache.set("k", 1));
@@ -220,7 +223,7 @@ describe("near copies", () => {
   });
 });
 
-test("near copies of values that are over make room for others, also at their replicas", async () => {
+test("near-cache copies of expired values free their capacity, on the replicas too", async () => {
   cluster = createCluster(5, {
     replication: 3,
     latencyMs: 10,
@@ -239,7 +242,7 @@ test("near copies of values that are over make room for others, also at their re
   }
 });
 
-test("near copies of values that were evicted make room for others at their replicas", async () => {
+test("near-cache copies of evicted values free their capacity on the replicas", async () => {
   const limits = { recordsMax: 3, stubsMax: 100 };
   cluster = createCluster(5, { replication: 3, eviction: "lru", limits, nearCopies: {} });
   const placement = createPlacement({ nodes: names, replication: 3 });
@@ -252,11 +255,11 @@ test("near copies of values that were evicted make room for others at their repl
   }
 });
 
-describe("a channel", () => {
+describe("ReplicaChannel (the invalidation stream from a replica)", () => {
   const isValid = (channel: ReplicaChannel, monoMs: number): boolean => monoMs < channel.validUntilMs;
   const at = (sequence: number, channel = 1, incarnation = 1) => ({ incarnation, channel, sequence });
 
-  test("is valid for as long as an answer says, and loses all when one is missing", () => {
+  test("is valid until its lease ends, and is reset by a gap in the invalidation sequence", () => {
     const channel = new ReplicaChannel();
     expect(isValid(channel, 0)).toBe(false);
     expect(channel.answered(at(0), 100)).toBe(true);
@@ -269,7 +272,7 @@ describe("a channel", () => {
     expect([channel.epoch, isValid(channel, 50)]).toEqual([epoch + 1, false]);
   });
 
-  test("takes an answer that counts more than came for a loss, and an older one for nothing", () => {
+  test("is reset by a response that reveals missed invalidations, and ignores an older response", () => {
     const channel = new ReplicaChannel();
     channel.answered(at(0), 100);
     const { epoch } = channel;
@@ -279,7 +282,7 @@ describe("a channel", () => {
     expect(isValid(channel, 250)).toBe(false);
   });
 
-  test("of another incarnation, or one that the replica had forgotten, is another one", () => {
+  test("is reset when the replica restarts or opens a new channel, and ignores the old channel", () => {
     const channel = new ReplicaChannel();
     channel.answered(at(5), 100);
     const { epoch } = channel;
@@ -294,7 +297,7 @@ describe("a channel", () => {
 });
 
 /** Its primary answers alone, but all replicas must back a copy. */
-test("a near copy is made later, if a replica cannot be heard when the key is read", async () => {
+test("a near-cache copy is not created while a replica is unreachable, but is by a later read", async () => {
   const policy = policyNamed("async-primary");
   cluster = createCluster(5, { replication: 3, latencyMs: 10, policy, nearCopies: {} });
   const cache = cluster.node(holder);

@@ -34,7 +34,7 @@ function createMachines(policy: string, nodes: readonly string[]) {
 }
 
 test.each(soundPolicies)(
-  "under %s, a write survives a restart after a deletion of its key was forgotten",
+  "under %s, a write survives a restart after the key's earlier tombstone was dropped",
   async (policy) => {
     const { open, pass } = createMachines(policy, ["n1"]);
     let cache = await open("n1");
@@ -57,24 +57,21 @@ test.each(soundPolicies)(
   },
 );
 
-test.each(soundPolicies)(
-  "under %s, what is loaded in place of a value that has ended is stored",
-  async (policy) => {
-    const { clock, open } = createMachines(policy, ["n1"]);
-    const cache = await open("n1");
-    await cache.set("k", "old", 5);
-    clock.advanceBy(10);
-    expect(await cache.lookupOrLoad("k", () => "new")).toEqual({
-      status: "loaded",
-      value: "new",
-      isStored: true,
-    });
-    await cache.stop();
-  },
-);
+test.each(soundPolicies)("under %s, a load that replaces an expired value is stored", async (policy) => {
+  const { clock, open } = createMachines(policy, ["n1"]);
+  const cache = await open("n1");
+  await cache.set("k", "old", 5);
+  clock.advanceBy(10);
+  expect(await cache.lookupOrLoad("k", () => "new")).toEqual({
+    status: "loaded",
+    value: "new",
+    isStored: true,
+  });
+  await cache.stop();
+});
 
 test.each(soundPolicies)(
-  "under %s, new keys get their full time after all clocks were set back",
+  "under %s, new keys do not expire early after all wall clocks were set back",
   async (policy) => {
     const { clock, open, pass } = createMachines(policy, ["n1", "n2"]);
     const [cache, other] = await Promise.all([open("n1"), open("n2")]);

@@ -96,7 +96,7 @@ describe.each([
   { number: 2, epoch: "higher" },
   { number: 2, epoch: "equal" },
   { number: 2, epoch: "lower" },
-])("another cluster's disk of n$number, whose epoch is $epoch,", ({ number, epoch }) => {
+])("a disk of n$number from another cluster, with a $epoch epoch", ({ number, epoch }) => {
   async function startInSecondCluster(leftover: FakeDisk): Promise<void> {
     await run(THREE);
     if (epoch === "lower") await growAndShrink();
@@ -117,7 +117,7 @@ describe.each([
     expect(leftover.changeCount).toBe(0);
   });
 
-  test("is discarded if it predates identities", async () => {
+  test("is discarded if it was written before cluster IDs existed", async () => {
     await startInSecondCluster(await withoutIdentity(await leftoverOf(number, epoch === "higher")));
     expect(discardsOf(number)).toEqual(["other-cluster"]);
     expect(await read(number)).toBe("second cluster");
@@ -125,7 +125,7 @@ describe.each([
 });
 
 test.each([true, false])(
-  "a restarting member that meets a foreign disk first is unharmed (identity: %s)",
+  "a restarting member keeps its data if its first peer has a foreign disk (with cluster ID: %s)",
   async (has) => {
     const leftover = await leftoverOf(2, true);
     await run(THREE);
@@ -140,7 +140,7 @@ test.each([true, false])(
   },
 );
 
-test("a new cluster forms beside the disk of a node that had left an earlier one", async () => {
+test("a new cluster forms and rejects a node whose disk is left over from an earlier cluster", async () => {
   const leftover = await leftoverOf(4, true);
   disks?.set(4, leftover);
   start([4]);
@@ -149,7 +149,7 @@ test("a new cluster forms beside the disk of a node that had left an earlier one
   expect(machine(4).error).toMatchObject({ problem: "other-cluster" });
 });
 
-test("a cluster without an identity gets one when all its members run", async () => {
+test("a cluster without a cluster ID gets one once all its members are running", async () => {
   await run(THREE);
   await write(1, "kept");
   kill(THREE);
@@ -203,7 +203,7 @@ describe("an older copy of a node's own disk", () => {
     expect(machine(2).problems).toMatchObject([{ code: "outdated-log" }]);
   });
 
-  test("is not suspected after ordinary crashes", async () => {
+  test("is not falsely detected after ordinary crashes", async () => {
     await run(THREE);
     for (const crashed of [[1], [2, 3], THREE]) {
       await write(1, String(crashed));
@@ -215,7 +215,7 @@ describe("an older copy of a node's own disk", () => {
   });
 });
 
-describe("in-memory nodes under new names", () => {
+describe("in-memory nodes that restart under new names", () => {
   async function runInMemory(options: Partial<ClusterOptions> = {}): Promise<void> {
     disks = null;
     shared = { ...shared, ...options };
@@ -223,7 +223,7 @@ describe("in-memory nodes under new names", () => {
     await write(1, "old");
   }
 
-  test.each(POLICIES)("replace a lost majority beside the survivor (%s)", async (policy) => {
+  test.each(POLICIES)("replace a lost majority and form a cluster with the survivor (%s)", async (policy) => {
     await runInMemory({ policy });
     await machines.pass(100);
     kill([2, 3]);
@@ -240,7 +240,7 @@ describe("in-memory nodes under new names", () => {
   });
 
   test.each(["new", "n"])(
-    "found a cluster when the last member has restarted too, as %s1",
+    "form a new cluster when the last member has restarted too, as %s1",
     async (prefix) => {
       await runInMemory();
       kill([2, 3]);
@@ -255,7 +255,7 @@ describe("in-memory nodes under new names", () => {
   );
 
   test.each(["runs", "has stopped"])(
-    "wait for a majority behind a partition, if the member beside them %s",
+    "do not replace a majority that is only partitioned, if the one reachable member %s",
     async (state) => {
       await runInMemory();
       for (const near of [1, 4, 5, 6])
@@ -281,7 +281,7 @@ describe("in-memory nodes under new names", () => {
   });
 
   test.each(Array.from({ length: amount(4, 60) }, (_, seed) => seed))(
-    "form one cluster whenever they restart (seed %d)",
+    "form a single cluster for random restart timings (seed %d)",
     async (seed) => {
       const random = seedrandom(String(seed));
       await runInMemory({ policy: POLICIES[seed % POLICIES.length] });
@@ -301,7 +301,7 @@ describe("in-memory nodes under new names", () => {
     },
   );
 
-  test("found a cluster at new addresses once the survivor has stopped, if the old ones have left the DNS", async () => {
+  test("form a cluster at new addresses once the survivor stops and DNS drops the old addresses", async () => {
     const { internet } = machines;
     internet.names.set("cache.internal", THREE.map(addressOf));
     await runInMemory({ members: "cache.internal" });
@@ -331,7 +331,7 @@ describe("in-memory nodes under new names", () => {
 });
 
 describe("readiness", () => {
-  test.each(POLICIES)("says whether reads work after two disks are wiped (%s)", async (policy) => {
+  test.each(POLICIES)("matches whether reads succeed after two disks are wiped (%s)", async (policy) => {
     shared = { ...shared, policy };
     await run(THREE);
     const whyNotReady = watchReadiness(cache(1));
@@ -353,7 +353,7 @@ describe("readiness", () => {
   });
 
   test.each(POLICIES)(
-    "halts a secret rotation at the node that drops the old secret too early (%s)",
+    "is lost only by the node that drops the old secret too early in a rotation (%s)",
     async (policy) => {
       const [oldSecret, secret] = ["old secret of the cluster", "new secret of the cluster"];
       shared = { ...shared, policy, secret: oldSecret };
@@ -373,7 +373,7 @@ describe("readiness", () => {
     },
   );
 
-  test("ends on one side of a lasting cut between two members, and returns with the link", async () => {
+  test("is lost by one of two members with a lasting partition between them, and returns on healing", async () => {
     await run(THREE);
     kill([1]);
     await run([1]);
@@ -386,7 +386,7 @@ describe("readiness", () => {
     expect(await machines.until(() => reasons.every((why) => why() === null), 6000)).toBe(true);
   });
 
-  test("survives a stopped member and a stranger with its name, but ends at once without a majority", async () => {
+  test("is kept when an impostor replaces a stopped member, but is lost at once without a majority", async () => {
     await run(THREE);
     const [first, second] = [watchReadiness(cache(1)), watchReadiness(cache(2))];
     await machines.pass(4000);
@@ -398,7 +398,7 @@ describe("readiness", () => {
     expect(first()).toContain("needs 1 of 2 other nodes");
   });
 
-  test("returns by itself, so that a rolling update goes on", async () => {
+  test("returns without intervention when the stopped peers restart", async () => {
     shared = { ...shared, policy: "chain" };
     await run(THREE);
     const whyNotReady = watchReadiness(cache(1));

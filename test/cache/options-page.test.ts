@@ -17,14 +17,14 @@ function defaultOf(name: string): number {
   return cell === "unlimited" ? Number.POSITIVE_INFINITY : Number(cell.replaceAll(",", ""));
 }
 
-test("has a row for each option, and no other", () => {
+test("the options page has exactly one row for each option", () => {
   const groups = new Set(["limits", "timing", "health"]);
   const names = [...rows.keys()].filter((name) => !name.includes("."));
   expect(names.toSorted()).toEqual(SETUP_OPTIONS.filter((name) => !groups.has(name)).toSorted());
 });
 
 test.each(Object.entries({ limits: DEFAULT_LIMITS, timing: DEFAULT_TIMING, health: DEFAULT_HEALTH }))(
-  "has the default of each of the %s",
+  "the options page shows the actual default of every option in the group %s",
   (group, defaults) => {
     const names = [...rows.keys()].filter((name) => name.startsWith(`${group}.`));
     const shown = names.map((name) => [name.slice(group.length + 1), defaultOf(name)]);
@@ -32,7 +32,7 @@ test.each(Object.entries({ limits: DEFAULT_LIMITS, timing: DEFAULT_TIMING, healt
   },
 );
 
-test("has the defaults that are numbers", () => {
+test("the options page shows the actual defaults of defaultTtlMs and clockDriftPpm", () => {
   expect(defaultOf("defaultTtlMs")).toBe(DEFAULT_TTL_MS);
   expect(defaultOf("clockDriftPpm")).toBe(DEFAULT_CLOCK_DRIFT_PPM);
 });

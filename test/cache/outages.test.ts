@@ -37,8 +37,8 @@ const OUTAGES: readonly [string, (cluster: Cluster) => Promise<void>][] = [
   ],
 ];
 
-describe.each(soundPolicies)("%s: while the peers of a node", (name) => {
-  test.each(OUTAGES)("%s, a loader is asked at once", async (_outage, happen) => {
+describe.each(soundPolicies)("getOrLoad during an outage, under %s", (name) => {
+  test.each(OUTAGES)("calls the loader without delay while the node's peers %s", async (_outage, happen) => {
     const cache = start({ policy: policyNamed(name) });
     await cluster.await(cache.set("k", "old"));
     await happen(cluster);
@@ -51,7 +51,7 @@ describe.each(soundPolicies)("%s: while the peers of a node", (name) => {
   });
 });
 
-test("who wants to hear of an outage waits for the replicas to come back, as a plain read does", async () => {
+test("getOrLoad with whenUnavailable fail waits for the replicas to return, as get does", async () => {
   const cache = start();
   await cluster.await(cache.set("k", 1));
   cluster.network.cut(["n1"], ["n2", "n3"]);
@@ -62,7 +62,7 @@ test("who wants to hear of an outage waits for the replicas to come back, as a p
   expect(await cluster.await(Promise.all(reads))).toEqual([1, 1]);
 });
 
-test("a value that too few can confirm is not waited for, and may be found all the same", async () => {
+test("a load does not wait for an unreachable write quorum, and its value can still be hit later", async () => {
   const cache = start({ policy: policyNamed("quorum"), policyOptions: { read: 1, write: 3 } });
   cluster.network.cut(["n1", "n2"], ["n3"]);
   await cluster.pass(10_000);
@@ -72,29 +72,35 @@ test("a value that too few can confirm is not waited for, and may be found all t
   expect(await cluster.await(cache.lookupOrLoad("k", () => 2))).toMatchObject({ status: "hit", value: 1 });
 });
 
-describe("a call for many keys", () => {
+describe("getMany and setMany", () => {
   const keys = Array.from({ length: 1000 }, (_, index) => `k${index}`);
   const entries = keys.map((key): [string, number] => [key, 1]);
 
-  test.each([100, undefined])("with the deadline %s has one for all of them", async (deadlineMs) => {
-    const cache = start();
-    cluster.network.cut(["n1"], ["n2", "n3"]);
-    for (const call of [cache.getMany(keys, { deadlineMs }), cache.setMany(entries, 1000, { deadlineMs })]) {
-      const { end, tookMs } = await timed<ReadonlyMap<string, { readonly status: string }>>(call);
-      expect(tookMs).toBeLessThanOrEqual((deadlineMs ?? 1000) + 10);
-      expect([...end.keys()]).toEqual(keys);
-      expect(new Set([...end.values()].map(({ status }) => status)).size).toBe(1);
-    }
-  });
+  test.each([100, undefined])(
+    "apply one deadline to all keys during a partition (deadlineMs %s)",
+    async (deadlineMs) => {
+      const cache = start();
+      cluster.network.cut(["n1"], ["n2", "n3"]);
+      for (const call of [
+        cache.getMany(keys, { deadlineMs }),
+        cache.setMany(entries, 1000, { deadlineMs }),
+      ]) {
+        const { end, tookMs } = await timed<ReadonlyMap<string, { readonly status: string }>>(call);
+        expect(tookMs).toBeLessThanOrEqual((deadlineMs ?? 1000) + 10);
+        expect([...end.keys()]).toEqual(keys);
+        expect(new Set([...end.values()].map(({ status }) => status)).size).toBe(1);
+      }
+    },
+  );
 
-  test("without a deadline takes as long as its keys are answered", async () => {
+  test("may exceed the default deadline while keys keep completing", async () => {
     const cache = start({ latencyMs: 50 } as Partial<CacheOptions>);
     const { end, tookMs } = await timed(cache.setMany(entries));
     expect([...end.values()].every(({ status }) => status === "stored")).toBe(true);
     expect(tookMs).toBeGreaterThan(5000);
   });
 
-  test("gives each key to those who are there", async () => {
+  test("return the keys on reachable nodes promptly when one node is partitioned", async () => {
     const cache = start({ replication: 1 });
     await cluster.await(cache.setMany(entries));
     cluster.network.cut(["n1", "n2"], ["n3"]);
@@ -122,7 +128,7 @@ describe("after a loader has failed", () => {
     };
   }
 
-  test("a stale value is given out, and the source asked once a second", async () => {
+  test("the stale value is served, and the loader is retried about once a second", async () => {
     const cache = start();
     const options = { ttlMs: 1000, staleMs: 60_000 };
     await cluster.await(cache.getOrLoad("k", () => "old", options));
@@ -142,7 +148,7 @@ describe("after a loader has failed", () => {
     expect(await cluster.await(cache.getOrLoad("k", load, options))).toBe("new");
   });
 
-  test("it is asked again at once, unless there is to be a pause", async () => {
+  test("the next call runs the loader at once, unless pauseMs is set", async () => {
     const cache = start();
     const { calls, load, mend } = source();
     for (let call = 0; call < 3; call++) {
@@ -163,7 +169,7 @@ describe("after a loader has failed", () => {
     expect(calls()).toBe(5);
   });
 
-  test("the pause goes on when the cache cannot be read, and when the namespace is cleared", async () => {
+  test("pauseMs still applies after the namespace is cleared and during a partition", async () => {
     const part = start().namespace("part");
     const { calls, load } = source();
     const options = { pauseMs: 10_000 };
@@ -175,7 +181,7 @@ describe("after a loader has failed", () => {
     expect(calls()).toBe(1);
   });
 
-  test("a pause that is no time is refused", async () => {
+  test("a negative pauseMs is rejected", async () => {
     await expect(start().getOrLoad("k", () => 1, { pauseMs: -1 })).rejects.toMatchObject({
       code: "invalid-ttl",
     });

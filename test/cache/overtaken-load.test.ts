@@ -24,7 +24,7 @@ test.each([
   { policy: "paxos", limits: {} },
   { policy: "async-primary", limits: {} },
 ])(
-  "$policy with $limits: a write stays after two loads, between which replicas forgot another key",
+  "$policy with $limits: a slow load does not overwrite a later write after replicas drop another key",
   async ({ policy, limits }) => {
     const clock = createControlledClock({ initialTime: 1_000_000 });
     const network = createInMemoryNetwork({ nodes: NODES });

@@ -11,7 +11,7 @@ function recordOf(key: string, counter: number, node = "n1"): CacheRecord {
 const KEYS = 10_000;
 const records = Array.from({ length: KEYS }, (_, index) => recordOf(`k${index}`, index + 1));
 
-test("a node goes on from all records in its own store that it has decided on, each once", () => {
+test("OwnRecords.take returns each record that the node wrote once, unless it was overwritten", () => {
   const store = new Map(records.map((record) => [record.key, record]));
   const own = createOwnRecords(
     createControlledClock(0),
@@ -26,7 +26,7 @@ test("a node goes on from all records in its own store that it has decided on, e
   expect(own.take("k2")).toBeNull();
 });
 
-test("of keys that it does not own it remembers the last 2,048", () => {
+test("OwnRecords remembers only the last 2,048 records of keys that the node does not replicate", () => {
   const own = createOwnRecords(
     createControlledClock(0),
     () => 0,
@@ -37,7 +37,7 @@ test("of keys that it does not own it remembers the last 2,048", () => {
   expect(known.map(({ key }) => key)).toEqual(records.slice(-2048).map(({ key }) => key));
 });
 
-test("a key that is written again and again takes the place of one", () => {
+test("OwnRecords does not evict other keys when one key is written repeatedly", () => {
   const own = createOwnRecords(
     createControlledClock(0),
     () => 0,
@@ -51,7 +51,7 @@ test("a key that is written again and again takes the place of one", () => {
   expect(own.take("first")?.record.version.counter).toBe(1);
 });
 
-test("values of others that are too long are not remembered", () => {
+test("OwnRecords does not remember an oversized value of a key that the node does not replicate", () => {
   const counts: (() => number)[] = [];
   const own = createOwnRecords(
     createControlledClock(0),

@@ -26,7 +26,7 @@ import { type Cluster, createCluster } from "./cluster.ts";
 
 const LATENCY_MS = 25;
 
-describe("a key that is changed by Paxos", () => {
+describe("writes under the paxos policy", () => {
   let cluster: Cluster;
   afterEach(() => cluster.stop());
 
@@ -39,7 +39,7 @@ describe("a key that is changed by Paxos", () => {
     return found.status === "hit" ? found.version : null;
   }
 
-  test("is changed once, though nobody confirmed it and another node went on from there", async () => {
+  test("a compareAndSet whose acknowledgements were lost applies once, even after a later change", async () => {
     start();
     await cluster.await(cluster.node("n1").set("k", 0));
     const version = await versionAt("n1");
@@ -57,7 +57,7 @@ describe("a key that is changed by Paxos", () => {
     expect(await cluster.await(cluster.node("n1").get("k"))).toBe(2);
   });
 
-  test("errors tell what each replica has said", async () => {
+  test("an unavailable error lists the response of each replica", async () => {
     start();
     await cluster.await(cluster.node("n1").set("k", 0));
     const version = await versionAt("n1");
@@ -72,7 +72,7 @@ describe("a key that is changed by Paxos", () => {
     });
   });
 
-  test("keeps its version when it is only accepted again", async () => {
+  test("a value keeps its version when it is re-accepted under a higher ballot", async () => {
     start();
     await cluster.await(cluster.node("n1").set("k", 0));
     const version = await versionAt("n3");
@@ -95,7 +95,7 @@ describe("a key that is changed by Paxos", () => {
     expect((await cluster.await(cluster.node("n1").compareAndSet("k", version, 2))).isSet).toBe(true);
   });
 
-  test("is deleted in four round trips by whoever finds its value expired, though another node has asked for votes before", async () => {
+  test("a read of an expired value takes at most four round trips, even after another node's prepare", async () => {
     const latencyMs = 20;
     cluster = createCluster(7, { latencyMs, policy: paxos });
     const tookMs: number[] = [];
@@ -112,7 +112,7 @@ describe("a key that is changed by Paxos", () => {
     expect(Math.max(...tookMs)).toBe(4 * 2 * latencyMs);
   });
 
-  test("is changed by all who want to, though they outbid each other", async () => {
+  test("all competing writers succeed, and the nodes agree on the final value", async () => {
     start();
     const writers = cluster.names.flatMap((name) => Array.from({ length: 5 }, () => cluster.node(name)));
     const options = { deadlineMs: 30_000 };
@@ -122,7 +122,7 @@ describe("a key that is changed by Paxos", () => {
   });
 });
 
-test("an attempt that may still win is buried before the client hears that there was nothing to change", async () => {
+test("a failed proposal that could still win is superseded before the client gets a no-op result", async () => {
   const held = recordOf(ballot(1, "n2"));
   const accepted: CacheRecord[] = [];
   let prepared = 1;
@@ -181,8 +181,8 @@ function recordOf(version: Version, changes?: readonly Version[]): CacheRecord {
   return { key: "k", version, value: "1", expireAtMs: 1000, operation: 1, ...(changes && { changes }) };
 }
 
-describe("the changes that a record names", () => {
-  test("stay where earlier releases look for them when another node touches it", () => {
+describe("the change history in a paxos record", () => {
+  test("keeps the format that earlier releases expect when another node touches the record", () => {
     const record = recordOf(ballot(5));
     const touch = touchOf(record, ballot(7, "n2"));
     const changes = changesWith(touch, record);
@@ -191,7 +191,7 @@ describe("the changes that a record names", () => {
     expect(writeIn(touch)).toEqual(ballot(5));
   });
 
-  test("are the last of each node, the newest first", () => {
+  test("lists the last change of each node, newest first", () => {
     const first = recordOf(ballot(1));
     expect(changesWith(ballot(2), first)).toBeUndefined();
     const second = recordOf(ballot(3, "n2"), changesWith(ballot(3, "n2"), first));
@@ -200,7 +200,7 @@ describe("the changes that a record names", () => {
     expect(lastChange(recordOf(ballot(9, "n3"), sameChanges(second)))).toEqual(ballot(3, "n2"));
   });
 
-  test("tell whether an attempt was made, or that so many came since that nobody knows", () => {
+  test("shows whether an attempt was applied, or unknown once too many later changes displaced it", () => {
     const attempts = [{ version: ballot(2) }, { version: ballot(4) }];
     let record = recordOf(ballot(4));
     expect(attemptIn(record, attempts)).toBe(attempts[1]);
@@ -216,7 +216,7 @@ describe("the changes that a record names", () => {
   });
 });
 
-describe("what a replica has promised", () => {
+describe("a paxos acceptor's promise table", () => {
   function start(forgotten = 0, votes: PolicyKit["votes"] = null) {
     let held: CacheRecord | undefined;
     let promisedUpTo = 0;
@@ -244,7 +244,7 @@ describe("what a replica has promised", () => {
     };
   }
 
-  test("stops the node if a promise replaces a higher one", () => {
+  test("stops the node if a lower ballot is promised after a higher ballot", () => {
     const { promises, failStop } = start();
     for (const counter of [4, 5, 5]) promises.make("k", ballot(counter));
     expect(failStop.problem).toBeNull();
@@ -252,7 +252,7 @@ describe("what a replica has promised", () => {
     expect(failStop.problem).toMatch(/^the ballot 4\.\S+ of "k" was promised after a higher one$/);
   });
 
-  test("keeps lower ballots out, also when it is given up", () => {
+  test("rejects lower ballots, even after dropAll", () => {
     const { promises, promisedUpTo } = start();
     promises.make("k", ballot(5));
     expect(promises.obstacle("k", ballot(4))).toBe(5);
@@ -264,7 +264,7 @@ describe("what a replica has promised", () => {
     expect(promises.obstacle("k", ballot(6))).toBeNull();
   });
 
-  test("does not depend on other keys whose records were dropped since", () => {
+  test("judges a stored key by its own record, not by the ballots of other keys' dropped records", () => {
     const { promises, hold } = start(100);
     expect(promises.obstacle("k", ballot(100))).toBe(100);
     expect(promises.lowest("k")).toBe(100);
@@ -279,7 +279,7 @@ describe("what a replica has promised", () => {
     expect(promises.obstacle("k", ballot(7))).toBe(7);
   });
 
-  test("is not taken back where a journal reports votes, and still not broken", () => {
+  test("keeps logged votes after dropAll, and still rejects lower ballots", () => {
     const noted = new Set<Version>();
     const { promises, hold } = start(0, {
       has: ({ version }) => noted.has(version),
@@ -296,7 +296,7 @@ describe("what a replica has promised", () => {
     expect(promises.obstacle("k", ballot(9))).toBe(9);
   });
 
-  test("leaves the next ballot to whoever has the last record, and whatever is above it to anybody", () => {
+  test("reserves the next ballot for the last writer, and allows higher ballots from any node", () => {
     const { promises, hold } = start();
     hold(recordOf(ballot(5, "n2")));
     expect(promises.obstacle("k", ballot(6, "n2"))).toBeNull();
@@ -304,7 +304,7 @@ describe("what a replica has promised", () => {
     expect(promises.obstacle("k", ballot(7, "n1"))).toBeNull();
   });
 
-  test("tells a vote from a copy of what was outbid", () => {
+  test("distinguishes an accepted record from a copied record whose ballot is below the promise", () => {
     const { promises, hold } = start();
     const voted = recordOf(ballot(2));
     hold(voted);

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { createPendingCalls } from "../../src/wire/transport/pending-calls.ts";
 
-test("behaves as a map from request numbers, whatever comes and goes in whatever order", () => {
+test("PendingCalls behaves like a Map keyed by request number under random operations", () => {
   const step = fc.oneof(
     { weight: 5, arbitrary: fc.constant({ kind: "ask" as const }) },
     { weight: 4, arbitrary: fc.record({ kind: fc.constant("forget" as const), age: fc.nat(60) }) },
@@ -36,7 +36,7 @@ test("behaves as a map from request numbers, whatever comes and goes in whatever
   );
 });
 
-test("one call that waits for hours does not take room for each that was made since", () => {
+test("PendingCalls stays bounded in size while one old call remains pending", () => {
   const calls = createPendingCalls<string>();
   calls.set(1, "for a machine that is gone");
   for (let request = 2; request < 300_000; request++) {
@@ -48,7 +48,7 @@ test("one call that waits for hours does not take room for each that was made si
   expect(calls.all()).toHaveLength(1);
 });
 
-test("who takes over a call that had to make room is the only one that waits", () => {
+test("PendingCalls.set replaces a call that was displaced by a slot collision", () => {
   const calls = createPendingCalls<string>(16);
   calls.set(1, "first");
   calls.set(17, "other");

@@ -18,7 +18,7 @@ function replicasByKey(nodes: readonly string[], replication: number): Map<strin
 }
 
 describe("placement", () => {
-  test("gives every key the asked number of distinct replicas, or all nodes when there are fewer", () => {
+  test("gives every key the requested number of distinct replicas, or all nodes if there are fewer", () => {
     for (const count of [1, 2, 3, 5, 9]) {
       const placement = createPlacement({ nodes: nodeNames(count), replication: 3 });
       expect(placement.replication).toBe(Math.min(3, count));
@@ -72,7 +72,7 @@ describe("placement", () => {
     }
   });
 
-  test("without a node, its keys gain their next choice and keep the others in order", () => {
+  test("removing a node adds the next-ranked replica to its keys and keeps the others in order", () => {
     const all = createPlacement({ nodes: nodeNames(6), replication: 4 });
     const fewer = createPlacement({ nodes: nodeNames(6).filter((node) => node !== "n3"), replication: 3 });
     for (const key of KEYS.slice(0, 2000)) {
@@ -97,7 +97,7 @@ describe("placement", () => {
     );
   });
 
-  test("stays what it is: moving keys between releases would lose data", () => {
+  test("matches the recorded replicas of sample keys, so that no key moves between releases", () => {
     const placement = createPlacement({ nodes: nodeNames(5), replication: 3 });
     expect(["k1", "k2", "user:1", "ключ", ""].map((key) => placement.ownersOf(key).join(" ")))
       .toMatchInlineSnapshot(`
@@ -142,7 +142,7 @@ describe("placement with zones", () => {
     );
   });
 
-  test("moves nothing but what a node that joins takes over, one replica a key", () => {
+  test("moves at most one replica of a key when a node joins, and only to the new node", () => {
     fc.assert(
       fc.property(cluster, ({ count, zoneCount, replication, key }) => {
         const nodes = nodeNames(count + 1);
@@ -171,7 +171,7 @@ describe("placement with zones", () => {
     for (const node of nodes) expect(Math.abs((owned.get(node) ?? 0) - share) / share).toBeLessThan(0.06);
   });
 
-  test("is the usual one while no node has a zone", () => {
+  test("equals the placement without zones when no node has a zone", () => {
     const nodes = nodeNames(7);
     const plain = createPlacement({ nodes, replication: 3 });
     const zoned = createPlacement({ nodes, replication: 3, zones: new Map() });
@@ -201,7 +201,7 @@ function bySorting(
   return (zones.size === 0 ? scored : ranked).slice(0, replication).map(({ node }) => node);
 }
 
-test("the replicas are those that sorting all nodes gives, in that order", () => {
+test("ownersOf matches a reference implementation that sorts all nodes", () => {
   const zoned = fc.record({
     zone: fc.option(fc.constantFrom("a", "b", "c", "d")),
     name: fc.string({ maxLength: 3 }),

@@ -29,14 +29,14 @@ function table(first: string): ReadonlyMap<string, readonly string[]> {
   return new Map(rows.map(([name = "", ...cells]) => [name, cells]));
 }
 
-test("the page has a section for each policy, and no other names", () => {
+test("the policies page has exactly one section and one table row for each policy", () => {
   const names = policies.map(({ name }) => name);
   expect([...page.matchAll(/^## `(.+)`$/gm)].map((match) => match[1])).toEqual(names);
   expect([...table("policy").keys()].slice(2)).toEqual(names);
 });
 
 test.each(policies)(
-  "what it says of $name is so",
+  "the policies page states the actual guarantee, fault tolerance and durability of $name",
   ({ name, promises, promisesUntil = {}, faultBudget, durability }) => {
     const [reads = "", lost, kept] = table("policy").get(name) ?? [];
     const [strongest = ""] = reads.split(" ");
@@ -65,7 +65,7 @@ async function isRefused(policy: Policy, operation: string): Promise<boolean> {
 }
 
 test.each(["touch", "compareAndSet", "update, increment, lock"])(
-  "who can %s is as it says",
+  "the policies page correctly lists which policies support %s",
   async (operation) => {
     const names = table("operation").get("operation") ?? [];
     const cells = table("operation").get(operation) ?? [];

@@ -54,7 +54,7 @@ test.each([abd, quorum, paxos])(
   },
 );
 
-test("abd stops a node that reads from other nodes than the key's replicas", async () => {
+test("abd stops a node that reads from a node set other than the key's replicas", async () => {
   const { n1 } = start(
     abd,
     withAsking(abd, () => ({ targets: ["n1", "n2"] })),

@@ -31,7 +31,7 @@ function pairOf(policy: Policy): [Cache, Cache] {
 }
 
 describe("a policy that throws", () => {
-  test("fails the operation with an error of the cache that says so, and the node goes on", async () => {
+  test("fails the operation with PolicyError, and the node keeps working", async () => {
     const [cache] = pairOf(
       broken(({ get }) => ({
         get: (operation) => {
@@ -50,7 +50,7 @@ describe("a policy that throws", () => {
     expect(cache.getAuditLog({ type: "cache.policy" })).toHaveLength(2);
   });
 
-  test("leaves open what became of a write that had been sent", async () => {
+  test("fails a write that was already sent with IndeterminateError", async () => {
     const [cache] = pairOf(
       broken(() => ({
         set(operation) {
@@ -62,7 +62,7 @@ describe("a policy that throws", () => {
     await expect(cache.set("k", 1)).rejects.toThrow(IndeterminateError);
   });
 
-  test("leaves a question unanswered, which is counted and written down", async () => {
+  test("while handling a peer's request sends no response, and the error is counted and logged", async () => {
     const [cache, peer] = pairOf(
       broken(({ answer }) => ({
         answer(from, request) {

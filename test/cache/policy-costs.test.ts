@@ -86,7 +86,7 @@ async function costsOf(policy: Policy): Promise<string[]> {
   return costs;
 }
 
-test("operations cost on a calm network what the page says", async () => {
+test("the operation costs in docs/cache/policies.md match those measured without faults", async () => {
   const page = readFileSync(new URL("../../docs/cache/policies.md", import.meta.url), "utf8");
   const policies = presentSubjects(all);
   const costs = await Promise.all(policies.map(costsOf));

@@ -52,14 +52,17 @@ async function pair(disk = new FakeDisk(), hooks = NO_HOOKS) {
   return { clock, network, a: await open("a", disk), b: await open("b", new FakeDisk()) };
 }
 
-test.each(["a", "b"] as const)("a one-way message carries a batch from a to %s", async (to) => {
-  const nodes = await pair();
-  nodes.a.messages.send(to, { kind: "batch", body: [1], records });
-  await nodes.clock.flush();
-  expect(nodes[to].heard).toMatchObject([{ kind: "batch", body: [1], records }]);
-});
+test.each(["a", "b"] as const)(
+  "messages.send delivers a batch of records from node a to node %s",
+  async (to) => {
+    const nodes = await pair();
+    nodes.a.messages.send(to, { kind: "batch", body: [1], records });
+    await nodes.clock.flush();
+    expect(nodes[to].heard).toMatchObject([{ kind: "batch", body: [1], records }]);
+  },
+);
 
-test("a late answer arrives, unless the epoch has changed", async () => {
+test("answerLater delivers a deferred response unless the epoch has changed", async () => {
   const { clock, a, b } = await pair();
   const bodies: unknown[] = [];
   a.messages.open({ kind: "ask" }, (_from, { body }) => void bodies.push(body)).send("b");
@@ -72,7 +75,7 @@ test("a late answer arrives, unless the epoch has changed", async () => {
   expect(bodies).toEqual(["in time"]);
 });
 
-test("timers end with the node", async () => {
+test("a policy's timers fire in order and are cancelled when the node stops", async () => {
   const { clock, a, b } = await pair();
   const rung: string[] = [];
   a.timers.after(15, () => void rung.push("after"));
@@ -106,7 +109,7 @@ test("saved state and a kept batch survive restarts, and a peer can copy the bat
   expect(records.map(({ key }) => b.store.get(key))).toEqual(records);
 });
 
-test("a cancelled copy stores nothing and does not call back", async () => {
+test("a cancelled copyFrom stores nothing and does not call back", async () => {
   const { clock, a, b } = await pair();
   const done = vi.fn<(isWhole: boolean) => void>();
   a.keepAll(records, () => {});
@@ -119,20 +122,23 @@ test("a cancelled copy stores nothing and does not call back", async () => {
 test.each([
   ["gives up", 0, () => {}],
   ["has lost its timer", 1, (timers: unknown) => (timers as NodeTimers).stop()],
-])("a copy from a silent peer that %s leaves %i leftovers", async (_, expected, plant) => {
-  const counts: (() => number)[] = [];
-  const holds = (what: string, count: () => number) =>
-    void (what === "state transfers without progress" && counts.push(count));
-  const { clock, network, b } = await pair(new FakeDisk(), { ...NO_HOOKS, holds });
-  network.cut(["a"], ["b"]);
-  b.copyFrom("a", () => {});
-  plant(b.timers);
-  clock.advanceBy(30 * b.timing.retryMs);
-  await clock.flush();
-  expect(counts.map((count) => count())).toEqual([0, expected]);
-});
+])(
+  "a state transfer from an unresponsive peer that %s leaves %i stalled transfers",
+  async (_, expected, plant) => {
+    const counts: (() => number)[] = [];
+    const holds = (what: string, count: () => number) =>
+      void (what === "state transfers without progress" && counts.push(count));
+    const { clock, network, b } = await pair(new FakeDisk(), { ...NO_HOOKS, holds });
+    network.cut(["a"], ["b"]);
+    b.copyFrom("a", () => {});
+    plant(b.timers);
+    clock.advanceBy(30 * b.timing.retryMs);
+    await clock.flush();
+    expect(counts.map((count) => count())).toEqual([0, expected]);
+  },
+);
 
-test("an answer that a node gives itself at once arrives, without a retry", async () => {
+test("a node's immediate answerLater response to itself arrives without a retry", async () => {
   let asked = 0;
   const create = (kit: PolicyKit): PolicyNode => ({
     ...abd.create(kit),
@@ -153,7 +159,7 @@ test("an answer that a node gives itself at once arrives, without a retry", asyn
   expect(asked).toBe(1);
 });
 
-test("durable state must be JSON", async () => {
+test("durable.save rejects a value that is not plain JSON", async () => {
   const { a } = await pair();
   expect(() => a.durable.save(new Set() as never, () => {})).toThrow(
     /class Set.*; give `durable.save` plain data/,

@@ -68,7 +68,7 @@ describe("the fault budget", () => {
   });
 });
 
-test("a policy that needs its journal gets one from drawPlan, run, orders and simulate", async () => {
+test("a policy that requires a write-ahead log gets one from drawPlan, run, casesOf and simulate", async () => {
   const policy: Policy = { ...paxos, durability: ["journal"], supports: { diskLoss: false } };
   const system = createCacheSystem([policy]);
   const scenario = scenarioWith({ workload: { operations: 1 }, faults: [crash("n1", "1s")] });
@@ -83,7 +83,7 @@ test("a policy that needs its journal gets one from drawPlan, run, orders and si
   });
 });
 
-test("a study waits for a slow recovery, as the replay of its seed does", async () => {
+test("a study and the replay of its seed both allow a slow recovery without reporting a violation", async () => {
   const fields = {
     cluster: { machines: 5 },
     workload: { rate: "5/s", keys: 4 },
@@ -96,12 +96,12 @@ test("a study waits for a slow recovery, as the replay of its seed does", async 
   expect((await run(drawPlan(scenario, { policy: "quorum" }))).violations).toEqual([]);
 });
 
-describe("a script", () => {
+describe("a simulate() script", () => {
   test.each<SimulateOptions>([
     { scenario: scenarioWith({ thresholds: { recordsMax: 2, stubsMax: 100 } }) },
     { scenario: scenarioWith({ cache: { limits: { recordsMax: 2 }, eviction: "lru" } }) },
     { config: { "max-memory": "2kb" } },
-  ])("evicts with %j", (options) =>
+  ])("evicts old keys under the limits given by %j", (options) =>
     simulate({ ...ONCE, nodes: 1, ...options }, async (sim) => {
       for (const key of "abcde") await sim.node("n1").set(key, key.repeat(1000));
       expect(await sim.node("n1").get("a")).toBeUndefined();
@@ -109,7 +109,7 @@ describe("a script", () => {
     }),
   );
 
-  test("keeps the timing of its scenario beside its own", () => {
+  test("merges its own timing options with those of its scenario", () => {
     const scenario = scenarioWith({ timing: { healthMs: "50ms" } });
     return simulate({ ...ONCE, scenario, cache: { timing: { deadlineMs: 100 } } }, async (sim) => {
       sim.crash("n2");
@@ -118,7 +118,7 @@ describe("a script", () => {
     });
   });
 
-  test("pays the calibrated CPU costs of its scenario", () => {
+  test("spends simulated time on the calibrated CPU costs of its scenario", () => {
     const scenario = scenarioWith({ cpu: { calibration: "studies/cpu-costs.json" } });
     const network = { latency: { kind: "constant", delay: "0ms" } } as const;
     return simulate({ ...ONCE, policy: "paxos", scenario, network }, async (sim) => {
@@ -128,7 +128,7 @@ describe("a script", () => {
     });
   });
 
-  test("uses the program's policy options, serializer and listener", async () => {
+  test("uses the policy options, serializer and onEvent listener of the cache option", async () => {
     const events: unknown[] = [];
     const cache: SimulateOptions["cache"] = {
       policy: "quorum",
@@ -159,7 +159,7 @@ test.each([
   ["forgetful-restarts", "abd", 2],
   ["replace-dead-node", "multi-paxos", 4],
   ["small-journals", "multi-paxos", 5],
-])("%s raises no false alarm with a server's limits", async (name, policy, seed) => {
+])("the scenario %s reports no violation under a server's memory limit", async (name, policy, seed) => {
   const fields = parse(readFileSync(`scenarios/${name}.yaml`, "utf8"));
   const config = { journal: "/data", "max-memory": "128mb" };
   expect((await run(drawPlan({ ...fields, config }, { policy, seed }))).violations).toEqual([]);

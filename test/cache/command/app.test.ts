@@ -14,7 +14,7 @@ test.each([
   [["--secret", "-kettle"], "may be part of a secret"],
   [["--password=kettle", "--password=kettle"], "--password is given twice"],
   [["--pasword=kettle"], 'did you mean "--password"'],
-])("%j is refused, and no secret is shown", async (args, cause) => {
+])("the arguments %j are rejected without printing the password", async (args, cause) => {
   let output = "";
   const stream = { write: (text: string) => void (output += text) };
   const process = { env: {}, stdout: stream, stderr: stream } as unknown as ServerContext["process"];

@@ -26,7 +26,7 @@ async function serve(options: Partial<ServerOptions> = {}, setup: Parameters<typ
 }
 
 describe("backup and restore", () => {
-  test("carry binary data, hashes, other databases and expiry times", async () => {
+  test("preserve binary data, hashes, other databases and expiry times", async () => {
     const [source, target, file] = [await serve(), await serve(), newFile()];
     const [writer, reader] = [await connectRaw(source.port), await connectRaw(target.port)];
     const binary = Buffer.from([0, 255, 13, 10, 133]);
@@ -51,7 +51,7 @@ describe("backup and restore", () => {
     return { source, file };
   }
 
-  test("a backup of a cluster that has lost its data leaves the previous file", async () => {
+  test("a backup of a cluster that has lost its data fails and keeps the previous backup file", async () => {
     const [{ file }, emptied] = [await backedUp(), await serve()];
     const before = readFileSync(file);
     await emptied.cache.set("new", 1);
@@ -73,7 +73,7 @@ describe("backup and restore", () => {
     await expect(runRestore(source, empty, "overwrite")).rejects.toThrow("no live values");
   });
 
-  test("a restore that skips deleted keys says how many may have no value", async () => {
+  test("a restore that skips deleted keys reports how many keys may have no value", async () => {
     const [{ file }, target] = [await backedUp(), await serve()];
     for (const key of ["k1", "k2"]) {
       await target.cache.set(key, "newer");
@@ -107,7 +107,7 @@ describe("backup and restore", () => {
       await expect(backUp({ tlsCa, password })).rejects.toThrow("set PHYXIUS_PASSWORD");
   });
 
-  test("a restore retries only the values that failed, and fails if any is left out", async () => {
+  test("a restore retries only the values that failed, and fails if any value is not restored", async () => {
     const [{ cache }, file] = [await serve(), newFile()];
     await cache.setMany([
       ["a", 1],
@@ -147,7 +147,7 @@ describe("recover", () => {
     return journal;
   }
 
-  test("carries only live values into the next start, and keeps the old log", async () => {
+  test("imports only live values at the next start, and keeps the old log", async () => {
     const journal = await survivor();
     const log = readFileSync(join(journal, "log"));
     await expect(recover(journal, false)).rejects.toThrow("nothing was changed");
@@ -162,7 +162,7 @@ describe("recover", () => {
     expect(existsSync(join(journal, "recovered.snapshot"))).toBe(false);
   });
 
-  test("a node whose import fails does not start, and one that meets other values warns", async () => {
+  test("a node does not start if the import fails, and warns if the import conflicts with its values", async () => {
     const journal = await survivor();
     const file = join(journal, "recovered.snapshot");
     writeFileSync(file, "damaged");

@@ -61,11 +61,14 @@ test.each<[string, string, string | undefined, string, string | null, string]>([
     '"CN=root" of --tls-ca expired on 2012-01-01T00:00:00Z',
     "2012",
   ],
-])("judges %s", (_name, cert, ca, date, problem, year) => {
-  const verdict = judge(chainsOf(cert, ca), Date.parse(date));
-  expect(verdict.problem).toBe(problem && `the certificate ${problem}`);
-  expect(verdict.expiring.untilMs).toBe(Date.parse(year));
-});
+])(
+  "the certificate check reports the validity and earliest expiry of %s",
+  (_name, cert, ca, date, problem, year) => {
+    const verdict = judge(chainsOf(cert, ca), Date.parse(date));
+    expect(verdict.problem).toBe(problem && `the certificate ${problem}`);
+    expect(verdict.expiring.untilMs).toBe(Date.parse(year));
+  },
+);
 
 function start(date: string) {
   const folder = mkdtempSync(join(tmpdir(), "certificates-"));
@@ -89,7 +92,7 @@ function start(date: string) {
   return { certificates, checkAt, replace: (text: string) => writeFileSync(settings.tlsCert, text) };
 }
 
-test("a running node warns daily before the expiry, turns unready at it, and recovers with a renewed file", async () => {
+test("a node warns daily before its certificate expires, is then unready, and recovers on renewal", async () => {
   const { certificates, checkAt, replace } = start("2010-06-01");
   const warning = expect.stringMatching(/^warn: .* expires on 2011-01-01/);
   expect(await checkAt("2010-12-17")).toEqual([]);

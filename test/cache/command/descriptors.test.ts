@@ -17,11 +17,14 @@ test.each<[Settings, number, number, number]>([
   [{ members: ["cache:7400"] }, 1024, 800, 1],
   [{ maxClients: 100 }, 1024, 100, 0],
   [{}, 64, 8, 1],
-])("with %j and %d descriptors, a node accepts %d clients", (settings, limit, clientsMax, warnings) => {
-  const log = vi.fn<() => void>();
-  expect(clientsMaxOf(settings, limit, log)).toBe(clientsMax);
-  expect(log).toHaveBeenCalledTimes(warnings);
-});
+])(
+  "with settings %j and a limit of %d file descriptors, a node accepts %d clients",
+  (settings, limit, clientsMax, warnings) => {
+    const log = vi.fn<() => void>();
+    expect(clientsMaxOf(settings, limit, log)).toBe(clientsMax);
+    expect(log).toHaveBeenCalledTimes(warnings);
+  },
+);
 
 async function openIdle(port: number, count: number): Promise<Socket[]> {
   const sockets: Socket[] = [];
@@ -59,7 +62,7 @@ test("idle connections to the probe port are closed, and a probe still gets its 
   expect((await fetch(`http://${host}:${health.port}/livez`)).status).toBe(200);
 });
 
-test("connections that never begin their TLS handshake displace each other, but no admitted connection", async () => {
+test("over the limit, the oldest connections without a TLS handshake are closed, but no established one", async () => {
   const port = await listen({ tls: TEST_IDENTITY });
   const admitted = connectSecure({ host, port, ...TEST_IDENTITY });
   onTestFinished(() => void admitted.destroy());

@@ -46,7 +46,7 @@ test("an idle node notices a hung disk within 7 s, logs it once, and recovers wi
   expect([watch.problem, lines]).toEqual([null, ["error", "info"]]);
 });
 
-test("a blocked append to the log counts even while probes succeed", async () => {
+test("a blocked log append marks the disk as hung even while disk probes succeed", async () => {
   const { watch, pass } = start();
   const append = new Promise(() => {});
   PENDING_WRITES.add(append);
@@ -55,7 +55,7 @@ test("a blocked append to the log counts even while probes succeed", async () =>
   expect([watch.problem, watch.isHung]).toEqual([HUNG, true]);
 });
 
-test("probes that fail make the node unready, unless the disk is only full", async () => {
+test("failing disk probes make the node unready, unless the error is ENOSPC", async () => {
   const { watch, disk, pass } = start();
   disk.sync = failWith("ENOSPC");
   await pass(20);

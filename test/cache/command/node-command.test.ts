@@ -45,7 +45,7 @@ test("a password with a line break at its end gets a warning", async () => {
 test.each([
   ["paxos", true],
   ["multi-paxos", false],
-])("under %s, whether a node says at its start that it splits transactions: %s", async (policy, says) => {
+])("at startup under %s, a node logs that MULTI is atomic only per key: %s", async (policy, says) => {
   const { process, heard } = createProcess();
   const first = Promise.race([heard("MULTI is atomic for each key"), heard('"ready"')]);
   const ready = heard('"ready"');
@@ -56,7 +56,7 @@ test.each([
   expect(await running).toBe(0);
 });
 
-test("a node that ends its own incarnation ends the process, which can be started again then", async () => {
+test("a node that stops on a failed invariant logs the error and exits with code 1", async () => {
   let kit: PolicyKit | undefined;
   const policy: Policy = {
     ...paxos,
@@ -77,7 +77,7 @@ test("a node that ends its own incarnation ends the process, which can be starte
   expect(await failed).toMatchObject({ level: "error", message: expect.stringMatching(/1 is not 2$/) });
 });
 
-test("a node hands over what it holds though it is told twice to end, as by npm", async () => {
+test("a node finishes its handover and exits with 0 when SIGINT arrives twice, as under npm", async () => {
   const cache = createCache({ policy: "paxos" });
   const { process, heard } = createProcess();
   const [ready, stopping] = [heard('"ready"'), heard("stopping")];
@@ -96,7 +96,7 @@ test("a node hands over what it holds though it is told twice to end, as by npm"
   expect(await ended).toBe(0);
 });
 
-test("a node that is told to end while it joins others leaves them first", async () => {
+test("a node that gets SIGTERM while joining leaves the cluster before it exits", async () => {
   const { process } = createProcess();
   const order: string[] = [];
   const ended = runNode(
@@ -119,7 +119,7 @@ test("a node that is told to end while it joins others leaves them first", async
   expect(order).toEqual(["told", "left"]);
 });
 
-test("a node is not ready while it cannot write its journal", async () => {
+test("/readyz returns 503 while the node cannot write its write-ahead log", async () => {
   const disk = new FakeDisk();
   const cache = await openCache({ policy: "paxos", disk, durability: "journal" });
   const { process, heard } = createProcess();
@@ -141,7 +141,7 @@ test("a node is not ready while it cannot write its journal", async () => {
   expect(await ended).toBe(0);
 });
 
-test("a node that does not reach enough others is not ready", async () => {
+test("/readyz returns 503 while the node cannot reach a majority", async () => {
   const network = createInMemoryNetwork({ nodes: ["n1", "n2", "n3"] });
   const timing = { healthMs: 20, retryMs: 20 };
   const start = (self: string): Cache =>
@@ -180,7 +180,7 @@ test("a node is not ready while it is not a member", async () => {
   expect(await ended).toBe(0);
 });
 
-test("a node whose disk is full says so, and stays ready", async () => {
+test("a node whose disk is full logs an error, counts rejected writes, and stays ready", async () => {
   const disk = new FakeDisk();
   const timing = { statisticsMs: 20 };
   const cache = await openCache({ policy: "paxos", disk, durability: "journal", timing });
@@ -198,7 +198,7 @@ test("a node whose disk is full says so, and stays ready", async () => {
   expect(await ended).toBe(0);
 });
 
-test("the latency histogram is cumulative, and the quantiles stay beside it", async () => {
+test("/metrics exposes cumulative latency histogram buckets as well as quantiles", async () => {
   const latencies = createLatencies();
   for (const durationMs of [0.5, 1, 3, 20_000]) latencies.record("get", durationMs);
   const cache = createCache({ policy: "paxos" });
@@ -223,7 +223,7 @@ test("the latency histogram is cumulative, and the quantiles stay beside it", as
   expect(await ended).toBe(0);
 });
 
-test("a node that waits, or whose cluster cannot go on, says why it is not ready", async () => {
+test("/readyz gives the reason while a node waits for its cluster or the cluster is stuck", async () => {
   const { process, heard } = createProcess();
   const ready = heard('"ready"');
   const [httpPort = 0] = await freePorts(1);
@@ -253,7 +253,7 @@ test("a node that waits, or whose cluster cannot go on, says why it is not ready
   expect(await ended).toBe(0);
 });
 
-test("a node that is notified of a cluster, and not where it is, says that it is alone", async () => {
+test("a node given cluster options without --members warns that they have no effect", async () => {
   const { process, heard } = createProcess();
   const [warning, ready] = [heard("alone"), heard('"ready"')];
   const ended = runNode({ ...SETTINGS, expect: 3, secret: "s" }, process);

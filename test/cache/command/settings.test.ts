@@ -11,8 +11,8 @@ const folder = mkdtempSync(join(tmpdir(), "settings-"));
 const config = join(folder, "cache.yaml");
 afterAll(() => rmSync(folder, { recursive: true }));
 
-describe("settings", () => {
-  test("of a flag win over a variable, and that over the file", () => {
+describe("server settings", () => {
+  test("a flag overrides an environment variable, which overrides the config file", () => {
     writeFileSync(config, "port: 1\nhttp-port: 2\nmembers: [a:1, b:2]\nmax-memory: 1mb\n");
     const variables = { PHYXIUS_HTTP_PORT: "20", PHYXIUS_PORT: "10", PHYXIUS_CONFIG: config, HOME: "/" };
     // As the parser of the command line has them: those that were not given are there too.
@@ -25,7 +25,7 @@ describe("settings", () => {
     });
   });
 
-  test("may be as the page on the server shows them", () => {
+  test("the example config files in docs/cache/redis.md are accepted", () => {
     const [shown, encryption] = stepsOf("docs/cache/redis.md").filter((step) => step.kind === "yaml");
     writeFileSync(config, shown?.text ?? "");
     expect(mergeSettings({ config }, {})).toMatchObject({
@@ -36,12 +36,12 @@ describe("settings", () => {
     expect(mergeSettings({ config }, {})).toMatchObject({ tlsCa: "/etc/cache/ca.crt" });
   });
 
-  test("may be left out altogether", () => {
+  test("a config file with only a comment gives no settings", () => {
     writeFileSync(config, "# nothing yet\n");
     expect(mergeSettings({ config }, {})).toEqual({});
   });
 
-  test("of a file are what is written there", () => {
+  test("config values such as 0123, 1e3 and yes stay strings", () => {
     writeFileSync(config, "password: 0123\nsecret: 1e3\nname: yes # so called\nzone: 'a: b'\njournal:\n");
     expect(mergeSettings({ config }, {})).toEqual({
       password: "0123",
@@ -51,7 +51,7 @@ describe("settings", () => {
     });
   });
 
-  test("that are none say where they stand", () => {
+  test("the error for an invalid setting names the file or variable that it came from", () => {
     writeFileSync(config, "port: many\n");
     expect(() => mergeSettings({ config }, {})).toThrow(`${config}: port: expected a port`);
     writeFileSync(config, "name: [n1\n");
@@ -62,7 +62,7 @@ describe("settings", () => {
     expect(() => mergeSettings({}, { PHYXIUS_PORT: "-1" })).toThrow("PHYXIUS_PORT: expected a port");
   });
 
-  test("are not what Kubernetes says of a service with that name", () => {
+  test("service variables injected by Kubernetes, such as PHYXIUS_PORT=tcp://..., are ignored", () => {
     const variables = {
       PHYXIUS_PORT: "tcp://10.0.0.7:6379",
       PHYXIUS_CACHE_PORT: "tcp://10.0.0.7:6379",
@@ -74,20 +74,20 @@ describe("settings", () => {
     expect(mergeSettings({}, variables)).toEqual({ name: "n1" });
   });
 
-  test("are not passed over for looking like the address of such a service", () => {
+  test("PHYXIUS_MEMBERS is used even if it looks like a Kubernetes service address", () => {
     // The node would run alone, without a word.
     const members = "tcp://cache.internal:7400";
     expect(mergeSettings({}, { PHYXIUS_MEMBERS: members })).toEqual({ members: [members] });
   });
 
-  test("have sizes as Redis reads them", () => {
+  test("parseBytes accepts Redis-style sizes such as 512mb and 1k, and rejects malformed sizes", () => {
     expect(["512mb", "1k", "1kb", "2GB", "100", "1.5mb"].map(parseBytes)).toEqual([
       536_870_912, 1000, 1024, 2_147_483_648, 100, 1_572_864,
     ]);
     for (const text of ["", "mb", "5tb", "-1mb", "1 000"]) expect(() => parseBytes(text)).toThrow(UsageError);
   });
 
-  test("have sizes as Kubernetes and Helm write them", () => {
+  test("parseBytes accepts Kubernetes and Helm sizes such as 512Mi and 5.36870912e+08", () => {
     const texts = ["512Mi", "512 MiB", "0.5Gi", "524288Ki", "5.36870912e+08", "536_870_912"];
     expect(texts.map(parseBytes)).toEqual(texts.map(() => 536_870_912));
     for (const text of ["0.5", "1.5", "1,5gb", "0.0001k"]) expect(() => parseBytes(text)).toThrow(UsageError);
@@ -108,7 +108,7 @@ function refusalOf(read: () => Settings): string {
   }
 }
 
-describe.each(["password", "secret"] as const)("a %s", (name) => {
+describe.each(["password", "secret"] as const)("the setting %s in a config file", (name) => {
   test.each([
     ...["007", "1e3", "0x1F", "1.10", "no", "kettle#42", "a b", "a&b*c!", "café", "a,b", "$ecret"].map(
       (text) => [text, text],
@@ -120,7 +120,7 @@ describe.each(["password", "secret"] as const)("a %s", (name) => {
     ["!!str 007", "007"],
     ["|-\n  #kettle", "#kettle"],
     ["&shared kettle\nname: *shared", "kettle"],
-  ])("written as %j is %j", (written, value) => {
+  ])("written as %j is read as %j", (written, value) => {
     expect(fromFile(`${name}: ${written}\n`)[name]).toBe(value);
   });
 
@@ -146,7 +146,7 @@ describe.each(["password", "secret"] as const)("a %s", (name) => {
       "got invalid YAML at line",
     ]),
     ['"\\kettle"', "backslash"],
-  ])("written as %j is refused, and not shown", (written, cause) => {
+  ])("written as %j is rejected, and the error omits the value", (written, cause) => {
     const message = refusalOf(() => fromFile(`${name}: ${written.replace("NAME", name)}\n`));
     expect(message).toContain(cause);
     expect(message).not.toContain("kettle");
@@ -166,7 +166,7 @@ describe("settings in a file", () => {
     }
   });
 
-  test("in Windows-1252 are refused, without the letter, which may be one of a secret", () => {
+  test("are rejected in Windows-1252, without printing the invalid character", () => {
     expect(refusalOf(() => fromFile(Buffer.from("port: 1\npassword: café\n", "latin1")))).toBe(
       `--config ${config}:2:14: not UTF-8 text: save the file as UTF-8`,
     );
@@ -182,7 +182,7 @@ describe("settings in a file", () => {
     ["members:\n  - a:1\n  - '[::1]:2'", { members: ["a:1", "[::1]:2"] }],
     ['{ "port": 1, "zone": null }', { port: 1 }],
     ["---\nport: 1\n---\n", { port: 1 }],
-  ])("may be written %j", (text, settings) => {
+  ])("are accepted in the form %j", (text, settings) => {
     expect(fromFile(text)).toEqual(settings);
   });
 
@@ -206,7 +206,7 @@ describe("settings in a file", () => {
     ["password:kettle: 42", 'expected lines such as "port: 6379" at line 1'],
     ["{ password: tea,kettle }", 'expected lines such as "port: 6379" at line 1'],
     ["port: '1\n  password: kettle'", "continues on the next line"],
-  ])("may not be written %j", (text, cause) => {
+  ])("are rejected in the form %j, and the error omits the value", (text, cause) => {
     const message = refusalOf(() => fromFile(text));
     expect(message).toContain(cause);
     expect(message).not.toContain("kettle");
@@ -214,7 +214,7 @@ describe("settings in a file", () => {
 });
 
 test.each(["PASSWORD", "SECRET", "TLS_CERT", "TLS_KEY", "TLS_CA", "CONFIG"])(
-  "PHYXIUS_%s needs a value",
+  "PHYXIUS_%s is rejected if its value is empty, a placeholder or wrongly encoded",
   (name) => {
     for (const text of ["", " ", "\r", '""', "null", "undefined", "$(VALUE)", "caf\uFFFD"]) {
       expect(refusalOf(() => mergeSettings({}, { [`PHYXIUS_${name}`]: text }))).toMatch(

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { replicaOf } from "../../../src/node/replica.ts";
 import { startNode } from "../../../src/command/start-node.ts";
 
-test("a node that may take any memory, as Redis is told with 0, starts and has no bound", async () => {
+test("a node started with maxMemory 0 has no byte limit, as in Redis", async () => {
   const { cache, leave } = await startNode(
     { maxMemory: 0 },
     () => {},
@@ -16,7 +16,7 @@ test("a node that may take any memory, as Redis is told with 0, starts and has n
   await leave();
 });
 
-test("a node that evicts has no more room for versions than the heap of a deployment leaves", async () => {
+test("a node with maxMemory 128 MB keeps at most 50 MB of records for evicted keys", async () => {
   const { cache, leave } = await startNode(
     { maxMemory: 128 * 1_048_576 },
     () => {},
@@ -29,7 +29,7 @@ test("a node that evicts has no more room for versions than the heap of a deploy
   await leave();
 });
 
-test("multi-paxos is noted as earlier releases know it, and keeps the name that it was given", async () => {
+test("multi-paxos is saved as raft in the policy file, but the node reports the configured name", async () => {
   const journal = mkdtempSync(join(tmpdir(), "journal-policy-"));
   onTestFinished(() => rmSync(journal, { recursive: true }));
   const seen: unknown[] = [];
@@ -61,7 +61,7 @@ test("multi-paxos is noted as earlier releases know it, and keeps the name that 
   ]);
 });
 
-test("a journal keeps its policy until another one is named", async () => {
+test("a node restarts with the policy saved in its log folder unless another policy is given", async () => {
   const journal = mkdtempSync(join(tmpdir(), "journal-policy-"));
   onTestFinished(() => rmSync(journal, { recursive: true }));
   const seen: unknown[] = [];

@@ -14,7 +14,7 @@ function file(name: string, text: string | Buffer): string {
   return join(folder, name);
 }
 
-test("files with which no connection could ever be made are refused at the start", () => {
+test("an empty TLS file, or a CA file without a certificate, is rejected at startup", () => {
   const { cert, key, ca } = TEST_IDENTITY;
   const whole = { tlsCert: file("cert", cert), tlsKey: file("key", key), tlsCa: file("ca", ca) };
   expect(identitiesOf(whole)?.nodes).toMatchObject(TEST_IDENTITY);
@@ -27,7 +27,7 @@ test("files with which no connection could ever be made are refused at the start
   );
 });
 
-test("certificates are read as Windows saves them, and a binary one is named", () => {
+test("PEM files saved on Windows are accepted, and a binary DER certificate is rejected", () => {
   const { cert, key, ca } = TEST_IDENTITY;
   const notes = "friendlyName: M\xfcller\n";
   const files = {

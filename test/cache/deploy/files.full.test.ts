@@ -26,8 +26,8 @@ function spoil(file: string, right: string, wrong: string): string {
   return path;
 }
 
-describe("the files to copy are valid", () => {
-  test("for Compose, by the schema of its specification", () => {
+describe("the example deployment files", () => {
+  test("compose.yaml matches the Compose schema", () => {
     const linter = new DCLinter({ rules: {}, quiet: true, debug: false, exclude: [] });
     const errorsOf = (path: string): string[] =>
       linter
@@ -40,7 +40,7 @@ describe("the files to copy are valid", () => {
     ]);
   });
 
-  test("for Kubernetes, by its types, which know every field", async () => {
+  test("the Kubernetes manifests match the Kubernetes API types", async () => {
     const manifests = [...readManifests(), ...readManifests("kubernetes-backup.yaml")];
     expect(await kubernetesProblems(manifests)).toEqual([]);
     const text = JSON.stringify(manifests);
@@ -49,18 +49,21 @@ describe("the files to copy are valid", () => {
     ]);
   });
 
-  test.skipIf(spawnSync("systemd-analyze", ["--version"]).status !== 0)("for systemd, by itself", () => {
-    const verify = (path: string): string => {
-      const { status, stderr } = spawnSync("systemd-analyze", ["verify", "--man=no", path], {
-        encoding: "utf8",
-      });
-      return `${status} ${stderr}`;
-    };
-    // It looks for the command, which is not installed here.
-    const command = `ExecStart=${root}bin/phyxius-cache.js`;
-    const path = spoil("phyxius-cache.service", "ExecStart=phyxius-cache", command);
-    expect(verify(path)).toBe("0 ");
-    writeFileSync(path, readFileSync(path, "utf8").replace("RestartSec=", "RestartSecs="));
-    expect(verify(path)).toContain("Unknown key");
-  });
+  test.skipIf(spawnSync("systemd-analyze", ["--version"]).status !== 0)(
+    "the systemd unit passes systemd-analyze verify",
+    () => {
+      const verify = (path: string): string => {
+        const { status, stderr } = spawnSync("systemd-analyze", ["verify", "--man=no", path], {
+          encoding: "utf8",
+        });
+        return `${status} ${stderr}`;
+      };
+      // It looks for the command, which is not installed here.
+      const command = `ExecStart=${root}bin/phyxius-cache.js`;
+      const path = spoil("phyxius-cache.service", "ExecStart=phyxius-cache", command);
+      expect(verify(path)).toBe("0 ");
+      writeFileSync(path, readFileSync(path, "utf8").replace("RestartSec=", "RestartSecs="));
+      expect(verify(path)).toContain("Unknown key");
+    },
+  );
 });

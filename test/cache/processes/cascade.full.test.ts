@@ -85,7 +85,7 @@ async function restartUnderLoad(mode: "cache-aside" | "limited") {
   return { before, after, backlogMs: database.backlogMs() };
 }
 
-test("after a restart, cache-aside stays collapsed and getOrLoad with a limit recovers", async () => {
+test("after a restart under load, plain cache-aside stays overloaded but limited getOrLoad recovers", async () => {
   const [aside, limited] = await Promise.all([restartUnderLoad("cache-aside"), restartUnderLoad("limited")]);
   console.log(JSON.stringify({ aside, limited }));
   for (const { before, after } of [aside, limited]) {

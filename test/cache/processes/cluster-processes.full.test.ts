@@ -99,7 +99,7 @@ async function hasAll(node: NodeProcess): Promise<void> {
   expect((await answer).missing).toEqual([]);
 }
 
-test("a cluster of processes loses nothing that it confirmed while they are killed, rolled, added and taken away", async () => {
+test("a cluster of processes loses no acknowledged write across kills, restarts, joins and leaves", async () => {
   const ports = await freePorts(4);
   const members = ports.slice(0, 3).map((port) => `127.0.0.1:${port}`);
   const nodes = ports.slice(0, 3).map((port) => startNode(port, members));

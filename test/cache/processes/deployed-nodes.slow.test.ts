@@ -100,7 +100,7 @@ async function endAll(): Promise<void> {
   expect(await Promise.all(codes)).toEqual([0, 0, 0]);
 }
 
-test("the Compose file starts a cluster, and knows when a node is ready", async () => {
+test("the Compose file starts a cluster, and its health check passes only while the node runs", async () => {
   const ports = [...(await start(composeDeployment())).values()];
   await askAsClient(ports);
   const file = parse(readFileSync(deployPath("compose.yaml"), "utf8"));
@@ -117,7 +117,7 @@ test("the Compose file starts a cluster, and knows when a node is ready", async 
 });
 
 test.runIf(isFull)(
-  "the StatefulSet starts a cluster, and asks whether its pods are ready and live",
+  "the StatefulSet starts a cluster whose readiness and liveness probes return 200",
   async () => {
     const ports = [...(await start(kubernetesDeployment())).values()];
     await askAsClient(ports);

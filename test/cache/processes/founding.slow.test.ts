@@ -52,7 +52,7 @@ async function live(seed: number) {
 }
 
 describe("nodes that start in any order, with crashes and cut connections", () => {
-  test.each(SEEDS)("begin one cluster, and none while there is one (seed %i)", async (seed) => {
+  test.each(SEEDS)("form one cluster, and never form another while it is running (seed %i)", async (seed) => {
     const { machines, foundings, count } = await live(seed);
     const nodes = [...machines.all.values()];
     const areReady = await machines.until(() => nodes.every(({ cache }) => cache !== null), 120_000);

@@ -44,7 +44,7 @@ function writeAndDie(first: number): Promise<number> {
   });
 }
 
-test("a node that is killed, again and again, has every write that it confirmed", async () => {
+test("a node keeps every acknowledged write after being killed three times", async () => {
   let last = 0;
   for (let incarnation = 1; incarnation <= 3; incarnation++) {
     last = await writeAndDie(last + 1);

@@ -40,7 +40,7 @@ function killed(child: ChildProcess): Promise<unknown> {
 
 // The second has a path that is longer than a socket's may be.
 test.each(sampled(["short", "long/".repeat(40)], 2))(
-  "a folder has one process, and nobody waits for a dead one: %s",
+  "a log folder is locked by one process, and is free at once when that process is killed: %s",
   async (name) => {
     const folder = join(root, name);
     const first = await holderOf(folder);
@@ -61,7 +61,7 @@ test.each(sampled(["short", "long/".repeat(40)], 2))(
   },
 );
 
-test("of many that find a folder deserted at the same time, one gets it", async () => {
+test("exactly one of six processes that race for a dead process's log folder gets the lock", async () => {
   const folder = join(root, "many");
   await killed(await holderOf(folder));
   const TAKER = `
@@ -83,7 +83,7 @@ test("of many that find a folder deserted at the same time, one gets it", async 
   expect(answers.filter((answer) => answer === "refused")).toHaveLength(5);
 });
 
-test("within a process the one that came last has the folder, and the one before writes nothing more", async () => {
+test("within one process, reopening a log folder takes it over, and the first cache cannot write", async () => {
   const folder = join(root, "same");
   const before = await openCache({ durability: "journal", disk: createFileDisk(folder) });
   await before.set("k", 1);
