@@ -174,5 +174,5 @@ export function studyCsv(report: StudyReport): string {
 }
 
 export function studyJson(report: StudyReport): string {
-  return `${JSON.stringify({ format: "cache-sim/study-report", version: 1, ...report }, null, 1)}\n`;
+  return `${JSON.stringify({ format: "cache-sim/study-report", version: 1, ...report })}\n`;
 }
