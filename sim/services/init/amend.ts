@@ -54,7 +54,7 @@ const ANSWER_FIELDS: readonly (readonly [RegExp, unknown])[] = [
   [/^(?:data|list)$|^(?!error|warning|header|detail|is|has)[a-z]\w*[^su]s$/, []],
 ];
 
-/** Environment variables that every container has, but that few programs need. */
+/** Environment variables that every container sets. They are added only if the program seems to fail without them. */
 const OF_CONTAINER = { PATH: "/usr/local/bin:/usr/bin:/bin", PWD: ".", USER: "node" };
 
 /** Returns the folders in which the program is likely to keep a database file. */
@@ -367,7 +367,7 @@ export function amend(draft: Draft, boot: Boot<Api>): void {
   keepFixed(draft);
 }
 
-/** Restores the variables and settings that the user supplied, in case a rule overwrote them. */
+/** Restores the variables and settings that the user supplied, in case an automatic correction overwrote them. */
 function keepFixed({ apps, backends }: Draft): void {
   for (const { env, fixed, computed = [] } of apps) {
     for (const name of computed) delete env[name];

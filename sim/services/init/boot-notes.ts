@@ -1,4 +1,4 @@
-/** Builds the notes that `init` shows the user about a boot (a trial start of the system in the simulator). */
+/** Builds the notes that `init` shows the user after it has started the system in the simulator. */
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";

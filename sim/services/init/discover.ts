@@ -20,7 +20,7 @@ import { basename } from "../nodejs/host/paths.ts";
 
 export interface Discovery {
   readonly draft: Draft;
-  /** The API that exploration found, or undefined if the program did not start. */
+  /** The API that was found by sending requests to the program, or undefined if the program did not start. */
   readonly api: Api | undefined;
   readonly otherPorts?: readonly number[];
   /** A message naming the database that rejected a query because a table was missing. */
@@ -36,7 +36,7 @@ export interface Discovery {
   readonly unset?: readonly string[];
 }
 
-/** The limit is generous because a program may report only one missing variable per start. */
+/** The maximum number of boots. It is high because a program may report only one missing variable per start. */
 const BOOTS_MAX = 15;
 const NAMES_MAX = 15;
 
@@ -76,7 +76,7 @@ async function bootUntilSettled(
     /** The last result in which the program served requests. It is the fallback if a later correction breaks the program. */
     let served: Discovery | undefined;
     const isWorthExploring = createExploringBudget();
-    /** An earlier exploration result, reused once exploring again would take too long. The machines are still corrected. */
+    /** The API found in an earlier boot. It is reused once calling all routes again would take too long. */
     let kept: Discovery["api"];
     let notes = new Set<string>();
     for (let count = 1; ; count++) {

@@ -17,7 +17,7 @@ export interface Launch {
   readonly args: readonly string[];
   readonly env: Readonly<Variables>;
   readonly stdin?: readonly string[];
-  /** The absolute working directory. Defaults to the app's folder. */
+  /** The absolute working directory. Defaults to the folder of the program's package. */
   readonly cwd?: string;
 }
 
@@ -98,12 +98,12 @@ export interface Backend {
   leftOut?: string | undefined;
 }
 
-/** The database setup that the user supplied with `--setup`. */
+/** The commands or SQL that the user gave with `--setup` to prepare the database. */
 export interface Setup {
   /** The absolute path of an SQL file or folder, which is applied before `steps`. */
   readonly schema?: string | undefined;
   readonly steps: readonly Launch[];
-  /** Whether this setup creates the tables. If so, `init` does not try the migrations that it found. */
+  /** Whether the user's `--setup` creates the tables. If so, `init` does not try the migrations that it found. */
   readonly migrates: boolean;
 }
 
@@ -117,7 +117,7 @@ export interface Draft {
   readonly notes: Set<string>;
   /** Questions about possible causes of a failed start. If the program does not start, the user is asked the first one. */
   questions?: Question[];
-  /** The setup runs on the first database server or, if there is none, on the first app's machine. */
+  /** The user's `--setup`. It runs on the first database server or, if there is none, on the first app's machine. */
   setup?: Setup | undefined;
   setupProblem?: string;
 }

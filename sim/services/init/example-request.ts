@@ -15,7 +15,7 @@ import { PASSWORD } from "./observe/schema-shape.ts";
 export interface ExampleRequest {
   /** The method and path, such as `PUT /notes/:id`. */
   readonly request: string;
-  /** The shape of the request body, with personal data removed. */
+  /** A template of the request body, in the notation of `routes()`, with personal data removed. */
   readonly shape: Shape;
   /** The request headers, except for standard ones that every client sends. */
   readonly headers: Variables;
@@ -76,7 +76,7 @@ function onlyRequest(curl: string): ReturnType<typeof parseCurl>[number] {
   }
 }
 
-/** Converts a value to a shape. A literal is kept only if it also appears in the project's source code, like a currency code. */
+/** Converts a value to a body template for `routes()`. A literal is kept only if the project's source code contains it too. */
 function shapeLike(value: unknown, path: readonly string[], standIns: StandIns): Shape {
   if (Array.isArray(value)) return value.slice(0, 1).map((item) => shapeLike(item, path, standIns));
   if (isObject(value)) return mapFields(value, (field, name) => shapeLike(field, [...path, name], standIns));

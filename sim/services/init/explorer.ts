@@ -24,7 +24,7 @@ import { sourcesOfDraft } from "./project/draft-sources.ts";
 
 const PATHS_MAX = 50;
 
-/** The user's answers to `init`, converted to the form that exploration needs. */
+/** The credentials, example request and recording that the user gave to `init` as flags or at its prompts. */
 export interface Answered extends Pick<LoginLeads, "account" | "headers" | "likelyHeaders" | "signIn"> {
   readonly example: ExampleRequest | undefined;
   /** The recording to replay. Its path is absolute. */
@@ -62,7 +62,8 @@ export async function createExplorer(draft: Draft, setting: Setting, answered: A
     const { account } = answered;
     const mail = draft.backends.find(({ settings }) => settings.mailboxPort !== undefined);
     const own = Object.entries(declared).find(([key]) => key.startsWith("$"))?.[1] as
-      OpenapiSettings | undefined;
+      | OpenapiSettings
+      | undefined;
     return {
       ...answered,
       own: own?.login,
@@ -91,7 +92,10 @@ export async function createExplorer(draft: Draft, setting: Setting, answered: A
   const isPortOpen =
     setting.port === undefined && (existing?.operations === undefined || answered.recording !== undefined);
 
-  /** Call this before each boot, because a running simulation cannot wait for source files to be read. Exploration adds to `notes`. */
+  /**
+   * Returns the function that explores the API in the next boot. Reads the sources now, since a running simulation cannot wait
+   * for files.
+   */
   function forNextBoot(reads: RequestWatch, notes: Set<string>): Visit<Api> {
     const { paths, hasGraphql } = sourcesOf(draft.apps[0]);
     return async (client, seen, usual, seeds) => {

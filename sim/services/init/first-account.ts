@@ -63,8 +63,8 @@ const isMadeUp = (app: App, name: string): boolean => app.env[name] === accountV
 const isSet = (app: App, name: string): boolean => Boolean(variablesOf(app)[name]) && !isSecret(app, name);
 
 /**
- * Sets the variables that create the first account. This runs before any boot, because a packaged product creates that account
- * during its slow installation.
+ * Sets the variables that create the first account. This runs before any boot, because a third-party server package creates that
+ * account during its slow installation.
  * @param hasOwn whether to scan the project's own code too. It may have defaults, so do that only if an account is missing
  */
 export function fillFirstAccount(app: App, hasOwn: boolean): void {

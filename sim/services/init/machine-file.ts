@@ -46,7 +46,7 @@ const isInSecret = ({ apps }: Draft, part: string): boolean =>
 /** Whether the text contains any known secret, including those from files that only the program read. */
 const isGiven = (part: string): boolean => givenSecrets.find(part).length > 0;
 
-/** @param mayShare whether settings that several programs have in common may be moved into a shared constant */
+/** Returns the machine file's text. With `mayShare`, settings that several programs have in common go into one constant. */
 export function machineFile(file: string, discovery: Discovery, mayShare = true): string {
   const { draft } = discovery;
   const { call, textOf } = createFileWriter(file, "the same answers to init");

@@ -33,7 +33,7 @@ export function settingsOf(
   };
 }
 
-/** Returns the settings that a launch adds to those of its app. A launch cannot override the app's addresses or NODE_ENV. */
+/** Returns the settings that one start command adds to those of its app. It cannot override the app's addresses or NODE_ENV. */
 function stepOf({ root }: Draft, app: App, launch: Launch): ServiceProgram {
   const { program, args, env, stdin, cwd = app.folder } = launch;
   const isOwn = (name: string): boolean =>
@@ -50,7 +50,7 @@ function stepOf({ root }: Draft, app: App, launch: Launch): ServiceProgram {
   };
 }
 
-/** @param launch defaults to the app's own launch. Pass another one for a database setup step */
+/** Returns the arguments of `program()` for an app. Pass `launch` to run a database setup script with the app's settings instead. */
 export function programOf(draft: Draft, app: App, launch: Launch = app.launch): ServiceProgram {
   const { root } = draft;
   const settings = settingsOf(draft, app);

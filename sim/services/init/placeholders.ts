@@ -35,7 +35,7 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/REDIS_?USER/, "default"],
 ];
 
-/** @param database the kind of database that the project's dependencies suggest, used for generic names such as `DB_HOST` */
+/** Guesses which backend a variable configures. `database` is the result for generic names such as `DB_HOST`. */
 export function kindOfVariable(name: string, database: Kind | undefined): Kind | undefined {
   return kindBy("variable", name) ?? (/(?:^|_)(?:DB|DATABASE)/.test(name) ? database : undefined);
 }

@@ -11,11 +11,11 @@ function writePrivate(path: string, text: string): void {
   writeSourceWhole(path, text, 0o600);
 }
 
-/** @param path the request file that the values belong to */
+/** Saves the private values of the request file at `path` in a git-ignored file. */
 export const keepRecordedValues = (path: string, values: string): void =>
   writePrivate(valuesFileOf(path), values);
 
-/** @param file the path of the machine file, relative to `root` */
+/** Reads the secrets stored for the machine file `file`, which is relative to `root`. */
 export function keptSecrets(root: string, file: string): Variables {
   const path = join(root, secretsFileOf(file));
   return isFile(path) ? parseEnvFile(Buffer.from(readUserText(path, path))) : {};

@@ -55,7 +55,10 @@ export interface Proposal {
   readonly requests: { readonly file: string; readonly text: string; readonly values: string } | undefined;
 }
 
-/** @throws InitError, BlockedError or UnreadableError; SystemFileError or ProgramError if the machine file cannot be read */
+/**
+ * Boots and explores the project, and returns the proposed machine file.
+ * @throws InitError, BlockedError or UnreadableError; SystemFileError or ProgramError if the machine file cannot be read
+ */
 export async function propose(request: Request): Promise<Proposal> {
   const { root, cache, onBoot } = request;
   let { answers } = request;
@@ -147,7 +150,7 @@ function locate({ root, file, entry, answers }: Request): {
   }
 }
 
-/** Parses the user's answers up front, so that mistakes are reported before anything boots. */
+/** Parses the user's `--account`, `--header`, `--curl` and `--from`, so that mistakes are reported before anything boots. */
 async function answeredIn({ account, header, curl, from }: Answers): Promise<Omit<Answered, "example">> {
   const example = curl === undefined ? undefined : (await import("./example-request.ts")).exampleOf(curl);
   const { signIn } = example ?? {};

@@ -17,7 +17,7 @@ export interface Proof {
   readonly privateFiles: readonly string[];
   /** Whether the outcomes come from generated operations, which are the ones that `workingWrites` is checked against. */
   readonly isGenerated: boolean;
-  /** Lets the caller boot the system again. Set only for generated operations. */
+  /** The loaded system, with which the caller can boot it again. Set only for generated operations. */
   readonly context?: WorkloadContext | undefined;
   readonly learnedLinks?: GeneratedWorkload["learnedLinks"];
   /** Why the machine file cannot be run. */

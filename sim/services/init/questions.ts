@@ -32,7 +32,7 @@ export type Way = keyof Answers;
 export interface Question {
   /** The problem that blocks `init`, as a sentence without the final full stop. */
   readonly problem: string;
-  /** The flags that may solve the problem, likeliest first. Any one of them may be enough. */
+  /** The `init` flags that may solve the problem, likeliest first. Any one of them may be enough. */
   readonly ways: readonly [Way, ...Way[]];
   /** Suggested values for the first flag in `ways`, such as the packages of a workspace. */
   readonly choices?: readonly string[];

@@ -1,4 +1,4 @@
-/** Keeps the secrets in the user's answers out of the machine file, which only refers to them by name. */
+/** Keeps the passwords and tokens that the user gave to `init` out of the machine file, which only refers to them by name. */
 import { isSetting } from "../../engine/text/secret-names.ts";
 import { mapLeaves } from "../../engine/text/secrets.ts";
 import { mapFields } from "../workloads/openapi/json.ts";
@@ -29,7 +29,7 @@ interface Known {
   readonly kept: Readonly<Variables>;
 }
 
-/** @returns the discovery with each secret replaced by a reference, and the secrets by name */
+/** Replaces each secret in the discovered configuration with a reference, and returns the secrets by name. */
 export function withoutSecrets(
   discovery: Discovery,
   answers: Answers,

@@ -24,13 +24,13 @@ const WAYS: Readonly<Partial<Record<Cause, Question["ways"]>>> = {
   "no-answer": ["env", "from"],
   "rate-limit": ["env"],
 };
-/** If a recording's login fails, the fix is usually in the system, so `--setup` and `--env` are suggested first. */
+/** The flags to suggest if a recording's login fails. The fix is usually in the system, so `--setup` and `--env` come first. */
 const FOR_RECORDED_LOGIN = ["setup", "env", "account", "from", "header"] as const;
 const ANSWER_LENGTH_MAX = 200;
 /** If a smaller share of the writing operations works, a search would test almost nothing. */
 const WORKING_SHARE_MIN = 1 / 3;
 
-/** Returns the verdict. If a recording could solve the problem, the project's Postman collections are suggested first. */
+/** Decides whether the machine file works. If a recording could help, the project's Postman collections are suggested first. */
 export function verdictOf(discovery: Discovery, proof: Proof, writes: Writes): Verdict {
   const { status, question } = judge(discovery, proof, writes);
   const { collections: choices = [], api } = discovery;

@@ -110,7 +110,7 @@ const unbuilt: Cause = ({ root, apps: [app] }, problem) =>
     ? { problem: START, ways: ["build", "env"], choices: buildCommands(root, app.folder) }
     : undefined;
 
-/** The first cause that matches determines the question. */
+/** The checks for known causes of a failed start. The first that matches determines what the user is asked. */
 const CAUSES: readonly Cause[] = [
   sqlite3,
   ({ questions = [] }) => questions[0],

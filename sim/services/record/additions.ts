@@ -39,7 +39,7 @@ const itemsOf = (document: Document, key: string): YAMLMap[] => {
   return isSeq(list) ? list.items.filter((item) => isMap(item)) : [];
 };
 
-/** @throws WorkloadError */
+/** Appends the newly recorded third-party calls to a provider file. @throws WorkloadError */
 export function withMoreCalls({ own, last = "", next }: Versions): Added {
   const [mine, before, now] = [own, last, next].map(documentOf) as [Document, Document, Document];
   if (mine.errors[0] !== undefined) throw new WorkloadError(mine.errors[0].message.replace(/:\n.*/s, ""));
@@ -68,7 +68,7 @@ function routeOf(step: RecordedStep): string {
   ]);
 }
 
-/** @throws WorkloadError */
+/** Appends the newly recorded routes to a request file. @throws WorkloadError */
 export function withMoreRequests({ own, last, next }: Versions): Added {
   const [mine, steps] = [parseScript(own), parseScript(next)];
   const kindOf = (step: RecordedStep): string => `${step.account} ${routeOf(step)}`;

@@ -9,7 +9,7 @@ import { isLoopback } from "../nodejs/net/addressing.ts";
 import type { Recording } from "./recording.ts";
 import { writeFiles } from "./write-files.ts";
 
-/** @param path the machine file's path, as the user would write it */
+/** Replays the machine file at `path`, and adds stubs for any hosts that its delayed jobs call. */
 export async function proveWithLateProviders(
   root: string,
   file: string,

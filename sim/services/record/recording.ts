@@ -59,7 +59,7 @@ export interface Recording {
 /** Returns the recording folder's path, as it is written in the machine file. */
 export const folderOf = (file: string): string => `./.cache-sim/${stemOf(file)}.recorded`;
 
-/** Returns undefined if there is no recording. @throws InitError if it is damaged */
+/** Reads the saved recording of a machine file. Returns undefined if there is none. @throws InitError if it is damaged */
 export function readRecording(root: string, file: string): Recording | undefined {
   const folder = hostPath(join(root, folderOf(file)));
   // Recover the old folder if `saveRecording` was killed between its two renames.
@@ -91,7 +91,7 @@ function busiestPort(served: readonly Served[]): number {
   return [...new Set(served.map(({ port }) => port))].sort((a, b) => scoreOf(b) - scoreOf(a))[0] as number;
 }
 
-/** @param chosen the result of `choosePrograms` @throws InitError if a database has no copy */
+/** Builds the recording of the programs in `chosen` from a finished session. @throws InitError if a database has no copy */
 export function recordingOf(
   session: Session,
   chosen: readonly Starts[],
@@ -181,7 +181,8 @@ export function withEarlier(
 }
 
 /**
- * @param state the session's state folder, which holds the copies
+ * Replaces the saved recording.
+ * @param state the session's folder of database and file copies
  * @param carried maps each file kept from the earlier recording to its new name
  */
 export function saveRecording(

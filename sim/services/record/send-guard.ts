@@ -49,7 +49,7 @@ export class SendGuard {
     }
   }
 
-  /** Returns the response value at exactly the link's path. Unlike the simulator, it never falls back to another list item. */
+  /** Returns the value in an earlier response that a `{{step.path}}` placeholder names. Never falls back to another list item. */
   readonly valueOf = (link: Link): string | number | boolean | undefined => {
     const value = this.valuesAlong(link).at(-1);
     return isId(value) || typeof value === "boolean" ? value : undefined;
@@ -114,7 +114,7 @@ export class SendGuard {
     return echoesForeignId || isInCollection;
   }
 
-  /** Walks the link's path through an earlier response, and returns the value at each level. */
+  /** Follows a `{{step.path}}` placeholder through that step's response, and returns the value at each level. */
   private valuesAlong({ step, path }: Link): unknown[] {
     let value: unknown = this.accepted.get(step)?.reply.parts;
     return path.map(

@@ -88,7 +88,7 @@ async function sendEachOnce(user: User, signal: AbortSignal): Promise<SendReport
   return report;
 }
 
-/** @param port a port that a process of the recorded command listens on */
+/** Sends a request file's steps to the real service on the localhost port `port`, each at most once. */
 export async function sendRequests(
   script: Script,
   port: number,

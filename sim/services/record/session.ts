@@ -65,7 +65,10 @@ export class Session {
     },
   });
 
-  /** @param home the project's `.cache-sim` folder @param shell the variables that the command inherits */
+  /**
+   * Creates the session's folder in `home`, the project's `.cache-sim` folder. `shell` holds the variables that the command
+   * inherits.
+   */
   constructor(home: string, shell: NodeJS.ProcessEnv, user: User, { without = [], as }: SessionOptions = {}) {
     [this.folder, this.user] = [join(home, PREFIX + process.pid), user];
     mkdirSync(home, { recursive: true, mode: 0o700 });

@@ -80,6 +80,7 @@ function update(
 }
 
 /**
+ * Writes or updates the machine, request and provider files.
  * @param sent the variables that `--send` used. If given, the request file is left unchanged
  * @throws InitError, WorkloadError, UnreadableError
  */
@@ -178,7 +179,7 @@ export function noteLinks(
   const [path, lastPath] = [join(root, name), lastOf(root, file, name)];
   const own = textAt(path);
   if (learned.length === 0 || own === undefined) return;
-  // Keep only links whose keys are public: a response key may be personal data, and this file is committed.
+  // Keep only references whose keys are public: a response key may be personal data, and this file is committed.
   const sources = readSources({ folders: [root], loaded: code.map((each) => resolve(root, each)) });
   const isPublic = (key: string): boolean =>
     /^[\w-]+$/.test(key) && (OWN_ID.test(key) || sources.packagesHaveName?.(key) === true);

@@ -14,7 +14,7 @@ interface RequestFile {
 const placeholderFor = ({ source, path, as }: LearnedLink): string =>
   `{{${[source, ...path].join(".")}${as === undefined ? "" : `|${as}`}}}`;
 
-/** Replaces values with their link placeholders, preserving comments and all other values. */
+/** Replaces recorded values with `{{step.path}}` references to earlier responses, preserving comments and all other values. */
 export function withLinks(file: RequestFile, links: readonly LearnedLink[]): RequestFile {
   const document = parseDocument(file.text, { stringKeys: true, schema: "failsafe" });
   const entries = ["signIn", "requests", "signOut"]
@@ -34,7 +34,7 @@ export function withLinks(file: RequestFile, links: readonly LearnedLink[]): Req
       const link = bySlot.get(key);
       if (content.kind !== "literal") {
         const text = placeholders.shift() ?? "";
-        // Leave a placeholder unchanged if it occurs twice with different links.
+        // Leave a placeholder unchanged if it occurs twice and would get two different references.
         replacements.set(text, replacements.has(text) && replacements.get(text) !== link ? undefined : link);
         position++;
         continue;

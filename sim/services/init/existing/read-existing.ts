@@ -23,13 +23,14 @@ export interface Existing {
   readonly program: Program;
   readonly machines: Readonly<Record<string, Machine>>;
   readonly startsAt?: ServiceSystem["startsAt"];
-  /** The draft as the file defines it. Comparing a later draft with it shows what `init` has discovered. */
+  /** The configuration exactly as the user's file defines it. Comparing later versions with it shows what `init` has discovered. */
   readonly base: Draft;
   /** Undefined if the file has only the `GET /` placeholder that `init` writes when it finds no routes. */
   readonly operations: GivenOperations | undefined;
   /** The arguments of the file's `recorded()` call. */
   readonly recorded?:
-    { readonly source: unknown; readonly host?: string; readonly variables?: object } | undefined;
+    | { readonly source: unknown; readonly host?: string; readonly variables?: object }
+    | undefined;
 }
 
 /**
@@ -86,7 +87,7 @@ function appOf(
   const folder = located.folder ?? dirname(located.file);
   const envFiles = [machine.envFile ?? []].flat().map((each) => resolve(root, each));
   const all = Object.entries(textsOf(machine.env ?? {}));
-  // A value that is not a literal in the file may come from a secret source, so it is never copied.
+  // A variable whose value is not a literal in the file may come from a secret source, so its value is never copied.
   const computed = Object.fromEntries(all.filter(([, value]) => !text.includes(value)));
   const env = Object.fromEntries(all.filter(([key]) => !(key in computed)));
   const dotenv = join(folder, ".env");

@@ -10,7 +10,7 @@ const asStub = (text: string): string =>
 
 export const isUneditedStub = (text: string): boolean => text === asStub(withoutStubMark(text));
 
-/** @param before the current text of the file, if it exists */
+/** Adds or removes the checksum comment that marks an incomplete machine file. `before` is the file's current text, if it exists. */
 export function withStubMark(text: string, before: string | undefined, isDown: boolean): string {
   if (before !== undefined && !isUneditedStub(before)) return text === before ? text : withoutStubMark(text);
   return isDown ? asStub(withoutStubMark(text)) : withoutStubMark(text);

@@ -1,4 +1,7 @@
-/** Adds the minimum counts of working and searched writes to a machine file. They are known only after a trial run of the file. */
+/**
+ * Adds the settings `workingWrites` and `searchedWrites` to a machine file. Their values are known only after the file has been
+ * run.
+ */
 import { type Change, merge } from "./merge.ts";
 import { Source } from "./source.ts";
 

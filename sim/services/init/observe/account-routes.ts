@@ -99,7 +99,7 @@ function withPassword(shape: Shape): Shape {
   return hasUser ? { ...fields, password: PASSWORD } : fields;
 }
 
-/** @param keepsOthers whether to keep the fields that are unrelated to the account */
+/** Fills a request body with the account's credentials. Fields unrelated to the account are dropped unless `keepsOthers` is set. */
 export function asAccount(body: unknown, account: KnownAccount, keepsOthers = false): object {
   const { email, name, password } = account;
   const fields = mapFields(body, (field, key) => {

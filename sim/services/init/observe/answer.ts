@@ -45,7 +45,7 @@ const camelCase = (words: string): string =>
     .replace(/^./, (first) => first.toLowerCase())
     .replaceAll(/ (.)/g, (_, first: string) => first.toUpperCase());
 
-/** Returns the names of the fields that an error response complains about. */
+/** Returns the names of the fields that an error response reports as missing or invalid. */
 export const complaintsIn = (answer: ObservedResponse): string[] =>
   (isAboutBody(answer) ? COMPLAINTS : [])
     .flatMap((pattern) => [...plain(answer).matchAll(pattern)])

@@ -6,7 +6,7 @@ import { replaceMethod } from "../../nodejs/replacement.ts";
 import type { Fields } from "../../workloads/openapi/json.ts";
 import { schemaAt } from "./schema-shape.ts";
 
-/** The marker is whitespace, so that the body stays valid JSON. */
+/** Appended to a JSON request body so that the patched `JSON.parse` recognizes it. It is whitespace, so the body stays valid. */
 export const MARK = " \t \t";
 /** The name of an extra field that holds its object's path, so that copies of the object and the parsed query can be recognized. */
 export const PROBE = "simulatedProbe";
@@ -17,13 +17,13 @@ const NO_FIELD =
 /** Generated strings are at least this long, so they can be recognized without accidental matches. */
 const DISTINCT_LENGTH = 8;
 
-/** What the program did with one request. A `prefix` is a field path with a trailing dot, or empty for the whole body. */
+/** The fields that the program read and the schemas that it applied while handling one request. */
 export interface Observed {
   /** The fields that the program read but the request lacked, such as `user.email`. */
   readonly reads: readonly string[];
-  /** The JSON Schemas that parts of the request were validated against, in order. */
+  /** The JSON Schemas that parts of the request were validated against. `prefix` is the part's path, such as `user.`, or empty. */
   readonly schemas?: readonly { readonly prefix: string; readonly schema: Fields }[];
-  /** Whether a validator received an object that could not be traced to the request. Resending with `PROBE` may identify it. */
+  /** Whether a validator received an object that could not be traced to a part of the request. */
   readonly hasUnknownInput?: boolean;
 }
 

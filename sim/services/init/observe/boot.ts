@@ -35,7 +35,7 @@ export interface Boot<T> {
   readonly record: RunRecord;
   /** The log output without colour codes. Lines that were printed at the same instant form one entry. */
   readonly logs: readonly LogLine[];
-  /** A copy of the draft without the migrations, seeds and backends that failed. The next boot tries them again. */
+  /** A copy of the configuration without the migrations, seeds and backends that failed. The next boot tries them again. */
   readonly working: Draft;
   /** For each HTTP stub, the fields that programs read from its responses but did not find. */
   readonly missed: ReadonlyMap<string, ReadonlySet<string>>;
@@ -54,7 +54,7 @@ const STARTS_MAX = 2;
 const STEP_MS = 50;
 /** How long to wait for a program's background work, and for connections that it opens after it starts listening. */
 const SETTLE_MS = 1000;
-/** Long enough to detect a program that keeps retrying commands which `cache()` rejects. */
+/** How long to keep running, in order to detect a program that endlessly retries Redis commands which `cache()` rejects. */
 const LOOP_MS = 10_000;
 
 /** Preparing a database takes seconds, so the result is reused across boots while its settings stay the same. */
@@ -72,7 +72,7 @@ export interface Setting {
   readonly recordedMs?: number | undefined;
 }
 
-/** Builds the system definition for a boot. An existing machine file is evaluated too, as it defines the login and stub functions. */
+/** Builds the `defineSystem` value for one boot. An existing machine file is evaluated too, for its login and stub functions. */
 function definitionOf(
   { existing, ...setting }: Setting,
   draft: Draft,

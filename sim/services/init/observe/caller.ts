@@ -40,7 +40,7 @@ export interface Caller {
   /** Requests a path that may not exist. A failure is not added to `refusals`. */
   readonly ask: Ask;
   get(path: string): Promise<ObservedResponse>;
-  /** @param shape overrides the route's own shape for the body and the query */
+  /** Sends one generated request to a route. `shape`, if given, replaces the route's template for the body and the query. */
   call(route: Route, shape?: Shape): Promise<ObservedResponse>;
   /** The requests made through `call`, with their responses. */
   readonly exchanges: readonly Explored[];
@@ -53,14 +53,14 @@ export interface Caller {
 export const TIMEOUT_MS = 3000;
 /** The limit on the total time spent waiting for rate limits. A boot may last at most an hour. */
 const WAIT_MS_MAX = 35 * 60_000;
-/** The limit on unanswered requests per route, since each crash reloads all modules. Those that reveal a field count for less. */
+/** The maximum number of requests per route that get no response, since each crash reloads all modules. */
 const SILENCES_MAX = 4;
 
 export function createCaller(client: Client, machine: string, port: number, reads: RequestWatch): Caller {
   let ids = createKnownIds(new Set());
   let linked = new Map<string, Route>();
   const exchanges: Explored[] = [];
-  /** The original routes by label, without the changes from `useIds`. */
+  /** The routes by label, as they were before `useIds` told them where to get their ids. */
   const unlinked = new Map<string, Route>();
   const refusals: ObservedResponse[] = [];
   const ofReads: SeenChange[][] = [];

@@ -9,7 +9,7 @@ const PROBES_MAX = 12;
 const READS_MIN = 3;
 const PARAMETER = /\{\{.*?\}\}|:\w+/g;
 
-/** Returns probe requests without side effects. Express responds to `OPTIONS` on every path that has a route. */
+/** Returns test requests that have no side effects. Express responds to `OPTIONS` on every path that has a route. */
 function probesFor(requests: readonly Registered[]): Registered[] {
   const reads = requests.filter(({ method, path }) => method === "GET" && path.search(PARAMETER) < 0);
   const others = requests
@@ -18,7 +18,10 @@ function probesFor(requests: readonly Registered[]): Registered[] {
   return sample([...reads, ...others], PROBES_MAX);
 }
 
-/** Scores from 0 to 1 how many probes the port serves. A catch-all response scores a little, as a login may hide the routes. */
+/**
+ * Scores from 0 to 1 how many of the test requests a port serves. A catch-all response scores a little, as a login may hide
+ * routes.
+ */
 async function shareServed(client: Client, origin: string, probes: readonly Registered[]): Promise<number> {
   async function ask(method: string, path: string): Promise<string | undefined> {
     try {

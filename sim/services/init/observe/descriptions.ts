@@ -60,7 +60,7 @@ function* pathsOf(frameworks: Frameworks, texts: readonly string[]): Generator<s
   yield* below([...unregistered.filter(isLikely), ...ofPackages]);
 }
 
-/** @param texts the string literals in the program's source code */
+/** Requests likely paths until one returns an OpenAPI description. `texts` are the string literals in the program's source code. */
 export async function servedDescription(
   ask: Ask,
   frameworks: Frameworks,

@@ -25,7 +25,7 @@ export class SocketExplorer {
   private readonly watch: () => SocketWatch;
   private readonly notes: Set<string>;
   private readonly table: Table = {};
-  /** Maps each socket.io room that a request broadcast to, to the request's resource id field, such as `roomId`. */
+  /** For each socket.io room that received a broadcast, the id field of the request that caused it, such as `roomId`. */
   private readonly rooms = new Map<string, string>();
 
   constructor(caller: Caller, watch: () => SocketWatch, notes: Set<string>) {
@@ -40,7 +40,7 @@ export class SocketExplorer {
     this.noteRooms(kind === undefined ? referenceIn(shape) : `${kind}Id`);
   }
 
-  /** @param paths the paths to try if a WebSocket server does not declare its own */
+  /** Returns the table of socket routes. `paths` are tried if a WebSocket server does not declare its own path. */
   async explore(paths: readonly string[]): Promise<Table> {
     const { servers, webSockets } = this.watch();
     for (const server of servers)
@@ -123,7 +123,7 @@ export class SocketExplorer {
     for (const [request, message] of messages) this.table[request] = { ...opening(), ...message };
   }
 
-  /** @param joined returns the socket.io rooms that the last message caused the client to join */
+  /** Finds the argument that a socket.io event takes. `joined` returns the rooms that the last message made the client join. */
   private async learnMessage(
     parameterCount: number,
     send: (message: Table) => Promise<ObservedResponse>,

@@ -2,12 +2,12 @@
 import type { Boot } from "./boot.ts";
 import type { Api } from "./explore-api.ts";
 
-/** Below this total of requests and queries across all boots, exploring takes only seconds and is always repeated. */
+/** If all boots together made fewer requests and queries than this, the routes are called again after every correction. */
 const CALLS_MAX = 2000;
-/** The exploration limit for a large program that still rejects our login or recording. Any retry may be the one that works. */
+/** How often the routes of a large program are called again while it still rejects our login or recording. */
 const EXPLORATIONS_MAX = 4;
 
-/** @returns a function to call after each exploration, which returns whether another one is worthwhile */
+/** Returns a function that is called after each boot, and decides whether calling all routes again is worth the time. */
 export function createExploringBudget(): (booted: Boot<Api>, hasNewVariables: boolean) => boolean {
   let [callCount, explorationCount] = [0, 0];
   return ({ record, result }, hasNewVariables) => {

@@ -27,8 +27,7 @@ const KEY_HEADERS = [
   "apikey: *",
 ];
 /**
- * On success, the credentials are stored in `caller.credentials`.
- *
+ * Searches for a working login, and stores its credentials in `caller.credentials`.
  * @param all every route, including those that the OpenAPI description omits
  */
 export async function findLogin(

@@ -22,7 +22,7 @@ export interface OperationLeads extends SourceLeads {
   readonly frameworks: () => Frameworks;
 }
 
-/** @param chosen the path of the GraphQL or tRPC API that the machine file already uses */
+/** Lists the program's operations. `chosen` is the path of the GraphQL or tRPC API that the machine file already uses. */
 export async function findOperations(
   caller: Caller,
   leads: OperationLeads,

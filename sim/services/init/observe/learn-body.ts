@@ -50,7 +50,7 @@ const OTHERS: readonly (Shape | undefined)[] = [
   undefined,
 ];
 
-/** The shapes to try for an id. There are few, since an id is usually rejected for a missing resource and not for its type. */
+/** The value types to try for an id field. There are few, since an id is usually rejected for a missing row and not for its type. */
 const OF_IDS: typeof OTHERS = ["string", "uuid", ["string"], undefined];
 
 function guess(path: string): Shape {
@@ -94,7 +94,7 @@ const shapeAt = (shape: unknown, names: readonly string[]): unknown =>
 
 type Optional = readonly [path: readonly string[], shape: Shape];
 
-/** @param found receives the optional fields, which are removed. If it is omitted, they become required instead */
+/** Removes the optional fields from a body template and adds them to `found`. Without `found`, makes them required instead. */
 function withoutOptional(shape: Shape, found?: Optional[], path: readonly string[] = []): Shape {
   if (Array.isArray(shape)) return shape.map((each: Shape) => withoutOptional(each, found, [...path, "0"]));
   if (!hasFields(shape)) return shape;
@@ -192,7 +192,7 @@ export interface Attempt {
   readonly answer: ObservedResponse;
 }
 
-/** `start` is the initial shape, or null for no body. The schemas' optional fields are added to `optional` and not sent. */
+/** Finds a body that the route accepts, beginning with `start` (null for no body). Optional fields go into `optional`, unsent. */
 export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = []): Promise<Attempt> {
   let requests = 0;
   const known = new Set(pathsIn(start));

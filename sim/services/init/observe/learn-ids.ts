@@ -27,7 +27,7 @@ interface Source {
 
 export interface IdSearch {
   readonly caller: Pick<Caller, "exchanges" | "useIds">;
-  /** The routes to examine. Each has already been called at least once. */
+  /** The routes whose id parameters need a source. Each has already been called at least once. */
   readonly routes: readonly Route[];
   readonly given: Overrides["ids"];
   /** The strings in the clients' sign-in request, such as the email address. */
@@ -44,9 +44,9 @@ export interface IdSearch {
 /** Several rounds are needed because a route may depend on an id from a route that comes later. */
 const ROUNDS_MAX = 3;
 const REQUESTS_MAX = 800;
-/** The maximum number of id sources to try for one parameter. */
+/** For one id parameter, try the ids returned by at most this many routes. */
 const SOURCES_MAX = 8;
-/** HTTP statuses that a different id cannot fix. */
+/** HTTP error statuses that sending a different id would not change. */
 const HOPELESS = new Set([401, 405, 429, 501]);
 
 export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
@@ -169,7 +169,7 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
   return ids;
 }
 
-/** Returns the route as an id source if two calls show that it lists resources, or creates a new one each time. */
+/** Describes a route that can supply ids, if two calls show that it lists resources or creates a new one each time. */
 function sourceOf(
   route: Route,
   earlier: Explored,
@@ -226,7 +226,7 @@ function suspectsIn(call: Explored): (readonly [name: string, value: Id])[] {
   return [...leavesOf(input.path), ...fields];
 }
 
-/** Returns the candidate id sources for a parameter, likeliest first. */
+/** Returns the routes that may supply the id for a parameter, likeliest first. */
 function ranked(sources: readonly Source[], call: Explored, name: string, value: Id): Source[] {
   const { method, path, slots } = call.route;
   const lookedIn = new Set(tablesWith(call, value).map(plainName));

@@ -62,7 +62,10 @@ export function userOf({ variables }: Script): Recording["user"] {
   return password === undefined ? undefined : { name: variables.get("CACHE_SIM_USER") ?? "", password };
 }
 
-/** @param login the login found for a recording that does not sign in. Its credentials are already in `caller` */
+/**
+ * Sends the recorded requests to the program. `login` is set if the recording has no sign-in, and `caller` then has its
+ * credentials.
+ */
 export async function replayRecording(
   caller: Caller,
   { settings, isGiven, file, machine, port, env, load, user, writing }: Recording,

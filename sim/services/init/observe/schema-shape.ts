@@ -11,7 +11,7 @@ export const PASSWORD = "Simulated-1!";
 const DEPTH = { optional: 3, max: 8 };
 /** Generated strings are shorter than this, so a higher `maxLength` can be omitted. */
 const LENGTH_MAX = 99;
-/** A budget of optional fields and union alternatives, divided among nested objects, that keeps the machine file readable. */
+/** The total number of optional fields and union alternatives to keep for one body, so that the machine file stays readable. */
 const ROOM = 1000;
 const ALTERNATIVES_MAX = 8;
 

@@ -36,7 +36,7 @@ function itemsIn(value: unknown): object[] {
   return Array.isArray(value) ? [...value.filter((each) => Object(each) === each), ...inner] : inner;
 }
 
-/** @returns the accounts, most unusual first, since an administrator tends to differ from the other users */
+/** Finds the accounts in stored rows. The most unusual come first, since an administrator tends to differ from other users. */
 function accountsInRows(hashed: readonly Hashed[], rows: readonly Description[]): KnownAccount[] {
   const byMark = new Map(hashed.flatMap((each) => each.marks.map((mark) => [mark, each] as const)));
   function hashIn(text: string): Hashed | undefined {

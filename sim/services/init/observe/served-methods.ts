@@ -14,7 +14,7 @@ export interface Outcome {
 const CONTROL_METHOD = "PROPPATCH";
 const NOT_ALLOWED = 405;
 
-/** @param control the outcome for a method that the handler does not implement */
+/** Whether the handler supports `method`, judged by comparing its outcome with that of a method that no API implements (`control`). */
 export function isServed(method: string, own: Outcome, control: Outcome): boolean {
   if (own.status === NOT_ALLOWED) return false;
   // The handler writes regardless of the method, so testing POST alone is enough.

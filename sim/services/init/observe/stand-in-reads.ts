@@ -4,7 +4,7 @@ import { isObject } from "../../workloads/openapi/json.ts";
 
 export const STAND_IN_FIELD = "$standIn";
 
-/** @returns the result of `work`, and for each stub the fields that were read but missing */
+/** Runs `work`, and collects for each HTTP stub the response fields that the program tried to read but did not find. */
 export async function withStandInReads<T>(
   work: () => Promise<T>,
 ): Promise<{ value: T; reads: Map<string, Set<string>> }> {

@@ -35,7 +35,7 @@ const OWN_FORMATS: readonly (readonly [RegExp, Shape])[] = [
 ];
 const LENGTH_MAX = 500;
 
-/** @param text the response body */
+/** Extracts the required type of each rejected field from the body of an error response. */
 export function demandsIn(text: string): Demand[] {
   const all = [jsonOf(text)];
   const demands: Demand[] = [];

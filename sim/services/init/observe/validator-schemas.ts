@@ -157,7 +157,7 @@ export function ofValibot(schema: unknown, depth = 0): Fields {
   return { ...keywordsOf([[type, options ?? literal]]), items: item && of(item) };
 }
 
-/** @param isUpdate whether the schema validates an update, in which case no field is required */
+/** Converts a Mongoose schema to a JSON Schema. With `isUpdate`, no field is required. */
 export function ofMongoose(schema: unknown, isUpdate: boolean, outer: readonly unknown[] = []): Fields {
   const { paths, options, $timestamps } = fieldsOf(schema);
   const automatic = new Set([

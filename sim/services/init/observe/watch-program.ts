@@ -53,7 +53,7 @@ function kindOf(frames: readonly string[], host: string, port: number): Kind | u
   return kind ?? (frames.some((frame) => /undici|node:_?http/.test(frame)) ? "http" : kindAt(port));
 }
 
-/** @param isProduct whether a package belongs to a ready-made server that the project installs */
+/** Wraps a program to observe its ports, connections and variables. `isProduct` recognizes third-party server packages. */
 export function watchProgram(
   program: Program,
   isProduct: (name: string) => boolean,

@@ -108,8 +108,8 @@ function parsed(text: string): unknown {
 }
 
 /**
+ * Reads and merges Compose files. Returns the services, and the included files that do not exist.
  * @param madeUp replaces the secrets in files that git ignores
- * @returns the services, and the included files that do not exist
  * @throws InitError
  */
 export function readCompose(
@@ -140,7 +140,7 @@ export function readCompose(
     if (outer.includes(place)) throw new InitError(`${relative(root, place)} includes or extends itself`);
     return [...outer, place];
   }
-  /** @param folder the base folder for the service's relative paths */
+  /** Reads one service, merged with any that it `extends`. Its relative paths start from `folder`. */
   function serviceIn(file: string, folder: string, name: string, outer: readonly string[]): Fields {
     const own = fieldsOf(fieldsOf(documentOf(file)["services"])[name]);
     const { service = own["extends"], file: written } = fieldsOf(own["extends"]);
@@ -281,7 +281,7 @@ const textsIn = (fields: unknown): Variables =>
     ),
   );
 
-/** @param links the `links` entries of all services, as pairs of service name and alias */
+/** Converts a merged Compose service. `links` holds the `links` entries of all services, as pairs of service name and alias. */
 function serviceOf(
   name: string,
   service: Fields,

@@ -34,7 +34,7 @@ const SETTINGS = /\.(?:[cm]?[jt]s|json5?|ya?ml|toml|ini|conf)$/;
 export const shortName = (image: string): string => basename(image).replace(/[:@].*/, "");
 const isIn = (folder: string, path: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
-/** @param folder the folder that contains the Dockerfile, used if the project has no Compose file */
+/** Describes a Compose service's container or, without a service, the container of the Dockerfile in `folder`. */
 export function containerOf(folder: string, service?: ComposeService): Container {
   const build =
     service === undefined
@@ -115,7 +115,7 @@ export interface Disk {
   readonly renamed: (readonly [source: string, target: string])[];
 }
 
-/** @param cwd the program's working directory on this computer */
+/** Maps a container's mounts and volumes to this computer. `cwd` is the program's working directory here. */
 export function diskOf(container: Container, cwd: string, variables: Variables): Disk {
   const { service, image, workdir, mounts } = container;
   const isInWorkdir = (path: string): boolean => workdir !== "/" && isIn(workdir, path);

@@ -8,7 +8,7 @@ import { hostPath } from "../../nodejs/host/paths.ts";
 const isValue = (node: Node): boolean =>
   node.type === "Literal" ? node.value !== "" && node.value !== null : node.type === "BinaryExpression";
 
-/** @param frame the stack frame in which the variable was read */
+/** Whether the source file in the stack frame `frame` gives the variable a default, as in `env.NAME ?? 10`. */
 export function hasDefault(name: string, frame: string): boolean {
   const [, shown = ""] = /((?:\b\w:)?\/[^()]*):\d+:\d+\)?$/.exec(frame.replace("file://", "")) ?? [];
   const file = hostPath(shown);

@@ -42,7 +42,7 @@ export function hostPathOf(mounts: readonly Mount[], path: string): string | und
   return paths.find(existsSync) ?? paths[0];
 }
 
-/** Returns an empty image if the Dockerfile does not exist. */
+/** Reads the settings of a Dockerfile's target stage. A missing Dockerfile gives an empty image. */
 export function readDockerfile({ context, dockerfile, target, args }: Build): Image {
   const stages = new Map<string, Image>();
   const from = (base: string): Image =>

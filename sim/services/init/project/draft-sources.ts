@@ -4,7 +4,7 @@ import { readSources, type Sources } from "../../workloads/recorded/script/proje
 import type { Draft } from "../draft.ts";
 import { siblingsOf } from "./workspace.ts";
 
-/** @param hasRun whether the programs have been booted, in which case the packages that they load are known */
+/** Reads the programs' sources. Set `hasRun` after a boot, when the packages that they load are known too. */
 export function sourcesOfDraft({ apps }: Draft, recording?: string, hasRun = false): Sources {
   const folders = [...new Set(apps.flatMap(({ folder }) => [folder, ...siblingsOf(folder)]))];
   const loaded = [...inputsSoFar().keys()].flatMap((input) => /^file (.*)/s.exec(input)?.[1] ?? []);

@@ -16,7 +16,7 @@ export class MadeUpValues {
   publicText = "";
   private readonly byValue = new Map<string, string>();
 
-  /** @param service a Compose service, as returned by `normalized` in `compose.ts` */
+  /** Replaces the secrets in a Compose service's environment, build arguments, command and entrypoint. */
   inService(service: Fields): Fields {
     const { environment, command, entrypoint, build } = service;
     const inVariables = (variables: unknown): Fields =>
@@ -89,7 +89,7 @@ export class MadeUpValues {
   }
 }
 
-/** @param number makes this replacement differ from all the others */
+/** Returns a fake secret with the length and format of `value`. `number` is embedded to make it unique. */
 function shapedLike(value: string, number: string): string {
   if (/^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(value))
     return `00000000-0000-4000-8000-${number.padStart(12, "0")}`;

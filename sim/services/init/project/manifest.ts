@@ -21,7 +21,7 @@ export interface Manifest {
   readonly database: Kind | undefined;
 }
 
-/** Returns an empty object if the file does not exist. */
+/** Reads a JSON file. Returns an empty object if the file does not exist. */
 export function readJson(file: string): Readonly<Record<string, unknown>> {
   const text = isFile(file) ? readUserText(file, file) : "{}";
   try {
@@ -31,7 +31,7 @@ export function readJson(file: string): Readonly<Record<string, unknown>> {
   }
 }
 
-/** Returns null if the file does not exist. */
+/** Reads a YAML file. Returns null if the file does not exist. */
 export function readYaml(file: string): unknown {
   const text = isFile(file) ? readUserText(file, file) : "";
   try {
@@ -69,7 +69,7 @@ export function installedFolder(folder: string, name: string): string | undefine
     .find(existsSync);
 }
 
-/** @throws InitError if none of the package's dependencies is installed */
+/** Throws an `InitError` if none of the package's dependencies is installed. */
 export function requireInstalled(folder: string): void {
   const { dependencies } = readManifest(folder);
   if (dependencies.length === 0 || dependencies.some((name) => installedFolder(folder, name) !== undefined))

@@ -33,7 +33,7 @@ function scriptsLike(root: string, folder: string, patterns: readonly RegExp[]):
 export const buildCommands = (root: string, folder: string): string[] =>
   [...new Set([folder, root])].flatMap((each) => scriptsLike(root, each, BUILD_SCRIPTS));
 
-/** @param output the missing build output that the start command needs */
+/** Builds the prompt that asks the user to build the project, because the start command needs the missing file `output`. */
 export function buildQuestion(root: string, output: string): Question {
   return asked(
     `the start needs ${relative(root, output)}, which is not built, and whose source was not found`,

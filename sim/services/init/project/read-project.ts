@@ -103,7 +103,7 @@ function noteLeftOut(notes: Set<string>, owner: string, items: readonly string[]
   if (items.length > 0) notes.add(`left out of ${owner}: ${[...new Set(items)].join("; ")}`);
 }
 
-/** @param isFirst whether this is the first program in its container */
+/** Describes one program with its variables and folders. `isFirst` is true for the first program in its container. */
 function appOf(
   { root, notes, questions }: Search & { readonly questions: Question[] },
   start: Start,

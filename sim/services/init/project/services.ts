@@ -23,7 +23,7 @@ export interface Services {
 const TESTS = /(?:^|[-_])(?:tests?|e2e)$/;
 const FILLS_DATABASE = /migrat|seed/;
 
-/** @param notes receives a message for each thing that is left out */
+/** Reads the Compose services that would start. Adds a message to `notes` for each service or file that is left out. */
 export function readServices(root: string, answers: Answers, notes: Set<string>): Services {
   const { COMPOSE_FILE, COMPOSE_PROFILES = "" } = {
     ...envFilesOf(root, root, [], []).fromFiles,

@@ -87,7 +87,7 @@ export function packagesBelow(root: string): Workspace {
   };
 }
 
-/** @param filters package names, folders or globs, as for `--filter` and `--workspace`. An empty list selects all packages */
+/** Returns the folders of the packages that match names, folders or globs, as `--filter` does. No filter selects all. */
 export function selectPackages({ root, packages }: Workspace, filters: readonly string[]): string[] {
   function isSelected(filter: string, name: string, folder: string): boolean {
     const plain = filter.replaceAll(/^!|^\.{3}\^?|\^?\.{3}$|[{}]/g, "");

@@ -34,10 +34,10 @@ function useOf(flags: unknown): FileUse {
       : "write";
 }
 
-/** @param isForRequests whether requests may use the file. By default, true from the first request until the process exits */
+/** Reports a file access. `isForRequests` defaults to true from the first request until the process exits. */
 export type UseFile = (given: unknown, use: FileUse, isForRequests?: boolean) => void;
 
-/** @param session the recording session's folder @returns a function for reporting files that a native addon uses */
+/** Starts recording file accesses into the folder `session`. Returns a function for reporting files that a native addon uses. */
 export function watchFiles(
   log: EventLog,
   hooks: Hooks,

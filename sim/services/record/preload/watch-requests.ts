@@ -77,7 +77,7 @@ const isBodyComplete = ({ complete, headers }: IncomingMessage, received: Body):
   complete ||
   (!("transfer-encoding" in headers) && received.length >= Number(headers["content-length"] ?? 0));
 
-/** @param ofTests returns the callback for test requests, or undefined if the command does not run tests */
+/** Starts recording served requests. `ofTests` returns the callback for test requests, or undefined if no tests run. */
 export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginRequest | undefined): void {
   const now = Date.now;
   let hasWaited = false;

@@ -85,7 +85,8 @@ function ofJest(realm: Realm): TestName | undefined {
 
 function ofVitest(realm: Realm): TestName | undefined {
   const worker = Reflect.get(realm, "__vitest_worker__") as
-    { filepath?: string; current?: Nested } | undefined;
+    | { filepath?: string; current?: Nested }
+    | undefined;
   return worker && { file: worker.filepath, titles: titlesOf(worker.current) };
 }
 
@@ -101,7 +102,7 @@ function ofPlaywright(fromProject: NodeJS.Require): TestName | undefined {
   }
 }
 
-/** @param onRealm called with each global object in which tests may run */
+/** Hooks the test runners, to learn which test is running. Calls `onRealm` with each global object in which tests may run. */
 export function watchRunner(hooks: Hooks, onRealm: (realm: Realm) => void): Runner {
   const fromProject = createRequire(join(process.cwd(), "any"));
   const isPlaywright = /[\\/]node_modules[\\/]playwright[\\/]/.test(process.argv[1] ?? "");

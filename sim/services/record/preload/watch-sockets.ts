@@ -15,7 +15,7 @@ const ANSWER = /^4[34]/;
 /** Matches the hot-reload sockets of Next.js, webpack and Vite. */
 const OF_DEV_SERVER = /^\/(?:_next\/|__webpack_hmr)| vite-\w+$/;
 
-/** @param isOn returns false if the command runs tests */
+/** Starts recording WebSockets and event streams. `isOn` returns false if the command runs tests, which turns this off. */
 export function watchSockets(log: EventLog, hooks: Hooks, isOn: () => boolean): void {
   const [now, later] = [Date.now, queueMicrotask];
   let count = 0;

@@ -40,7 +40,7 @@ export class StateWatcher {
   private readonly without: readonly string[];
   private readonly wait: () => boolean;
 
-  /** @param wait blocks until the recorder has copied the stored state */
+  /** `wait` blocks this thread until `cache-sim record` has copied the databases. */
   constructor(log: EventLog, { folder, without }: SessionSettings, wait: () => boolean) {
     [this.log, this.without, this.wait] = [log, without, wait];
     this.files = new WrittenFiles(folder);

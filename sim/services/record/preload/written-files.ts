@@ -13,7 +13,7 @@ export class WrittenFiles {
   private readonly files = new Map<string, boolean>();
   private readonly root: string;
 
-  /** @param session the recording session's folder */
+  /** `session` is the recording's temporary folder, two levels below the project root. */
   constructor(session: string) {
     this.root = dirname(dirname(session));
   }

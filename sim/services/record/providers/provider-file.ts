@@ -77,7 +77,7 @@ function decoded(recorded: RecordedCall, { sources }: ProviderContext): DecodedC
   };
 }
 
-/** @param calls the calls that all recorded processes made to third-party providers */
+/** Builds the provider file from the HTTP calls that the recorded processes made to third-party APIs. */
 export function providerFileOf(calls: readonly RecordedCall[], context: ProviderContext): ProviderFile {
   const all = calls
     .filter(({ url }) => URL.canParse(url))

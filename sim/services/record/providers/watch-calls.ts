@@ -45,7 +45,7 @@ const guarded =
 const before = (owner: object, name: string, look: (self: object, ...args: unknown[]) => void): void =>
   lookBefore(owner, name, (self: object, args) => look(self, ...args));
 
-/** @param raw an array of alternating names and values, raw header lines, or an object */
+/** Normalizes headers that are given as alternating names and values, as raw header lines, or as an object. */
 function headersOf(raw: unknown): Headers {
   const flat: unknown[] =
     typeof raw === "string"

@@ -53,7 +53,7 @@ export class Capture {
     this.stores = stores;
   }
 
-  /** @throws Error if the suite is too large */
+  /** Handles one event from a test process. @throws Error if the suite is too large */
   async add(process: SeenProcess, event: TestEvent, signal: AbortSignal): Promise<void> {
     if (this.writer.bytes > SUITE_BYTES_MAX)
       throw new Error(

@@ -12,7 +12,7 @@ const POSTGRES_TABLES = `select format('%I.%I', nspname, c.relname), nspname, ro
     and has_schema_privilege(n.oid, 'usage') and has_table_privilege(c.oid, 'select')
     and not exists (select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')`;
 
-/** @param marks each table's fingerprint from the last read, used to skip unchanged tables */
+/** Reads the rows of all changed tables. `marks` holds each table's fingerprint from the last read. */
 export function* postgresRows(marks: Map<string, string>, isLeftOut: IsLeftOut): RowReading {
   const tables = (yield POSTGRES_TABLES).filter(
     ([, schema, name = ""]) => !isLeftOut(name, `${schema}.${name}`),

@@ -13,7 +13,7 @@ import { asText, connectRedis, copyKeys, scan } from "../../databases/redis/copy
 import { postgresRows, readLater, type Rows } from "./read-rows.ts";
 import type { IsLeftOut } from "../../databases/live/source.ts";
 
-/** @param marks each table's fingerprint from the last read, used to skip unchanged tables */
+/** Logs in, and returns a function that reads the changed tables. `marks` holds each table's fingerprint from the last read. */
 type Open = (
   connection: Connection,
   marks: Map<string, string>,

@@ -133,7 +133,10 @@ class Bash {
     return [variable, name.text, ...args.map(({ text }) => text)].some((each) => /\bcurl\b/i.test(each));
   }
 
-  /** @param isCondition if true, variables that the script does not set expand to the empty string */
+  /**
+   * Returns the context for expanding words. With `isCondition`, variables that the script does not set expand to the empty
+   * string.
+   */
   private scope(isCondition = false): Scope {
     const { state, transcript } = this;
     const outputOf = (script: ParsedScript | undefined): string => {

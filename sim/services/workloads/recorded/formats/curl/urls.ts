@@ -38,7 +38,10 @@ export function globbed(pattern: string): string[] {
   return urls.map((url) => url + pattern.slice(end));
 }
 
-/** @param isAlone false if the command has other URLs, in which case a bare word such as `POST` is an error @throws NotUnderstood */
+/**
+ * Parses a URL argument. Unless it is the command's only URL (`isAlone`), a bare word such as `POST` is an error. @throws
+ * NotUnderstood
+ */
 export function addressOf(word: string, isAlone: boolean): Address {
   const [, scheme = "", user, host = "", rest = ""] =
     /^(\w+:\/\/)?(?:([^/?#]*)@)?([^/?#]*)([^#]*)/s.exec(word) ?? [];
