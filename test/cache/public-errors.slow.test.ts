@@ -47,7 +47,7 @@ async function startWithoutThird(options: ManualOptions): Promise<Cache> {
 
 const EVICTING = { eviction: "lru", limits: { recordsMax: 4, stubsMax: 1000 } } as const;
 
-test("an evicted key whose miss cannot be confirmed in time is listed", async () => {
+test("listKeys includes an evicted key if its absence cannot be confirmed before the deadline", async () => {
   const cache = await startWithoutThird({ policy: "multi-paxos", ...EVICTING });
   // The listing itself takes 60 ms, which leaves less than a round trip for the reads.
   const { keys } = await cluster.await(cache.listKeys({ deadlineMs: 70 }));
@@ -59,7 +59,7 @@ const CASES = ["multi-paxos", "paxos", "abd", "quorum", "async-primary", "chain"
 );
 
 test.each(CASES)(
-  "under $policy (eviction: $evicts), $fault causes only cache errors",
+  "under $policy (eviction: $evicts), $fault makes calls fail only with CacheError",
   async ({ policy, fault, evicts }) => {
     const cache = await startWithoutThird({ policy, ...(evicts && EVICTING) });
     const failures: { name: string; error: unknown }[] = [];

@@ -49,7 +49,7 @@ function createHost() {
   };
 }
 
-test("what is kept after members have changed counts as nothing that was taken over", () => {
+test("a pull whose records are stored after a membership change does not count as complete", () => {
   const { host, notePulled, answer, keep, move } = createHost();
   const onEnd = vi.fn<() => void>();
   createPulls(host).beginAnew("n2", onEnd);
@@ -60,7 +60,7 @@ test("what is kept after members have changed counts as nothing that was taken o
   expect(onEnd).not.toHaveBeenCalled();
 });
 
-test("whoever waits for everything waits on while there is no room for it", () => {
+test("a pull completes only once the store has capacity for all its records", () => {
   const { host, notePulled, answer, keep } = createHost();
   const onEnd = vi.fn<() => void>();
   const pulls = createPulls(host);

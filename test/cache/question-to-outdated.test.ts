@@ -5,7 +5,7 @@ import { type Cache, createCache, createInMemoryNetwork, messageTypeOf } from ".
 const NODES = ["a", "b", "c", "d"];
 const REFUSALS_MAX = 50;
 
-test("a question is not repeated without a pause to a node that has yet to learn the members", async () => {
+test("cache.ask limits its immediate retries to a node with an outdated member list", async () => {
   const clock = createControlledClock({ initialTime: 1_000_000 });
   const network = createInMemoryNetwork({ nodes: NODES });
   const seen = { refusals: 0, isLosing: true };

@@ -9,8 +9,8 @@ import { type Cluster, createCluster } from "./cluster.ts";
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-describe("a question", () => {
-  test("is answered by the program of the node that is asked, also by this one", async () => {
+describe("cache.ask", () => {
+  test("returns the result of the target node's onAsk handler, also when the target is the caller", async () => {
     cluster = createCluster(3);
     for (const name of cluster.names) {
       cluster.node(name).onAsk("sum", async (body, from) => `${name} tells ${from} ${Number(body) + 1}`);
@@ -20,7 +20,7 @@ describe("a question", () => {
     expect(await cluster.await(cache.ask("n1", "sum", 2))).toBe("n1 tells n1 3");
   });
 
-  test("must be JSON, and is null where a program gives none", async () => {
+  test("rejects a body that is not JSON, and sends undefined as null", async () => {
     cluster = createCluster(2);
     cluster.node("n2").onAsk("echo", (body) => [body]);
     const ask = (body: unknown) => cluster.await(cluster.node("n1").ask("n2", "echo", body as never));
@@ -28,7 +28,7 @@ describe("a question", () => {
     expect(await ask(undefined)).toEqual([null]);
   });
 
-  test("that nobody answers says why", async () => {
+  test("reports whether the handler is missing, threw or timed out, or the node is unknown", async () => {
     cluster = createCluster(3);
     const cache = cluster.node("n1");
     const problems = [
@@ -52,12 +52,12 @@ describe("a question", () => {
   test.each([
     { topic: "", problem: "a topic must not be empty" },
     { topic: "x".repeat(5000), problem: "the topic has 5000 bytes" },
-  ])("whose topic is refused says that $problem", async ({ topic, problem }) => {
+  ])("rejects an invalid topic with the message: $problem", async ({ topic, problem }) => {
     cluster = createCluster(1);
     await expect(async () => cluster.node("n1").ask("n1", topic, null)).rejects.toThrow(problem);
   });
 
-  test("to this node has its deadline as well", async () => {
+  test("applies its deadline to a request to the local node", async () => {
     cluster = createCluster(1);
     const cache = cluster.node("n1");
     cache.onAsk("slow", () => new Promise(() => {}));
@@ -76,7 +76,7 @@ describe("a question", () => {
   });
 
   test.each(["keys", "key-count", "cache.changes"])(
-    "may have the topic %s, as the cache's own have",
+    "allows the topic %s without interfering with the cache's internal topics",
     async (topic) => {
       cluster = createCluster(3);
       const cache = cluster.node("n1");
@@ -98,7 +98,7 @@ describe("a question", () => {
     },
   );
 
-  test("is no longer answered when the answering has ended", async () => {
+  test("fails after the handler has been unregistered", async () => {
     cluster = createCluster(2);
     const end = cluster.node("n2").onAsk("t", () => 1);
     end();
@@ -106,7 +106,7 @@ describe("a question", () => {
   });
 });
 
-describe("the keys of the cluster", () => {
+describe("listKeys and countKeys", () => {
   async function listAll(name: string, options: ListOptions = {}): Promise<string[]> {
     const found: string[] = [];
     let from: number | null = 0;
@@ -127,7 +127,7 @@ describe("the keys of the cluster", () => {
       limits: {},
       keyOf: (index: number) => `${index}${"\u0002".repeat(1000)}`,
     },
-  ])("are listed, counted and followed where $what", async ({ limits, keyOf }) => {
+  ])("find all keys, as does followChanges, where $what", async ({ limits, keyOf }) => {
     cluster = createCluster(3, { limits });
     const cache = cluster.node("n1");
     const keys = Array.from({ length: 300 }, (_, index) => keyOf(index)).toSorted();
@@ -140,7 +140,7 @@ describe("the keys of the cluster", () => {
     expect(heard).toEqual(new Set(keys));
   });
 
-  test.each([1, 3, 5])("are listed and counted by any of %i nodes, each once", async (count) => {
+  test.each([1, 3, 5])("report each key once through any node of a cluster of %i", async (count) => {
     cluster = createCluster(count, { policy: policyNamed("paxos") });
     const cache = cluster.node("n1");
     const keys = Array.from({ length: 50 }, (_, index) => `k${index}`);
@@ -158,7 +158,7 @@ describe("the keys of the cluster", () => {
     expect(await listAll("n1", { namespace: "other" })).toEqual([]);
   });
 
-  test("are those that a get finds, and not what is only given until it is loaded again", async () => {
+  test("omit a stale value, as get does", async () => {
     cluster = createCluster(3);
     const cache = cluster.node("n1");
     await cluster.await(cache.getOrLoad("k", () => 1, { ttlMs: 1000, staleMs: 60_000 }));
@@ -169,7 +169,7 @@ describe("the keys of the cluster", () => {
     expect(await cluster.await(cache.countKeys())).toBe(0);
   });
 
-  test("are counted each once in a namespace that was cleared before", async () => {
+  test("count each key once in a namespace that was cleared and refilled", async () => {
     cluster = createCluster(8, { replication: 2 });
     const part = cluster.node("n1").namespace("n");
     const writeAll = () => part.setMany(Array.from({ length: 50 }, (_, index) => [`k${index}`, 1] as const));
@@ -179,7 +179,7 @@ describe("the keys of the cluster", () => {
     expect(await cluster.await(cluster.node("n3").countKeys({ namespace: "n" }))).toBe(50);
   });
 
-  test("are all found while one replica of each is away", async () => {
+  test("find all keys with one node down, and listKeys fails as unavailable with two down", async () => {
     cluster = createCluster(5, { policy: policyNamed("paxos") });
     const keys = Array.from({ length: 30 }, (_, index) => `k${index}`);
     await cluster.await(cluster.node("n1").setMany(keys.map((key) => [key, 1])));
@@ -192,7 +192,7 @@ describe("the keys of the cluster", () => {
   });
 
   test.each([undefined, "n"])(
-    "are all listed by a node that has yet to learn of new members, in the namespace %s",
+    "list all keys through a node that has not learned of new members (namespace %s)",
     async (namespace) => {
       cluster = createCluster(9, { members: ["n1", "n2", "n3"] });
       const cache = cluster.node("n1");
@@ -206,7 +206,7 @@ describe("the keys of the cluster", () => {
     },
   );
 
-  test("are not counted by a node that is cut off, though it suspects the others and need not wait for them", async () => {
+  test("countKeys fails as unavailable on a partitioned node that suspects all its peers", async () => {
     cluster = createCluster(3, { timing: { healthMs: 100 } });
     const keys = ["a", "b", "c"].map((key) => [key, 1] as const);
     const part = cluster.node("n1").namespace("n");
@@ -221,7 +221,7 @@ describe("the keys of the cluster", () => {
     }
   });
 
-  test("are counted all or not at all when the nodes that are gone may be all replicas of a key", async () => {
+  test("countKeys is exact with two nodes down, and fails when all replicas of a key may be down", async () => {
     cluster = createCluster(7, { policy: policyNamed("paxos"), timing: { healthMs: 100 } });
     const keys = Array.from({ length: 100 }, (_, index) => `k${index}`);
     await cluster.await(cluster.node("n1").setMany(keys.map((key) => [key, 1])));
@@ -233,7 +233,7 @@ describe("the keys of the cluster", () => {
     await expect(cluster.await(cluster.node("n1").countKeys())).rejects.toThrow(UnavailableError);
   });
 
-  describe("on a later page include one that a node has got since it was last asked for the first", () => {
+  describe("a later listKeys page includes a key written before the listing began", () => {
     const sorted = Array.from({ length: 11 }, (_, index) => `k${index}`).toSorted(
       (one, other) => hashText(one) - hashText(other),
     );
@@ -257,7 +257,7 @@ describe("the keys of the cluster", () => {
 
     const list = (options: ListOptions): Promise<KeyPage> => cluster.node("n1").listKeys(options);
 
-    test("though more listings have begun than are remembered", async () => {
+    test("even if more listings have begun than the nodes track", async () => {
       await start({ listingsBegun: 1 });
       await cluster.await(list({}));
       await without("n1", () => cluster.node("n2").set(late, 1));
@@ -267,7 +267,7 @@ describe("the keys of the cluster", () => {
       expect(last.keys).toContain(late);
     });
 
-    test("though the clock has not moved since the listing before", async () => {
+    test("even if the clock has not advanced since the previous listing", async () => {
       await start({});
       await list({});
       cluster.network.cut(["n1"], ["n2", "n3"]);
@@ -278,7 +278,7 @@ describe("the keys of the cluster", () => {
       expect(last.keys).toContain(late);
     });
 
-    test("though an earlier listing goes on at the same place", async () => {
+    test("even if an earlier listing continues from the same cursor", async () => {
       await start({});
       const earlier = await cluster.await(list({ count: 2 }));
       await without("n1", () => cluster.node("n2").set(late, 1));

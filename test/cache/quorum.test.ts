@@ -32,8 +32,8 @@ function heldOf(key: string): Record<string, unknown> {
   );
 }
 
-describe("quorum, undisturbed", () => {
-  test("what one node sets, every node gets; what one deletes, none does", async () => {
+describe("the quorum policy without faults", () => {
+  test("a set or delete through one node is visible through every node", async () => {
     start(5);
     await cluster.node("n1").set("k", { name: "John" });
     for (const name of cluster.names) expect(await cluster.node(name).get("k")).toEqual({ name: "John" });
@@ -44,14 +44,14 @@ describe("quorum, undisturbed", () => {
     for (const name of cluster.names) expect(await cluster.node(name).get("k")).toBe("again");
   });
 
-  test("concurrent sets by all nodes: one wins, everywhere", async () => {
+  test("after concurrent sets through all nodes, every node returns the same value", async () => {
     start(5, { latencyMs: 5 });
     await cluster.await(Promise.all(cluster.names.map((name) => cluster.node(name).set("k", name))));
     const found = await cluster.await(Promise.all(cluster.names.map((name) => cluster.node(name).get("k"))));
     expect(new Set(found).size).toBe(1);
   });
 
-  test("a node that answers a read alone waits for nobody else afterwards", async () => {
+  test("a local read with R=1 leaves no call waiting for late responses", async () => {
     const waiting: (() => number)[] = [];
     const holds = (what: string, count: () => number): void => {
       if (what === "quorum calls whose late answers are awaited") waiting.push(count);
@@ -62,15 +62,15 @@ describe("quorum, undisturbed", () => {
     expect(waiting.map((count) => count())).toEqual([0, 0, 0]);
   });
 
-  test("works alone", async () => {
+  test("stores and reads a value on a single node", async () => {
     start(1);
     await cluster.node("n1").set("k", 1);
     expect(await cluster.node("n1").get("k")).toBe(1);
   });
 });
 
-describe("quorum and clocks", () => {
-  test("a write by a slow clock replaces one by a fast clock that was acknowledged before", async () => {
+describe("the quorum policy with clock skew", () => {
+  test("a later write from a slow clock replaces an acknowledged write from a fast clock", async () => {
     start(3, { wallErrorsMs: { n1: 400 } });
     await cluster.node("n1").set("k", "fast");
     await cluster.node("n2").set("k", "slow");
@@ -79,7 +79,7 @@ describe("quorum and clocks", () => {
     for (const name of cluster.names) expect(await cluster.node(name).get("k")).toBeUndefined();
   });
 
-  test("a stamp from too far ahead is refused, answered and counted, and the node goes on", async () => {
+  test("a timestamp too far in the future is rejected and counted, and other writes still work", async () => {
     start(3, { wallErrorsMs: { n1: 10_000 } });
     const error = await cluster.failure(cluster.node("n1").set("k", "v"));
     expect(error).toBeInstanceOf(IndeterminateError);
@@ -89,7 +89,7 @@ describe("quorum and clocks", () => {
     expect(await cluster.node("n3").get("other")).toBe("right");
   });
 
-  test("clockSkewMs says how far ahead is right", async () => {
+  test("a timestamp that is ahead by up to clockSkewMs is accepted", async () => {
     start(3, { wallErrorsMs: { n1: 10_000 }, clockSkewMs: 10_000 });
     await cluster.node("n1").set("k", "v");
     await cluster.node("n2").set("k", "w");
@@ -97,8 +97,8 @@ describe("quorum and clocks", () => {
   });
 });
 
-describe("quorum and time", () => {
-  test("an expired newer version does not uncover an older one", async () => {
+describe("expiry under the quorum policy", () => {
+  test("when the newest version expires, an older version does not reappear", async () => {
     start(3, { timing: { repairMs: 1_000_000 } });
     await cluster.node("n1").set("k", "old", 100_000);
     cluster.network.cut(["n3"], ["n1", "n2"]);
@@ -111,10 +111,10 @@ describe("quorum and time", () => {
   });
 });
 
-describe("quorum repairs", () => {
+describe("replica repair under the quorum policy", () => {
   const still: Partial<CacheOptions> = { timing: { repairMs: 1_000_000 } };
 
-  test("a stale replica by a read", async () => {
+  test("a read repairs a stale replica", async () => {
     start(3, still);
     await cluster.node("n1").set("k", "old");
     cluster.network.cut(["n3"], ["n1", "n2"]);
@@ -126,7 +126,7 @@ describe("quorum repairs", () => {
     expect(heldOf("k")).toEqual({ n1: "new", n2: "new", n3: "new" });
   });
 
-  test("a stale replica whose answer comes when the read is over", async () => {
+  test("a read repairs a stale replica whose response arrives after the read has returned", async () => {
     start(5, still);
     const replicas = createPlacement({ nodes: cluster.names, replication: 3 }).ownersOf("k");
     const [first, second, third] = replicas as [string, string, string];
@@ -144,7 +144,7 @@ describe("quorum repairs", () => {
     expect(heldOf("k")).toMatchObject({ [first]: "new", [second]: "new", [third]: "new" });
   });
 
-  test("a replica that was away by a hint, which does not count towards W", async () => {
+  test("hinted handoff repairs a partitioned replica, and hints do not count towards W", async () => {
     start(3, { timing: { repairMs: 200, healthMs: 1_000_000 }, policyOptions: { write: 2 } });
     cluster.network.cut(["n3"], ["n1", "n2"]);
     await cluster.node("n1").set("k", "v");
@@ -158,7 +158,7 @@ describe("quorum repairs", () => {
     expect(heldOf("k")).toEqual({ n1: "w", n2: "w", n3: "w" });
   });
 
-  test("a minority answers nothing when R is a majority, and everything when it is 1", async () => {
+  test("a partitioned node fails reads when R is a majority, and serves them when R is 1", async () => {
     start(3, still);
     await cluster.node("n1").set("k", "v");
     cluster.network.cut(["n3"], ["n1", "n2"]);
@@ -190,12 +190,12 @@ describe("quorum's parameters", () => {
     },
     { policyOptions: { toString: 1 }, problem: "policyOptions.toString is not a parameter" },
   ];
-  test.each(invalid)("$policyOptions is refused", ({ policyOptions, problem }) => {
+  test.each(invalid)("$policyOptions is rejected", ({ policyOptions, problem }) => {
     start(1);
     expect(() => createCluster(5, { policy: quorum, policyOptions })).toThrow(problem);
   });
 
-  test("promises depend on both of Gifford's conditions", () => {
+  test("regular reads are guaranteed only if R + W > N and 2W > N", () => {
     const promises = (read: number, write: number, replication = 3) =>
       quorum.promisesOf?.({ read, write }, replication).includes("regular");
     expect([promises(2, 2), promises(1, 3), promises(3, 2), promises(3, 3)]).toEqual([
@@ -213,7 +213,7 @@ describe("quorum's parameters", () => {
     expect([promises(3, 3, 5), promises(4, 2, 5), promises(1, 1, 1)]).toEqual([true, false, true]);
   });
 
-  test("a replica that forgot asks all others but N - W, and one more", () => {
+  test("a replica that lost its data catches up from N - W + 1 peers, or all if there are fewer", () => {
     const peers = (replication: number, write: number) => quorum.catchUpPeers?.(replication, { write });
     expect([peers(3, 2), peers(3, 3), peers(5, 3), peers(5, 4), peers(3, 1), peers(1, 1)]).toEqual([
       2, 1, 3, 2, 2, 0,

@@ -57,7 +57,7 @@ describe("a node that restarts with an empty memory", () => {
     await cluster.stop();
   });
 
-  test("two that restart together leave the keys that both own without a vote, and no other", async () => {
+  test("two simultaneous restarts make only the keys replicated on both nodes unavailable", async () => {
     const cluster = createCluster(5);
     const placement = createPlacement({ nodes: cluster.names, replication: 3 });
     const keys = Array.from({ length: 60 }, (_, index) => `k${index}`);
@@ -80,7 +80,7 @@ describe("a node that restarts with an empty memory", () => {
     await cluster.stop();
   });
 
-  test("with five replicas, two may restart together", async () => {
+  test("with five replicas, a value survives two simultaneous restarts", async () => {
     const cluster = createCluster(5, { replication: 5 });
     await cluster.node("n1").set("k", "v");
     cluster.crash("n1");
@@ -114,7 +114,7 @@ describe("a node that restarts with an empty memory", () => {
   });
 });
 
-describe("an acknowledgement of a former incarnation", () => {
+describe("a response involving an earlier incarnation of a node", () => {
   let clock: ControlledClock;
   let network: ScriptedNetwork;
   let caches: Map<string, Cache>;
@@ -196,7 +196,7 @@ describe("an acknowledgement of a former incarnation", () => {
     expect(await get).toBe("W");
   });
 
-  test("nor does a late repetition of it count", async () => {
+  test("does not count towards a quorum when it is replayed after the restart", async () => {
     const key = keyOwnedByTheOthers();
     let outcome = "open";
     const set = caches
@@ -230,7 +230,7 @@ describe("an acknowledgement of a former incarnation", () => {
     expect(outcome).toBe("acknowledged");
   });
 
-  test("a reply to a question of a former incarnation is not taken for one's own", async () => {
+  test("is ignored if the request was sent by the receiver's earlier incarnation", async () => {
     const key = keyOwnedByTheOthers();
     const replica = caches.get("a");
     void replica?.get(key, { deadlineMs: 1_000_000 }).catch(() => {});

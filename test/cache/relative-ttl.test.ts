@@ -55,8 +55,8 @@ const ALL = [
   ["paxos", paxos],
 ] as const;
 
-describe.each(ALL)("%s, with clocks that are days apart", (_name, policy) => {
-  test.each(["n1", "n2", "n3"])("what %s writes ends in time everywhere, and not before", async (writer) => {
+describe.each(ALL)("relative TTLs under %s, with clocks that are days apart", (_name, policy) => {
+  test.each(["n1", "n2", "n3"])("a value written by %s expires on time on every node", async (writer) => {
     const it = start(policy);
     await it.pass(100);
     const startedMs = it.clock.now().monoMs;
@@ -67,7 +67,7 @@ describe.each(ALL)("%s, with clocks that are days apart", (_name, policy) => {
     expect(await found(it, "k")).toEqual([undefined, undefined, undefined]);
   });
 
-  test("by wall clocks it would not", async () => {
+  test("for comparison, absolute mode still serves the value after its TTL", async () => {
     const it = start(policy, { ttlMode: "absolute", clockSkewMs: 0, timing: { stampAheadMs: 5 * DAY_MS } });
     await it.pass(100);
     await it.await(it.node("n1").set("k", "v", 1000));
@@ -76,7 +76,7 @@ describe.each(ALL)("%s, with clocks that are days apart", (_name, policy) => {
     expect(await found(it, "k")).toContain("v");
   });
 
-  test("a touch by another node lets it live longer", async () => {
+  test("a touch through another node extends the TTL on every node", async () => {
     const it = start(policy);
     await it.pass(100);
     await it.await(it.node("n1").set("k", "v", 1000));
@@ -88,7 +88,7 @@ describe.each(ALL)("%s, with clocks that are days apart", (_name, policy) => {
     expect(await found(it, "k")).toEqual([undefined, undefined, undefined]);
   });
 
-  test("what a node missed comes to it restated, once, and replicas agree", async () => {
+  test("repair converts a missed write's deadline to the receiver's clock, and does not repeat", async () => {
     const it = start(policy, { timing: { repairMs: 200 } });
     await it.pass(100);
     it.network.cut(["n2"], ["n1", "n3"]);
@@ -114,7 +114,7 @@ describe.each(ALL)("%s, with clocks that are days apart", (_name, policy) => {
   });
 });
 
-test("a value that nodes change by turns keeps its time", async () => {
+test("a relative TTL is preserved when nodes increment the value in turn", async () => {
   const it = start(paxos, { clockDriftPpm: 1000 });
   await it.pass(100);
   const startedMs = it.clock.now().monoMs;
@@ -130,7 +130,7 @@ test("a value that nodes change by turns keeps its time", async () => {
   }
 });
 
-test("a value that nodes change at the same moment keeps its time", async () => {
+test("a relative TTL is preserved when nodes increment the value concurrently", async () => {
   const it = start(paxos, { clockDriftPpm: 1000 });
   await it.pass(100);
   const startedMs = it.clock.now().monoMs;
@@ -146,8 +146,8 @@ test("a value that nodes change at the same moment keeps its time", async () => 
   }
 });
 
-describe("near copies", () => {
-  test("end in time", async () => {
+describe("near-cache copies with relative TTLs", () => {
+  test("expire no later than their value", async () => {
     cluster = createCluster(4, {
       latencyMs: LATENCY_MS,
       ttlMode: "relative",
@@ -167,8 +167,8 @@ describe("near copies", () => {
   });
 });
 
-describe("a node of whose clock nothing is known", () => {
-  test("is asked about it before it is sent a deadline that counts", async () => {
+describe("a peer whose clock offset is unknown", () => {
+  test("rejects the first frame with a deadline, and the write succeeds on retry", async () => {
     const it = start(quorum);
     // What the nodes said to each other when they started is lost.
     it.network.cut(["n1"], ["n2", "n3"]);
@@ -181,7 +181,7 @@ describe("a node of whose clock nothing is known", () => {
   });
 });
 
-describe("options", () => {
+describe("TTL mode options", () => {
   const network = createInMemoryNetwork({ nodes: ["a", "b"] });
   const clock = createControlledClock(0);
   const create = (options: Partial<CacheOptions>) => () =>
@@ -195,11 +195,11 @@ describe("options", () => {
     ],
     [{ clockDriftPpm: -1 }, "option clockDriftPpm: expected a number from 0 to 200000, got -1"],
     [{ clockDriftPpm: 1e6 }, "option clockDriftPpm: expected a number from 0 to 200000, got 1000000"],
-  ])("%j is refused", (options, message) => {
+  ])("%j is rejected", (options, message) => {
     expect(create(options)).toThrow(message);
   });
 
-  test("a journal is refused, with the reason", async () => {
+  test("relative mode is rejected together with a write-ahead log, with an explanation", async () => {
     const opening = openCache({
       transport: network.join("a"),
       clock,
@@ -213,7 +213,7 @@ describe("options", () => {
     );
   });
 
-  test("nodes of different modes do not read each other's frames", async () => {
+  test("nodes with different TTL modes reject each other's frames", async () => {
     const two = createInMemoryNetwork({ nodes: ["a", "b"] });
     const a = createCache({ transport: two.join("a"), clock, ttlMode: "relative" });
     const b = createCache({ transport: two.join("b"), clock });

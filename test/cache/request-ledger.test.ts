@@ -4,8 +4,8 @@ import { createRequestLedger } from "../../src/policies/primary/request-ledger.t
 
 fc.configureGlobal({ seed: 20_251_122 });
 
-describe("a ledger of requests", () => {
-  test("carries each out once, whatever comes how often and in whatever order", () => {
+describe("the request deduplication ledger", () => {
+  test("executes each request once, however it is duplicated or reordered", () => {
     // Each operation is sent several times; the oldest open one is told as of the sending.
     const sending = fc.record({ number: fc.integer({ min: 1, max: 6 }), lag: fc.nat(5) });
     fc.assert(
@@ -25,7 +25,7 @@ describe("a ledger of requests", () => {
     );
   });
 
-  test("drops what is over, and forgets its outcome", () => {
+  test("reports a request below the sender's oldest open request as over", () => {
     const ledger = createRequestLedger<object>();
     expect(ledger.look("n1", 1, { number: 1, oldestOpen: 1, attempt: 1 })).toBe("fresh");
     ledger.note("n1", 1, 1, {});
@@ -33,7 +33,7 @@ describe("a ledger of requests", () => {
     expect(ledger.look("n1", 1, { number: 1, oldestOpen: 1, attempt: 1 })).toBe("over");
   });
 
-  test("carries out no attempt again that was refused, and a later one once", () => {
+  test("does not execute a rejected attempt again, and executes a later attempt once", () => {
     const ledger = createRequestLedger<{ readonly of: number }>();
     const first = { number: 1, oldestOpen: 1, attempt: 1 };
     const later = { ...first, attempt: 3 };
@@ -47,7 +47,7 @@ describe("a ledger of requests", () => {
     expect(ledger.look("n1", 1, first)).toBe("over");
   });
 
-  test("starts anew with a node's next incarnation, and hears no more of the former one", () => {
+  test("resets for a node's new incarnation, and treats the old incarnation's requests as over", () => {
     const ledger = createRequestLedger<object>();
     ledger.look("n1", 1, { number: 1, oldestOpen: 1, attempt: 1 });
     ledger.note("n1", 1, 1, {});
@@ -66,7 +66,7 @@ describe("a ledger of requests", () => {
     expect(ledger.look("n1", 2, first)).toBe("fresh");
   });
 
-  test("keeps no outcome of what ended before it was carried out", () => {
+  test("keeps no outcome for a request that its sender had already closed", () => {
     const ledger = createRequestLedger<object>();
     ledger.look("n1", 1, { number: 1, oldestOpen: 1, attempt: 1 });
     ledger.look("n1", 1, { number: 2, oldestOpen: 2, attempt: 1 });

@@ -100,7 +100,7 @@ describe("a cluster that starts", () => {
     expect(await node("n2").get("k")).toBe("v");
   });
 
-  test("does so when a majority is there and the others are known to be down", async () => {
+  test("serves writes when a majority is up and the remaining node is known to be down", async () => {
     stop("n3");
     await settled(node("n1").set("k", "v"));
     expect(await read("n2")).toBe("v");
@@ -110,7 +110,7 @@ describe("a cluster that starts", () => {
     expect(await read("n3")).toBe("v");
   });
 
-  test("goes on soon without one who is silent, and who comes later catches up", async () => {
+  test("starts without an unresponsive node, which catches up when it joins", async () => {
     network.cut(["n3"], ["n1", "n2"]);
     expect(await settled(node("n1").set("k", "v"))).toBeUndefined();
     expect(await read("n2")).toBe("v");
@@ -121,7 +121,7 @@ describe("a cluster that starts", () => {
     expect(await read("n3")).toBe("v");
   });
 
-  test("waits while most are silent", async () => {
+  test("is unavailable until a majority is reachable", async () => {
     network.cut(["n1"], ["n2", "n3"]);
     network.cut(["n2"], ["n3"]);
     await pass(60_000);
@@ -131,7 +131,7 @@ describe("a cluster that starts", () => {
     expect(await settled(node("n1").set("k", "v"))).toBeUndefined();
   });
 
-  test("serves more and more keys as its nodes come, one after the other", async () => {
+  test("accepts writes for more keys as each further node starts", async () => {
     const names = ["n1", "n2", "n3", "n4", "n5"];
     startCluster(names);
     for (const name of names) stop(name);
@@ -165,7 +165,7 @@ describe.each(["abd", "quorum"])("under %s, a node that comes back with an empty
     expect(await read("n3")).toBe("new");
   });
 
-  test("nor when the one before was never stopped, and no time has passed", async () => {
+  test("does not vote early even if it replaces a running instance with no time passing", async () => {
     await replaceBehind("n3");
     stopped.push(node("n2").stop());
     start("n2", { policy });
@@ -175,8 +175,8 @@ describe.each(["abd", "quorum"])("under %s, a node that comes back with an empty
   });
 });
 
-describe("when too many have forgotten", () => {
-  test("a cluster of which all were restarted begins anew at once", async () => {
+describe("when a majority restarts without its data", () => {
+  test("a fully restarted cluster starts empty and serves at once", async () => {
     await settled(node("n1").set("k", "v"));
     await pass(1000);
     for (const name of ["n1", "n2", "n3"]) stop(name);
@@ -186,7 +186,7 @@ describe("when too many have forgotten", () => {
     for (const name of ["n1", "n2", "n3"]) expect(await read(name)).toBe("next");
   });
 
-  test("what the last one remembers is given up after a while, since it may have been replaced", async () => {
+  test("the survivor's possibly stale value is discarded after a while, and writes work again", async () => {
     await replaceBehind("n3");
     restart("n1");
     restart("n2");
@@ -198,7 +198,7 @@ describe("when too many have forgotten", () => {
     for (const name of ["n1", "n2", "n3"]) expect(await read(name)).toBe("next");
   });
 
-  test("what is written afterwards in a namespace that was cleared before, or with a tag that was deleted, stays", async () => {
+  test("later writes survive in a namespace cleared earlier, and under a tag deleted earlier", async () => {
     const options = { timing: { graceMs: 4000, expiryMs: 200 } };
     for (const name of ["n1", "n2", "n3"]) stop(name);
     for (const name of ["n1", "n2", "n3"]) start(name, options);
@@ -216,7 +216,7 @@ describe("when too many have forgotten", () => {
     expect(found).toEqual(["in a namespace", "with a tag"]);
   });
 
-  test("nor is the last one waited for when it is cut off: it forgets what it remembers when it is back", async () => {
+  test("the majority does not wait for a partitioned survivor, which discards its data on return", async () => {
     await replaceBehind("n3");
     restart("n1");
     restart("n2");
@@ -231,7 +231,7 @@ describe("when too many have forgotten", () => {
     expect(await read("n3", "other")).toBe(1);
   });
 
-  test("of more nodes, the keys that most of their replicas have forgotten are served again after a minute", async () => {
+  test("with five nodes, keys that lost most replicas are unavailable, then misses after a minute", async () => {
     const names = ["n1", "n2", "n3", "n4", "n5"];
     startCluster(names);
     const keys = Array.from({ length: 30 }, (_, index) => `k${index}`);
@@ -251,8 +251,8 @@ describe("when too many have forgotten", () => {
   });
 });
 
-describe("lives", () => {
-  test("have numbers that nobody chose, each above the one before", async () => {
+describe("incarnation numbers", () => {
+  test("are derived from the clock and increase with each restart", async () => {
     const incarnation = (): number => node("n2").getStateSnapshot().incarnations.get("n2") ?? 1;
     const first = incarnation();
     expect(first).toBeGreaterThan(1_700_000_000_000);
@@ -262,7 +262,7 @@ describe("lives", () => {
     expect(incarnation()).toBeGreaterThan(first);
   });
 
-  test("one whose clock was set back takes a number above the incarnation that others know", async () => {
+  test("still increase when a node restarts after its clock was set back", async () => {
     await settled(node("n2").set("k", "v"));
     const before = node("n2").getStateSnapshot().incarnations.get("n2") ?? 1;
     clock.jumpWallTime(1_600_000_000_000);
@@ -274,7 +274,7 @@ describe("lives", () => {
     expect(await settled(node("n2").set("other", 1))).toBeUndefined();
   });
 
-  test("frames of one that is over are refused and counted", async () => {
+  test("frames from an earlier incarnation are rejected and counted", async () => {
     await settled(node("n2").set("k", "v"));
     restart("n2");
     await pass(1000);

@@ -4,7 +4,7 @@ import { createCache, createInMemoryNetwork } from "../../src/index.ts";
 
 const KEY = "the tagged key";
 
-test("a read that meets a deleted tag and looks again names the replicas that kept silent the second time", async () => {
+test("a read that is retried after a tag deletion names the replicas that missed the retry", async () => {
   const clock = createControlledClock({ initialTime: 1_000_000 });
   const network = createInMemoryNetwork({ nodes: ["n1", "n2", "n3"] });
   let requestsLeft = Infinity;

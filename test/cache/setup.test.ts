@@ -22,7 +22,7 @@ function stopped(cache: Cache): Cache {
 test.each([
   ["createCache()", async () => createCache()],
   ["openCache()", async () => openCache()],
-])("%s is a cache of one node, by the system's clock", async (_, make) => {
+])("%s without options creates a single-node cache on the system clock", async (_, make) => {
   const cache = stopped(await make());
   const beforeMs = Date.now();
   await cache.set("key", { a: 1 });
@@ -31,7 +31,7 @@ test.each([
   expect(cache.getAuditLog()[0]?.wallMs).toBeGreaterThanOrEqual(beforeMs);
 });
 
-test("a policy is given by name, with its options", async () => {
+test("a policy given by name has the same guarantees as the policy object", async () => {
   const named = stopped(createCache({ policy: "quorum", policyOptions: { read: 1, write: 1 } }));
   const given = stopped(createCache({ policy: policyNamed("quorum"), policyOptions: { read: 1, write: 1 } }));
   expect(named.promises).toEqual(given.promises);
@@ -39,12 +39,12 @@ test("a policy is given by name, with its options", async () => {
   expect(stopped(createCache({ policy: "seed" })).promises).toEqual([]);
 });
 
-test("the default limits may be given, though that of bytes is no whole number", () => {
+test("passing DEFAULT_LIMITS explicitly is accepted and changes no limit", () => {
   const cache = stopped(createCache({ limits: { ...DEFAULT_LIMITS, recordsMax: 5 } }));
   expect(cache.getUsage()).toEqual(stopped(createCache({ limits: { recordsMax: 5 } })).getUsage());
 });
 
-test("members that are given without their zones have none, and can change", async () => {
+test("a member given without a zone gets zone null, and a numeric zone is rejected", async () => {
   const members = anything([{ id: "n1" }, { id: "n2" }, { id: "n3" }]);
   const cluster = createCluster(4, { members });
   onTestFinished(cluster.stop);
@@ -55,7 +55,7 @@ test("members that are given without their zones have none, and can change", asy
   expect(changed.members).toEqual(cluster.names.map((id) => ({ id, zone: null })));
 });
 
-test("frames of a network within the process take as long as it says, also without a clock", async () => {
+test("the in-memory network applies latencyMs in real time when it is given no clock", async () => {
   const network = createInMemoryNetwork({ nodes: ["a", "b"], latencyMs: 5 });
   const [a, b] = [network.join("a"), network.join("b")];
   const clock = createSystemClock();
@@ -95,13 +95,16 @@ test.each<[object | string, RegExp]>([
     /option disk: expected a Disk, such as createFileDisk\(folder\)/,
   ],
   ["n1", /^options: expected an object with some of transport, clock, policy/],
-])("options that cannot be are refused with what is expected: %o", async (options, message) => {
-  expect(() => createCache(anything(options))).toThrow(InvalidArgumentError);
-  expect(() => createCache(anything(options))).toThrow(message);
-  await expect(openCache(anything(options))).rejects.toThrow(message);
-});
+])(
+  "createCache and openCache reject the invalid options %o and state what they expect",
+  async (options, message) => {
+    expect(() => createCache(anything(options))).toThrow(InvalidArgumentError);
+    expect(() => createCache(anything(options))).toThrow(message);
+    await expect(openCache(anything(options))).rejects.toThrow(message);
+  },
+);
 
-test("an operation refuses options that it has not, and none are as good as null", async () => {
+test("an operation rejects an unknown option with a suggestion, and accepts null as options", async () => {
   const cache = stopped(createCache({ clock: createControlledClock(0) }));
   await expect(cache.get("key", anything({ deadline: 5 }))).rejects.toThrow(/did you mean "deadlineMs"\?$/);
   await expect(cache.getOrLoad("key", () => 1, anything({ ttl: 5 }))).rejects.toThrow(
@@ -122,7 +125,7 @@ test("an operation refuses options that it has not, and none are as good as null
   expect(await cache.get("key", anything(null))).toBeUndefined();
 });
 
-test("a network says which nodes it has", () => {
+test("the in-memory network rejects an unknown node or an invalid node list with a helpful message", () => {
   const network = createInMemoryNetwork({ nodes: ["n1", "n2"] });
   expect(() => network.join("n3")).toThrow(/^"n3" is not a node of this network; it has n1, n2/);
   expect(() => network.cut(anything("n1"), ["n2"])).toThrow(/expected a list of nodes, got "n1"/);

@@ -34,8 +34,8 @@ const steps = fc.array(
   { maxLength: 60 },
 );
 
-describe("reads of one key that wait at the same node", () => {
-  test("are each answered by a question that was asked after they began, whatever becomes of the others", async () => {
+describe("concurrent reads of one key on the same node", () => {
+  test("each get the result of a request sent after they began, even if other reads fail or time out", async () => {
     await fc.assert(
       fc.asyncProperty(steps, async (all) => {
         const clock = createControlledClock(0);
@@ -94,7 +94,7 @@ describe("reads of one key that wait at the same node", () => {
     );
   });
 
-  test("wait no longer than so for an answer to others that does not come", async () => {
+  test("send their own request after a bounded wait if the shared request hangs", async () => {
     const clock = createControlledClock(0);
     let questions = 0;
     const read = createSharedReads<number>(clock, PATIENCE_MS, async () => {
@@ -108,12 +108,12 @@ describe("reads of one key that wait at the same node", () => {
   });
 });
 
-describe("in a cluster", () => {
+describe("shared reads in a cluster", () => {
   const LATENCY_MS = 20;
   let cluster: Cluster;
   afterEach(() => cluster.stop());
 
-  test("reads of one key at one node take no longer together than two of them", async () => {
+  test("20 concurrent reads of one key take at most about two round trips", async () => {
     cluster = createCluster(3, { latencyMs: LATENCY_MS, policy: paxos });
     await cluster.await(cluster.node("n1").set("k", "there"));
     const sinceMs = cluster.clock.now().monoMs;
@@ -123,7 +123,7 @@ describe("in a cluster", () => {
     expect(cluster.clock.now().monoMs - sinceMs).toBeLessThanOrEqual(2 * 2 * LATENCY_MS + 20);
   });
 
-  test("each read names the nodes that did not answer, whoever has asked them", async () => {
+  test("every read that shared a failed request reports which replicas responded", async () => {
     cluster = createCluster(3, { latencyMs: LATENCY_MS, policy: paxos });
     await cluster.await(cluster.node("n1").set("k", "there"));
     cluster.network.cut(["n1"], ["n2", "n3"]);

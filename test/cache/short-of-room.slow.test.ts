@@ -23,15 +23,15 @@ async function writeMany(write: (key: string, index: number) => Promise<unknown>
   }
 }
 
-describe("a node that has room for a quarter of the keys takes them all", () => {
+describe("a node with capacity for a quarter of the written keys accepts every write", () => {
   const full = { limits: { recordsMax: ROOM }, timing: TIMING };
-  test.each(sampled(soundPolicies, 3))("when they expire, under %s", async (policy) => {
+  test.each(sampled(soundPolicies, 3))("when the keys expire, under %s", async (policy) => {
     cluster = createCluster(3, { ...full, policy: policyNamed(policy) });
     await writeMany((key) => cluster.node("n1").set(key, "v", 1000));
     for (const size of sizes()) expect(size).toBeLessThan(ROOM);
   });
 
-  test("when they are deleted", async () => {
+  test("when the keys are deleted", async () => {
     cluster = createCluster(3, full);
     await writeMany(async (key, index) => {
       const node = cluster.node(`n${(index % 3) + 1}`);
@@ -45,7 +45,7 @@ describe("a node that has room for a quarter of the keys takes them all", () => 
     ["three nodes", 3, {}],
     ["more nodes than copies", 5, {}],
     ["a node alone", 1, {}],
-  ])("when they are evicted, on %s", async (_, count, options) => {
+  ])("when the keys are evicted, on %s", async (_, count, options) => {
     const limits = { recordsMax: ROOM / 2, stubsMax: ROOM / 2 };
     cluster = createCluster(count, { timing: TIMING, eviction: "lru", limits, ...options });
     await writeMany((key) => cluster.node("n1").set(key, "v", LONG_MS));
@@ -53,7 +53,7 @@ describe("a node that has room for a quarter of the keys takes them all", () => 
     expect(await cluster.await(cluster.node("n1").get(`visitor:${KEYS - 1}`))).toBe("v");
   });
 
-  test.runIf(isFull)("when they are evicted for their bytes, however many values there may be", async () => {
+  test.runIf(isFull)("when the keys are evicted by the byte limit", async () => {
     cluster = createCluster(3, {
       timing: TIMING,
       eviction: "lru",
@@ -65,8 +65,8 @@ describe("a node that has room for a quarter of the keys takes them all", () => 
   });
 });
 
-describe("when room is short", () => {
-  test("reads of what stays change nothing, though other keys were forgotten, under paxos", async () => {
+describe("when a store is nearly full", () => {
+  test("paxos reads do not rewrite a live key after other keys' records were dropped", async () => {
     cluster = createCluster(3, {
       limits: { recordsMax: ROOM },
       timing: TIMING,
@@ -81,7 +81,7 @@ describe("when room is short", () => {
     expect(held().map(({ records }) => records.get("old")?.version.counter)).toEqual(versions);
   });
 
-  test("expired keys make way while a node is cut off", async () => {
+  test("expired keys are freed for new writes even while a node is partitioned", async () => {
     cluster = createCluster(3, { limits: { recordsMax: ROOM }, timing: TIMING });
     const write = (key: string): Promise<void> => cluster.node("n1").set(key, "v", 1000);
     cluster.network.cut(["n3"], ["n1", "n2"]);
@@ -95,7 +95,7 @@ describe("when room is short", () => {
     await cluster.await(write("new"));
   });
 
-  test("the end of a namespace's generation is never forgotten", async () => {
+  test("eviction does not undo the clearing of a namespace", async () => {
     const limits = { recordsMax: ROOM / 2, stubsMax: ROOM / 2 };
     cluster = createCluster(3, { timing: TIMING, eviction: "lru", limits });
     const users = cluster.node("n1").namespace("users");

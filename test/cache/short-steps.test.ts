@@ -31,8 +31,8 @@ function startLooking(): { readonly steps: ShortSteps; readonly due: DueRecords 
   return { steps, due };
 }
 
-describe("work on many records", () => {
-  test("is done in steps of some milliseconds, and leaves nothing out", () => {
+describe("background work on many records", () => {
+  test("runs in steps of at most 5 ms, and visits every record", () => {
     const { steps, due } = startLooking();
     due.begin();
     let isMore = true;
@@ -48,7 +48,7 @@ describe("work on many records", () => {
     expect(new Set(due.found.map(({ key }) => key)).size).toBe(1000);
   });
 
-  test("rests for twenty times as long as it took", () => {
+  test("pauses for twenty times as long as it ran", () => {
     const steps = createShortSteps(clock, 1000);
     steps.begin();
     clock.advanceBy(5);
@@ -60,7 +60,7 @@ describe("work on many records", () => {
     expect(steps.mayBegin()).toBe(true);
   });
 
-  test("rests for only a second after the process stood still in a step", () => {
+  test("pauses for only a second after the process was frozen during a step", () => {
     const steps = createShortSteps(clock, 225_000);
     steps.begin();
     clock.advanceBy(3000);

@@ -27,7 +27,7 @@ test.each([
   ["quorum", ["n4", "n5"]],
   ["paxos", ["n4", "n5"]],
   ["async-primary", ["n4", "n5"]],
-])("time-outs under %s name the nodes that are cut off, %j, and no others", async (policy, lost) => {
+])("timeouts under %s name exactly the partitioned nodes %j as unresponsive", async (policy, lost) => {
   cluster = createCluster(5, { policy: policyNamed(policy) });
   for (const key of KEYS) await cluster.await(cluster.node("n1").set(key, 0));
   cluster.network.cut(
@@ -39,7 +39,7 @@ test.each([
 });
 
 test.each(["paxos", "abd", "chain"])(
-  "under %s, a write whose rounds take too long blames nobody",
+  "under %s, a write that times out only because of latency names no node as unresponsive",
   async (policy) => {
     cluster = createCluster(3, { policy: policyNamed(policy), latencyMs: 10 });
     const writes = cluster.names.map((name) => cluster.node(name).set("k", 1, undefined, { deadlineMs: 35 }));

@@ -39,7 +39,7 @@ function start(options: Partial<CacheOptions> = {}, nodes = 3): Cluster {
 
 describe("a snapshot", () => {
   test.each(soundPolicies)(
-    "takes the values of one cluster to the next, with the time that they have left, with %s",
+    "moves values and their remaining TTLs to another cluster, with %s",
     async (name) => {
       const old = start({ policy: policyNamed(name) });
       const cache = old.node("n1");
@@ -77,7 +77,7 @@ describe("a snapshot", () => {
     },
   );
 
-  test("keeps values without an end, however long others may live there", async () => {
+  test("keeps a value without expiry, even if the importing cluster has a ttlMsMax", async () => {
     await start().node("n1").set("endless", 1, Number.POSITIVE_INFINITY);
     await clusters[0]?.clock.flush();
     await clusters[0]?.node("n1").exportTo(file);
@@ -86,13 +86,13 @@ describe("a snapshot", () => {
     expect(await cache.remainingMs("endless")).toBe(Number.POSITIVE_INFINITY);
   });
 
-  test("has no locks, whatever their names are", async () => {
+  test("contains no locks, even one with a NUL in its name", async () => {
     const old = start({ policy: policyNamed("paxos") });
     for (const name of ["a", "a\u0000b"]) expect(await old.node("n1").lock(name)).toBeDefined();
     expect(await old.node("n1").exportTo(file)).toEqual({ values: 0 });
   });
 
-  test("has no more time for a value after the wall clock was set back", async () => {
+  test("does not extend a TTL when the wall clock was set back before the export", async () => {
     const { clock, node } = start();
     await node("n1").set("k", 1, 60_000);
     clock.jumpWallTime(clock.now().wallMs - 500_000);
@@ -103,7 +103,7 @@ describe("a snapshot", () => {
     expect(await next.node("n1").remainingMs("k")).toBe(60_000);
   });
 
-  test("brings back nothing that was replaced, deleted, or deleted and forgotten", async () => {
+  test("does not restore a key that was overwritten or deleted, even after its tombstone is dropped", async () => {
     const cluster = start({ timing: { graceMs: 1000, expiryMs: 100, repairMs: 100 } });
     const cache = cluster.node("n1");
     for (const key of ["replaced", "deleted", "forgotten"]) await cache.set(key, "old", 3_600_000);
@@ -125,7 +125,7 @@ describe("a snapshot", () => {
   });
 
   test.each(soundPolicies)(
-    "brings back no forgotten key through a node that is not its replica, under %s",
+    "does not restore a key whose tombstone was dropped when imported through a non-replica (%s)",
     async (name) => {
       const cluster = start(
         { policy: policyNamed(name), timing: { graceMs: 1000, expiryMs: 100, repairMs: 60_000 } },
@@ -150,7 +150,7 @@ describe("a snapshot", () => {
     },
   );
 
-  test("brings back nothing that was cleared, or deleted by a tag, and puts back the rest", async () => {
+  test("does not restore values removed by clear or deleteTag, and restores the rest", async () => {
     const cluster = start();
     const cache = cluster.node("n1");
     const [users, pages] = [cache.namespace("users"), cache.namespace("pages")];
@@ -175,7 +175,7 @@ describe("a snapshot", () => {
     expect(await next.namespace("users").get("1")).toBeUndefined();
   });
 
-  test("with any part changed or cut off is refused as a whole, with what is wrong", async () => {
+  test("is rejected as a whole, with the reason, if it is corrupted or truncated", async () => {
     const cache = start().node("n1");
     for (let key = 0; key < 3; key++) await cache.set(`k${key}`, "value", 60_000);
     await cache.exportTo(file);
@@ -200,7 +200,7 @@ describe("a snapshot", () => {
     expect(await next.importFrom(file)).toMatchObject({ stored: 3 });
   });
 
-  test("of the first version is read, and held to the limits of who reads it", async () => {
+  test("in format version 1 is imported within the importing node's limits", async () => {
     const written = [
       'bf38c4da {"format":"cache-sim snapshot","version":1}',
       'a5355755 {"key":"plain","value":"{\\"a\\":[1,\\"ü\\"]}","untilMs":900000000000000}',
@@ -218,7 +218,7 @@ describe("a snapshot", () => {
     expect(imported).toMatchObject({ stored: 1, failed: 1, error: { code: "invalid-value" } });
   });
 
-  test("is the same whatever is written and read at a time", async () => {
+  test("round-trips multi-byte text when written and read in 5-byte chunks", async () => {
     const hooks = { ...NO_HOOKS, sizes: { snapshotBytesPerPart: 5 } };
     const cache = start({ hooks }).node("n1");
     for (let key = 0; key < 3; key++) await cache.set(`k${key}`, "€€€", 60_000);
@@ -231,7 +231,7 @@ describe("a snapshot", () => {
     expect(await last.get("k2")).toBe("€€€");
   });
 
-  test("of a later version is left to the release that wrote it", async () => {
+  test("in a newer format version is rejected with both version numbers", async () => {
     const cache = start().node("n1");
     const head = Buffer.from('{"format":"cache-sim snapshot","version":2}');
     const checksum = checksumOf(head, 0, head.length).toString(16).padStart(8, "0");
@@ -239,7 +239,7 @@ describe("a snapshot", () => {
     await expect(cache.importFrom(file)).rejects.toThrow("version 2, and this release reads 1");
   });
 
-  test("that cannot be written leaves the former one, and nothing else", async () => {
+  test("that cannot be written leaves the previous file unchanged", async () => {
     const cache = start().node("n1");
     await cache.set("k", 1);
     await expect(cache.exportTo(join(folder, "none", "file"))).rejects.toMatchObject({ code: "disk-failed" });
@@ -255,7 +255,7 @@ describe("a snapshot", () => {
     await expect(cache.exportTo("")).rejects.toMatchObject({ code: "invalid-snapshot" });
   });
 
-  test("replaces files only, and deletes nothing but what it has made", async () => {
+  test("replaces only regular files, follows a symlink, and deletes only its own temporary file", async () => {
     const cache = start().node("n1");
     await cache.set("k", 1);
     mkdirSync(join(folder, "other"));
@@ -274,7 +274,7 @@ describe("a snapshot", () => {
     expect(readdirSync(folder).toSorted()).toEqual(["link", "other", "values.snapshot"]);
   });
 
-  test("says so when the disk is full, and leaves nothing behind", async () => {
+  test("fails with disk-full on ENOSPC, and leaves only the previous file", async () => {
     const full = Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
     const parts = (async function* () {
       yield "a part";
@@ -291,7 +291,7 @@ describe("a snapshot", () => {
     expect(readdirSync(folder)).toEqual(["values.snapshot"]);
   });
 
-  test("is refused by a policy that cannot tell what was written since", async () => {
+  test("cannot be imported under the naive policy", async () => {
     const cache = start({ policy: policyNamed("naive") }).node("n1");
     await expect(cache.importFrom(file)).rejects.toMatchObject({ code: "not-supported" });
   });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { simulate } from "../../sim/cli/entries/index.ts";
 
-test("a value is stale when its time to live is over, though its writer's clock is ahead", () =>
+test("a loaded value becomes stale after its TTL even if the writer's clock is ahead", () =>
   simulate(
     {
       nodes: 2,

@@ -19,7 +19,7 @@ function kindOf(bytes: Uint8Array): string {
   }
 }
 
-test("a stamp is read as it was written, and the frame is behind it", () => {
+test("a frame's clock stamp round-trips, and withoutStamp returns the original frame", () => {
   const bytes = stamped(frame, stamp);
   expect(readStamp(bytes)).toEqual(stamp);
   expect(readStamp(stamped(frame, { sentMs: 0, receiver: null }))).toEqual({ sentMs: 0, receiver: null });
@@ -29,7 +29,7 @@ test("a stamp is read as it was written, and the frame is behind it", () => {
   expect(messageTypeOf(frame)).toBe("ping");
 });
 
-test("a stamp with any bit flipped, or cut off, is refused", () => {
+test("a clock stamp with any bit flipped, or truncated, is rejected", () => {
   const bytes = stamped(frame, stamp);
   for (let bit = 0; bit < STAMP_BYTES * 8; bit++) {
     const damaged = bytes.slice();
@@ -42,7 +42,7 @@ test("a stamp with any bit flipped, or cut off, is refused", () => {
   expect(kindOf(new Uint8Array(0))).toBe("version");
 });
 
-test("numbers that are none are refused", () => {
+test("a clock stamp with a NaN, infinite or fractional field is rejected as malformed", () => {
   expect(kindOf(stamped(frame, { sentMs: Number.NaN, receiver: null }))).toBe("malformed");
   expect(kindOf(stamped(frame, { sentMs: 1, receiver: { incarnation: 0.5, aheadMs: 0 } }))).toBe("malformed");
   expect(kindOf(stamped(frame, { sentMs: 1, receiver: { incarnation: 1, aheadMs: Infinity } }))).toBe(
@@ -50,7 +50,7 @@ test("numbers that are none are refused", () => {
   );
 });
 
-test("of the messages of one incarnation the best counts, and of incarnations the last", () => {
+test("a peer's clock offset comes from the fastest message of its latest incarnation", () => {
   let nowMs = 1000;
   const peers = createPeerClocks(() => nowMs, 0);
   const ahead = (): number => Math.round((peers.of("p")?.aheadMs ?? Number.NaN) + TICK_MS);

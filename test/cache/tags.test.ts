@@ -35,7 +35,7 @@ describe("deleting a tag", () => {
     ]);
   });
 
-  test("deletes what began to be loaded before it was over", async () => {
+  test("invalidates a load that started before the deletion finished", async () => {
     const [here, there] = start();
     let give = (_value: string): void => {};
     const loading = here.getOrLoad("page", () => new Promise<string>((resolve) => (give = resolve)), ada);
@@ -50,7 +50,7 @@ describe("deleting a tag", () => {
     expect(await cluster.await(there.get("page"))).toBe("new");
   });
 
-  test("lets nobody who asks after it share a load from before it", async () => {
+  test("prevents later callers from sharing a load that started before it", async () => {
     const [here, there] = start();
     const gives: ((value: string) => void)[] = [];
     const load = () => new Promise<string>((resolve) => gives.push(resolve));
@@ -68,7 +68,7 @@ describe("deleting a tag", () => {
     expect(await cluster.await(there.get("page"))).toBe("new");
   });
 
-  test("is remembered with what a loader did not find, and with stale values", async () => {
+  test("also invalidates negative entries and stale values", async () => {
     const [here, there] = start();
     let loads = 0;
     const options = { ...ada, ttlMs: 1000, staleMs: 60_000, negativeTtlMs: 60_000 };
@@ -89,7 +89,7 @@ describe("deleting a tag", () => {
     expect(loads).toBe(4);
   });
 
-  test("leaves nothing to who compares and sets", async () => {
+  test("makes compareAndSet treat the key as having no value", async () => {
     const [here] = start({ policy: policyNamed("async-primary") });
     await cluster.await(here.set("page", 1, 60_000, ada));
     const found = await cluster.await(here.read("page"));
@@ -100,7 +100,7 @@ describe("deleting a tag", () => {
     expect(await cluster.await(here.get("page"))).toBe(2);
   });
 
-  test("is seen at once, since values with tags have no near copies", async () => {
+  test("is visible at once, since tagged values get no near-cache copies", async () => {
     const [here, there] = start({ nearCopies: { staleMsMax: 1000 } });
     await cluster.await(here.set("page", 1, 60_000, ada));
     expect(await cluster.await(there.get("page"))).toBe(1);
@@ -110,7 +110,7 @@ describe("deleting a tag", () => {
     expect(await cluster.await(there.get("page"))).toBeUndefined();
   });
 
-  test("needs a majority, and a write that cannot ask has not happened", async () => {
+  test("a tagged write fails as unavailable without a majority, and a tagged load is not stored", async () => {
     const [here] = start();
     for (const name of ["n2", "n3"]) cluster.crash(name);
     const failure = await cluster.await(here.set("page", 1, 60_000, ada).catch((error) => error.code));
@@ -119,7 +119,7 @@ describe("deleting a tag", () => {
     expect(await cluster.await(here.lookupOrLoad("page", () => 1, ada))).toMatchObject({ isStored: false });
   });
 
-  test("takes texts", async () => {
+  test("empty, non-string or too many tags are rejected", async () => {
     const [here] = start();
     for (const tags of ["user", [""], [7], Array(17).fill("t")]) {
       await expect(here.set("k", 1, 1000, { tags } as never)).rejects.toMatchObject({ code: "invalid-tag" });
@@ -128,7 +128,7 @@ describe("deleting a tag", () => {
     await expect(here.get("k", { tags: [] } as never)).rejects.toThrow("tags");
   });
 
-  test("is refused by a policy without versions", async () => {
+  test("is rejected under a policy without versions", async () => {
     const [here] = start({ policy: policyNamed("naive") });
     await expect(here.deleteTag("all")).rejects.toThrow(NotSupportedError);
     await expect(here.set("k", 1, 1000, ada)).rejects.toThrow(NotSupportedError);

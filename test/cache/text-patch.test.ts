@@ -17,7 +17,7 @@ const BASES = {
 const edit = fc.tuple(fc.double({ min: 0, max: 1, noNaN: true }), fc.nat(300), fc.string({ maxLength: 30 }));
 
 test.each(Object.entries(BASES))(
-  "a few edits of a %s text make short patches, which give it back",
+  "a few edits of a %s text produce short patches that reproduce the edited text",
   (_, base) => {
     const rounds = fc.array(fc.array(edit, { maxLength: 4 }), { minLength: 1, maxLength: 4 });
     const property = fc.property(rounds, (all) => {
@@ -39,7 +39,7 @@ test.each(Object.entries(BASES))(
   },
 );
 
-test("a thousand patches give the last text", () => {
+test("applying a thousand patches in order gives the final text", () => {
   let text = BASES.distinct;
   const patches = Array.from({ length: 1000 }, (_, round) => {
     const [before, at] = [text, (round * 7919) % text.length];
@@ -49,7 +49,7 @@ test("a thousand patches give the last text", () => {
   expect(patched(BASES.distinct, patches) === text).toBe(true);
 });
 
-test("another text has no patch, and a patch does not fit a shorter base", () => {
+test("patchBetween returns null for unrelated texts, and patched returns null for too short a base", () => {
   expect(patchBetween(BASES.distinct, BASES.repetitive)).toBeNull();
   expect(patched("abc", [[[1, 3]]])).toBeNull();
 });

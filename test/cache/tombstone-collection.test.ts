@@ -11,7 +11,7 @@ afterEach(() => cluster.stop());
 const sizes = (): number[] => cluster.names.map((name) => cluster.node(name).getStateSnapshot().records.size);
 
 describe("a tombstone", () => {
-  test("is kept past its grace while a replica is away, and keeps out what that one brings back", async () => {
+  test("outlives its grace period while a replica is partitioned, so the old value does not return", async () => {
     cluster = createCluster(3, { timing: TIMING });
     await cluster.await(cluster.node("n1").set("k", "old", 3_600_000));
     cluster.network.cut(["n3"], ["n1", "n2"]);
@@ -28,7 +28,7 @@ describe("a tombstone", () => {
     for (const name of cluster.names) expect(await cluster.node(name).get("k")).toBeUndefined();
   });
 
-  test("is forgotten by all soon after its grace when all are there", async () => {
+  test("is dropped by all replicas soon after its grace period when all are reachable", async () => {
     cluster = createCluster(3, { timing: TIMING });
     await cluster.await(cluster.node("n1").set("k", "old"));
     await cluster.await(cluster.node("n1").delete("k"));
@@ -41,7 +41,7 @@ describe("a tombstone", () => {
     }
   });
 
-  test("that one replica was not told to forget keeps no later write out", async () => {
+  test("left over on one replica does not hide a later write", async () => {
     cluster = createCluster(3, { timing: TIMING });
     for (let value = 0; value < 5; value++) await cluster.await(cluster.node("n1").set("k", value));
     await cluster.await(cluster.node("n1").delete("k"));
@@ -56,7 +56,7 @@ describe("a tombstone", () => {
     expect(await cluster.await(cluster.node("n1").get("k"))).toBe("new");
   });
 
-  test("is settled by another replica when the first one has no use for it any more", async () => {
+  test("left over on a partitioned replica is dropped after the partition heals", async () => {
     cluster = createCluster(3, { timing: TIMING });
     await cluster.await(cluster.node("n1").set("k", "old"));
     await cluster.await(cluster.node("n1").delete("k"));
@@ -69,7 +69,7 @@ describe("a tombstone", () => {
     expect(sizes()).toEqual([0, 0, 0]);
   });
 
-  test("is not settled by a confirmation of an incarnation that is over", async () => {
+  test("is still dropped, and the key stays deleted, when a replica restarts during collection", async () => {
     cluster = createCluster(3, { timing: TIMING });
     await cluster.await(cluster.node("n1").set("k", "old"));
     await cluster.await(cluster.node("n1").delete("k"));
@@ -82,7 +82,7 @@ describe("a tombstone", () => {
   });
 
   test.each(sampled([3, 1], 2))(
-    "is one of many that end together, and %d nodes forget them in short steps",
+    "is dropped in small batches when 3000 keys expire together on %d nodes",
     async (count) => {
       cluster = createCluster(count, { timing: TIMING });
       const entries = Array.from({ length: 3000 }, (_, index): [string, number] => [`k${index}`, index]);

@@ -12,7 +12,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
     return cluster.node("n1");
   }
 
-  test("lets a value live longer, for every node and after repair", async () => {
+  test("extends the TTL of a value for every node", async () => {
     const cache = start();
     await cluster.await(cache.set("k", "v", 1000));
     await cluster.pass(500);
@@ -23,7 +23,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
     expect(await cluster.await(cache.get("k"))).toBeUndefined();
   });
 
-  test("never lets it live shorter", async () => {
+  test("never shortens the TTL", async () => {
     const cache = start();
     await cluster.await(cache.set("k", "v", 10_000));
     expect(await cluster.await(cache.touch("k", 1))).toBe(true);
@@ -31,7 +31,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
     expect(await cluster.await(cache.get("k"))).toBe("v");
   });
 
-  test("says when there is nothing, or no more, to touch", async () => {
+  test("returns false for a missing, expired or deleted key", async () => {
     const cache = start();
     expect(await cluster.await(cache.touch("k", 1000))).toBe(false);
     await cluster.await(cache.set("k", "v", 100));
@@ -43,7 +43,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
     expect(await cluster.await(cache.get("k"))).toBeUndefined();
   });
 
-  test("finds nothing where it is remembered that there is no value, for no longer than before", async () => {
+  test("returns false for a negative entry, and does not extend it", async () => {
     const cache = start();
     await cluster.await(cache.getOrLoad("k", () => undefined, { negativeTtlMs: 1000 }));
     expect(await cluster.await(cluster.node("n2").touch("k", 60_000))).toBe(false);
@@ -52,7 +52,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
   });
 
   // No replica of a chain misses a write.
-  test.skipIf(name === "chain")("reaches a replica that missed it, by repair", async () => {
+  test.skipIf(name === "chain")("reaches a partitioned replica through background repair", async () => {
     start();
     // The last of its replicas: without the first, a primary would be missing.
     const [first = "", second = "", last = ""] = createPlacement({
@@ -71,7 +71,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
     expect(held[1]).toEqual(held[0]);
   });
 
-  test("a stale value that is touched is fresh again", async () => {
+  test("makes a stale value fresh again", async () => {
     const cache = start();
     const options = { ttlMs: 1000, staleMs: 5000 };
     await cluster.await(cache.getOrLoad("k", () => "v", options));
@@ -81,7 +81,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
     expect(await cluster.await(cache.get("k"))).toBe("v");
   });
 
-  test("while it is loaded again, lets what is loaded take its place", async () => {
+  test("during a reload does not prevent the loaded value from being stored", async () => {
     const cache = start();
     const options = { ttlMs: 1000, staleMs: 50_000 };
     await cluster.await(cache.getOrLoad("k", () => "old", options));
@@ -99,7 +99,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
     for (const name of cluster.names) expect(await cluster.await(cluster.node(name).get("k"))).toBe("new");
   });
 
-  test("while it is loaded again, does not hide what was set or deleted since", async () => {
+  test("during a reload does not undo a later set or delete", async () => {
     const cache = start();
     const options = { ttlMs: 1000, staleMs: 50_000 };
     for (const key of ["set", "deleted"]) await cluster.await(cache.getOrLoad(key, () => "old", options));
@@ -127,7 +127,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
     expect(cache.getStats()).toMatchObject({ writes: 2, latencies: { touch: { count: 1 } } });
   });
 
-  test("keeps the value that was set or deleted since it began", async () => {
+  test("does not undo a concurrent set or delete", async () => {
     const cache = start();
     await cluster.await(cache.set("set", "old"));
     await cluster.await(cache.set("deleted", "old"));
@@ -140,7 +140,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
     }
   });
 
-  test("of many at once, one counts, and all nodes agree on it", async () => {
+  test("leaves the same expiry time on all replicas after concurrent touches", async () => {
     const cache = start();
     await cluster.await(cache.set("k", "v", 1000));
     await cluster.await(
@@ -154,7 +154,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
     expect(ends[0]).toBeGreaterThan(1_002_000);
   });
 
-  test("that finds nothing puts that on a majority: no later read finds what is older", async () => {
+  test("a touch that finds a tombstone writes it to a majority, so no later read finds the old value", async () => {
     cluster = createCluster(3, { latencyMs: 10, timing: { repairMs: 3_600_000 } });
     await cluster.await(cluster.node("n1").set("k", "v", 60_000));
     await cluster.pass(100);
@@ -171,7 +171,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
     expect(await cluster.await(cluster.node("n3").get("k"))).toBeUndefined();
   });
 
-  test("that is late does not bring a value back over the one that was loaded instead", async () => {
+  test("a delayed touch does not bring back an expired value over a newly loaded one", async () => {
     cluster = createCluster(3, { latencyMs: 10, timing: { repairMs: 3_600_000 } });
     // Revisions of one value are ordered by their nodes: that of the touch would win.
     const [loader, toucher] = ["n1", "n3"] as const;
@@ -190,7 +190,7 @@ describe.each(soundPolicies)("touch, with %s", (name) => {
   });
 });
 
-test("touch is refused by a policy that cannot", async () => {
+test("touch fails with NotSupportedError under the naive policy", async () => {
   cluster = createCluster(1, { policy: policyNamed("naive") });
   const refused = cluster.node("n1").touch("k", 1000);
   await expect(refused).rejects.toThrow(NotSupportedError);

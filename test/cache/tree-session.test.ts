@@ -63,7 +63,7 @@ function createPair({ hooks = NO_HOOKS, isDelayed = () => false }: PairOptions =
   return { caches, sent, pass, release, keys, setAlone };
 }
 
-test("one difference among many is found in messages by the logarithm of their number", async () => {
+test("Merkle tree repair finds one differing key among 2000 with only a few messages", async () => {
   const { caches, sent, pass, keys, setAlone } = createPair();
   for (let index = 0; index < 2000; index++) await caches[0]?.set(`key-${index}`, index);
   await pass(2);
@@ -94,7 +94,7 @@ test("one difference among many is found in messages by the logarithm of their n
   expect(left).toEqual(right);
 });
 
-test("many differences are all found and fetched, however many, and both are the same", async () => {
+test("Merkle tree repair makes two nodes equal when 300 keys differ", async () => {
   const { caches, pass, keys, setAlone } = createPair();
   for (let index = 0; index < 300; index++) await caches[0]?.set(`key-${index}`, index);
   await pass(1);
@@ -106,7 +106,7 @@ test("many differences are all found and fetched, however many, and both are the
   expect(first).toEqual(second);
 });
 
-test("long keys, of which an answer names few, are all fetched in one round", async () => {
+test("Merkle tree repair fetches 5000 long keys in one round, over many pages", async () => {
   const { pass, keys, setAlone } = createPair();
   await pass(1);
   for (let index = 0; index < 5000; index++) await setAlone(`${"long ".repeat(40)}${index}`, index);
@@ -116,7 +116,7 @@ test("long keys, of which an answer names few, are all fetched in one round", as
   expect(first).toEqual(second);
 });
 
-test("a round continues after a full page whose keys have all arrived by another route meanwhile", async () => {
+test("Merkle tree repair continues past a full page whose keys have all arrived by other means", async () => {
   const firstPage: string[] = [];
   const { caches, pass, release, keys, setAlone } = createPair({
     // The keys of a single range fill a page, so the response omits all other ranges.

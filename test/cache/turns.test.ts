@@ -15,7 +15,7 @@ function operationOn(key: string) {
   };
 }
 
-test("each has the key for itself, in the order in which they came, and who gave up is passed over", async () => {
+test("the per-key queue grants turns in arrival order, and skips an operation that has ended", async () => {
   const turns = createTurns();
   const [first, second, third] = [operationOn("k"), operationOn("k"), operationOn("k")];
   expect(turns.take(first.operation)).toBeNull();
@@ -32,7 +32,7 @@ test("each has the key for itself, in the order in which they came, and who gave
   expect(turns.isFree("k")).toBe(true);
 });
 
-test("who has the turn does not wait for itself", async () => {
+test("the per-key queue is reentrant for the operation that holds the turn", async () => {
   const turns = createTurns();
   const [first, second] = [operationOn("k"), operationOn("k")];
   expect(turns.take(first.operation)).toBeNull();

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { createControlledClock } from "@phyxius/clock";
 import { createInFlight } from "../../src/base/in-flight.ts";
 
-test("work that begins in the future took its time from another clock, and is noticed", () => {
+test("in-flight work with a start time in the future is counted as an error", () => {
   const clock = createControlledClock();
   const counts = new Map<string, () => number>();
   const underWay = createInFlight(clock, { holds: (what, count) => void counts.set(what, count) });

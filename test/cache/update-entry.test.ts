@@ -14,8 +14,8 @@ function settled<T>(work: Promise<T>): Promise<T> {
   return cluster.await(work);
 }
 
-describe.each([1, 3])("with %i nodes, a change of an entry", (count) => {
-  test("sees the time that is left, and may end the value earlier", async () => {
+describe.each([1, 3])("updateEntry with %i nodes", (count) => {
+  test("passes the remaining TTL to the callback, and can shorten it", async () => {
     const cache = start(count);
     await settled(cache.set("k", "v", 10_000));
     await cluster.pass(4000);
@@ -32,7 +32,7 @@ describe.each([1, 3])("with %i nodes, a change of an entry", (count) => {
     expect(await settled(cache.get("k"))).toBeUndefined();
   });
 
-  test("changes nothing where it says nothing of it, and deletes with undefined", async () => {
+  test("changes nothing without next, and deletes the key when the next value is undefined", async () => {
     const cache = start(count);
     await settled(cache.set("k", "v"));
     expect(await settled(cache.updateEntry("k", (entry) => ({ result: entry?.value })))).toBe("v");
@@ -40,7 +40,7 @@ describe.each([1, 3])("with %i nodes, a change of an entry", (count) => {
     expect(await settled(cache.get("k"))).toBeUndefined();
   });
 
-  test("that throws leaves the value alone", async () => {
+  test("leaves the value unchanged if the callback throws", async () => {
     const cache = start(count);
     await settled(cache.set("k", "v"));
     const failing = cache.updateEntry("k", () => {
@@ -50,13 +50,13 @@ describe.each([1, 3])("with %i nodes, a change of an entry", (count) => {
     expect(await settled(cache.get("k"))).toBe("v");
   });
 
-  test("that is async is refused", async () => {
+  test("rejects an async callback", async () => {
     const cache = start(count);
     const change = async () => ({ result: 1, next: { value: "v" } });
     await expect(settled(cache.updateEntry("k", change as never))).rejects.toThrow("must not be async");
   });
 
-  test("can be made many times at once, and nothing is lost", async () => {
+  test("loses none of 30 concurrent updates", async () => {
     const cache = start(count);
     const add = () =>
       cache.updateEntry<number, number>("n", (entry) => {
@@ -68,12 +68,12 @@ describe.each([1, 3])("with %i nodes, a change of an entry", (count) => {
   });
 });
 
-test("other policies refuse it", async () => {
+test("updateEntry fails with NotSupportedError under abd", async () => {
   const cache = start(3, "abd");
   await expect(cache.updateEntry("k", () => ({ result: 1 }))).rejects.toThrow(NotSupportedError);
 });
 
-describe("a value without an end", () => {
+describe("a value with an infinite TTL", () => {
   test.each(["paxos", "abd"])("stays until it is deleted, with %s", async (policy) => {
     const cache = start(3, policy);
     await settled(cache.set("k", "v", Number.POSITIVE_INFINITY));

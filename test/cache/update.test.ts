@@ -15,7 +15,7 @@ function settled<T>(work: Promise<T>): Promise<T> {
 }
 
 describe("update", () => {
-  test("loses nothing when all nodes change a key at once, and gives each what it has made", async () => {
+  test("loses no concurrent update from any node, and returns each caller's own result", async () => {
     start();
     const options = { deadlineMs: 30_000 };
     const all = cluster.names.flatMap((name) => Array.from({ length: 10 }, () => cluster.node(name)));
@@ -25,7 +25,7 @@ describe("update", () => {
     expect(await settled(cluster.node("n3").get("k"))).toBe(all.length);
   });
 
-  test("keeps the time that a value has left, unless it is given another", async () => {
+  test("keeps the remaining TTL unless a new TTL is given", async () => {
     const cache = start();
     await settled(cache.set("k", { count: 1 }, 5000));
     await cluster.pass(2000);
@@ -45,7 +45,7 @@ describe("update", () => {
     expect(await settled(cache.update("k", add))).toEqual({ count: 1 });
   });
 
-  test("takes undefined for none, and leaves alone what stays as it is", async () => {
+  test("deletes the key on undefined, and keeps the version if the value is unchanged", async () => {
     const cache = start();
     expect(await settled(cache.update("k", (value) => value))).toBeUndefined();
     await settled(cache.set("k", "v"));
@@ -71,7 +71,7 @@ describe("update", () => {
     expect(cache.getStats().policyErrors).toBeUndefined();
   });
 
-  test("finds no value whose tag was deleted, and keeps the tags of others", async () => {
+  test("treats a value whose tag was deleted as missing, and keeps the tags of a live value", async () => {
     const cache = start();
     await settled(cache.set("old", 1, 60_000, { tags: ["t"] }));
     await settled(cache.deleteTag("t"));
@@ -84,7 +84,7 @@ describe("update", () => {
     expect(await settled(cache.get("new"))).toBeUndefined();
   });
 
-  test("stands in the audit log, and is refused by policies that cannot do it", async () => {
+  test("writes to the audit log, and is rejected under abd", async () => {
     const cache = start();
     await settled(cache.update("k", () => 1));
     expect(cache.getAuditLog({ type: "cache.update" }).map(({ type }) => type)).toEqual([
@@ -97,7 +97,7 @@ describe("update", () => {
 });
 
 describe("increment", () => {
-  test("adds to what is there, in a namespace too", async () => {
+  test("starts from zero and adds any amount, in a namespace too", async () => {
     const cache = start();
     expect(await settled(cache.increment("k"))).toBe(1);
     expect(await settled(cluster.node("n2").increment("k", 0.5))).toBe(1.5);
@@ -108,7 +108,7 @@ describe("increment", () => {
     expect(await settled(visits.increment("k"))).toBe(1);
   });
 
-  test("refuses what it cannot add, or not exactly", async () => {
+  test("rejects NaN, a non-numeric value, and a sum beyond the safe integer range", async () => {
     const cache = start();
     await settled(cache.set("text", "7"));
     await settled(cache.set("large", Number.MAX_SAFE_INTEGER));

@@ -14,7 +14,7 @@ async function levels(options: Partial<CacheOptions>): Promise<Readonly<Record<s
   return Object.fromEntries(cache.getUsage().map(({ what, level, max }) => [what, `${level}/${max}`]));
 }
 
-test("a node says how full it is: a deleted key takes its place until its grace is over", async () => {
+test("getUsage reports each limit's level, counting a tombstone as a record", async () => {
   expect(await levels({ limits: { recordsMax: 10, journalEntriesMax: 6, hintsMax: 5 } })).toEqual({
     records: "3/10",
     hints: "0/5",
@@ -22,15 +22,15 @@ test("a node says how full it is: a deleted key takes its place until its grace 
   });
 });
 
-test("a node that is full is no fuller than it may be", async () => {
+test("getUsage reports a full node at its record limit, not above it", async () => {
   expect(await levels({ limits: { recordsMax: 2 } })).toMatchObject({ records: "2/2" });
 });
 
-test("values that are evicted leave records, which are counted apart", async () => {
+test("getUsage counts the records of evicted keys separately from values", async () => {
   const full = await levels({ eviction: "lru", limits: { recordsMax: 1, stubsMax: 5 } });
   expect(full).toMatchObject({ records: "3/6", values: "1/1" });
 });
 
-test("near copies have a bound of their own", async () => {
+test("getUsage reports a separate limit for near-cache copies", async () => {
   expect(await levels({ nearCopies: { recordsMax: 7 } })).toMatchObject({ nearCopies: "0/7" });
 });

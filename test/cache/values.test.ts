@@ -21,7 +21,7 @@ afterEach(async () => {
   cluster = undefined;
 });
 
-describe("what JSON does not keep is refused, with its place", () => {
+describe("a value that JSON cannot represent", () => {
   test.each<[unknown, string, string]>([
     [new Map([["a", 1]]), "value", "class Map"],
     [{ seen: new Set([1]) }, "value.seen", "class Set"],
@@ -48,7 +48,7 @@ describe("what JSON does not keep is refused, with its place", () => {
     [{ toJSON: () => 1 }, "value.toJSON", "function"],
     [new (class extends Array {})(), "value", "class"],
     [undefined, "value", "undefined"],
-  ])("%o: %s", async (value, place, reason) => {
+  ])("%o is rejected with an error that names %s", async (value, place, reason) => {
     cache = createCache();
     const error: Error = await cache.set("k", value).then(
       () => new Error("it was stored"),
@@ -60,7 +60,7 @@ describe("what JSON does not keep is refused, with its place", () => {
     expect(await cache.lookup("k")).toEqual({ status: "miss" });
   });
 
-  test("so is a value that cannot be looked at", async () => {
+  test("is rejected if a getter throws", async () => {
     cache = createCache();
     const value = {
       get broken(): never {
@@ -70,7 +70,7 @@ describe("what JSON does not keep is refused, with its place", () => {
     await expect(cache.set("k", value)).rejects.toMatchObject({ code: "invalid-value" });
   });
 
-  test("so is what a loader gives", async () => {
+  test("is rejected with its path when a loader returns it", async () => {
     cache = createCache();
     const loading = cache.getOrLoad("k", () => ({ at: new Date(0) }));
     await expect(loading).rejects.toMatchObject({
@@ -80,7 +80,7 @@ describe("what JSON does not keep is refused, with its place", () => {
   });
 });
 
-describe("what JSON keeps comes back as it was", () => {
+describe("the default serializer", () => {
   let deep: unknown = 1;
   for (let level = 0; level < 1000; level++) deep = { deep };
   const shared = { a: 1 };
@@ -92,13 +92,13 @@ describe("what JSON keeps comes back as it was", () => {
     ["a part that stands twice", [shared, shared]],
     ["something deep", deep],
     ["a name that objects have", JSON.parse('{"__proto__": 1, "constructor": 2, "toJSON": 3}')],
-  ])("%s", async (_name, value) => {
+  ])("round-trips %s", async (_name, value) => {
     cache = createCache();
     await cache.set("k", value);
     expect(await cache.get("k")).toStrictEqual(value);
   });
 
-  test("an object without a prototype, one of another realm, and a property that is undefined", async () => {
+  test("accepts null-prototype and cross-realm objects, and omits undefined properties", async () => {
     cache = createCache();
     await cache.set("bare", Object.assign(Object.create(null), { a: 1 }));
     expect(await cache.get("bare")).toEqual({ a: 1 });
@@ -109,7 +109,7 @@ describe("what JSON keeps comes back as it was", () => {
   });
 });
 
-describe("an own serializer", () => {
+describe("a custom serializer", () => {
   /** Keeps all that `structuredClone` does. */
   const rich: Serializer = {
     stringify: (value) => serialize(value).toString("base64"),
@@ -117,7 +117,7 @@ describe("an own serializer", () => {
   };
   const value = { at: new Date(0), tags: new Set(["a"]), none: [undefined] };
 
-  test("keeps what it can, wherever it is read", async () => {
+  test("round-trips its values through get, peek and loads on any node", async () => {
     cluster = createCluster(4, { serializer: rich, nearCopies: { staleMsMax: 1000 } });
     const [one, other] = [cluster.node("n1"), cluster.node("n4")];
     await cluster.await(one.set("k", value));
@@ -133,13 +133,13 @@ describe("an own serializer", () => {
     });
   });
 
-  test("may be JSON itself, which keeps what it can of any value", async () => {
+  test("may be JSON itself, with JSON's lossy conversions", async () => {
     cache = createCache({ serializer: JSON });
     await cache.set("k", { at: new Date(0), tags: new Map([["a", 1]]), price: Number.NaN });
     expect(await cache.get("k")).toEqual({ at: "1970-01-01T00:00:00.000Z", tags: {}, price: null });
   });
 
-  test("may make an empty text, or one that begins like the cache's own", async () => {
+  test("may produce an empty string, or one that starts like the cache's internal markers", async () => {
     const plain: Serializer = { stringify: String, parse: (text) => text };
     cache = createCache({ serializer: plain });
     for (const text of ["", "@5:x", "=", "{"]) {
@@ -148,7 +148,7 @@ describe("an own serializer", () => {
     }
   });
 
-  test("may not make a text that would change on its way to other nodes", async () => {
+  test("is rejected if it produces a lone surrogate", async () => {
     cluster = createCluster(3, { serializer: { stringify: String, parse: (text) => text } });
     await expect(cluster.await(cluster.node("n1").set("k", "a\ud83d"))).rejects.toMatchObject({
       code: "invalid-value",
@@ -158,13 +158,13 @@ describe("an own serializer", () => {
     expect(await cluster.await(cluster.node("n2").get("k"))).toBe("a\ud83d\ude00");
   });
 
-  test("may not make a text that would be read as bytes", async () => {
+  test("is rejected if it produces the cache's marker for binary values", async () => {
     cache = createCache({ serializer: { stringify: String, parse: (text) => text } });
     const read = cache.set("k", "\0bytes:AQ==").then(() => cache.get("k"));
     await expect(read).rejects.toMatchObject({ code: "invalid-value" });
   });
 
-  test("reads what was stored without it; without it, its values are told from others, and loaded anew", async () => {
+  test("reads default-format values, while nodes without it reject and reload its values", async () => {
     cluster = createCluster(2);
     await cluster.await(cluster.node("n1").set("old", [1]));
     const transport = cluster.network.join("n2");
@@ -182,7 +182,7 @@ describe("an own serializer", () => {
     expect(await cluster.await(cache.get("new"))).toBe(1);
   });
 
-  test("that fails is told apart from a cache that does", async () => {
+  test("has its stringify and parse errors reported to the caller, and must have both methods", async () => {
     const broken: Serializer = {
       stringify: (given) => (given === 1 ? (undefined as unknown as string) : JSON.stringify(given)),
       parse() {
@@ -199,8 +199,8 @@ describe("an own serializer", () => {
   });
 });
 
-describe("bytes", () => {
-  test("come back as they were, in memory of their own", async () => {
+describe("binary values", () => {
+  test("round-trip as a Uint8Array with its own buffer", async () => {
     cache = createCache();
     const bytes = Uint8Array.from({ length: 256 }, (_, byte) => byte);
     await cache.set("k", Buffer.from(bytes));
@@ -209,13 +209,13 @@ describe("bytes", () => {
     expect(found?.buffer.byteLength).toBe(256);
   });
 
-  test("may be of another realm, such as that of a test runner", async () => {
+  test("may be a Uint8Array from another realm, such as a test runner's", async () => {
     cache = createCache();
     await cache.set("k", runInNewContext("Uint8Array.of(1, 2)"));
     expect(await cache.get("k")).toEqual(Uint8Array.of(1, 2));
   });
 
-  test("are refused by nodes that do not know them, and not taken for something else", async () => {
+  test("are stored with a marker that older releases reject instead of parsing as JSON", async () => {
     cache = createCache();
     await cache.set("k", Uint8Array.of(1));
     const [record] = cache.getStateSnapshot().records.values();
@@ -225,7 +225,7 @@ describe("bytes", () => {
   });
 });
 
-test("a string comes back as it was, with or without characters that JSON escapes", async () => {
+test("a string round-trips with or without characters that JSON escapes", async () => {
   cache = createCache();
   for (const value of ["", "plain", '"', 'a"b', '"a"', "\\", "a\\n", "a\nb", "\0", "é😀", "\ud800", "=x"]) {
     await cache.set("k", value, 60_000);

@@ -39,7 +39,7 @@ const version: fc.Arbitrary<Version> = fc.record(
 const reason = fc.constantFrom("touch" as const, "fill" as const);
 
 describe("versions", () => {
-  test("are in one total order", () => {
+  test("are totally ordered", () => {
     fc.assert(
       fc.property(version, version, version, (a, b, c) => {
         expect(Math.sign(compareVersions(a, b))).toBe(-Math.sign(compareVersions(b, a)) + 0);
@@ -51,7 +51,7 @@ describe("versions", () => {
     );
   });
 
-  test("go by the counter, then by the node, then by its incarnation, then by the revision", () => {
+  test("are ordered by counter, then node, then incarnation, then revision", () => {
     const byN2 = { node: "n2", incarnation: 1 };
     const inOrder: Version[] = [
       { counter: 1, node: "n2", incarnation: 9 },
@@ -75,7 +75,7 @@ describe("versions", () => {
     expect([...inOrder].reverse().sort(compareVersions)).toEqual(inOrder);
   });
 
-  test("what is loaded in the place of a value is newer than every touch of that value", () => {
+  test("a load that replaces a value is newer than every touch of that value", () => {
     fc.assert(
       fc.property(version, fc.nat({ max: 1000 }), (seen, earlier) => {
         const [toucher, filler] = [createRevisions("n9", 1), createRevisions("n1", 1)];
@@ -86,7 +86,7 @@ describe("versions", () => {
     );
   });
 
-  test("the tombstone of an expired value is newer than its touches, and older than every value that is newer", () => {
+  test("an expired value's tombstone is newer than its touches, and older than any later load", () => {
     fc.assert(
       fc.property(version, fc.nat({ max: 99 }), fc.boolean(), (before, earlier, wasLoaded) => {
         const [busy, fresh] = [createRevisions("n9", 1), createRevisions("n1", 1)];
@@ -106,7 +106,7 @@ describe("versions", () => {
     );
   });
 
-  test("a fill in the place of a write that was filled for years is newer, and can be sent", () => {
+  test("a load after two million earlier loads is still newer, and its revision is a safe integer", () => {
     const revisions = createRevisions("n1", 1);
     const write = { counter: 5, node: "n2", incarnation: 1 };
     const last = revisions.after(
@@ -119,7 +119,7 @@ describe("versions", () => {
     expect(compareVersions(next, { ...write, counter: 6 })).toBeLessThan(0);
   });
 
-  test("two loads of a node differ, also when it has met the highest numbers of touches in between", () => {
+  test("a node's loads get distinct versions, even after it has seen the highest touch number", () => {
     const write: Version = { counter: 7, node: "n2", incarnation: 1 };
     const revisions = createRevisions("n1", 1);
     const first = revisions.after(write, "fill");
@@ -128,7 +128,7 @@ describe("versions", () => {
     expect(new Set(loads.map(formatVersion)).size).toBe(loads.length);
   });
 
-  test("a touch of what was loaded is older than every other load that is newer", () => {
+  test("a touch of a loaded value stays older than any newer load", () => {
     fc.assert(
       fc.property(version, fc.nat({ max: 9 }), fc.integer({ min: 1, max: 4 }), (seen, earlier, touches) => {
         const [first, second, toucher] = ["n1", "n2", "n3"].map((node) => createRevisions(node, 1));
@@ -146,7 +146,7 @@ describe("versions", () => {
     );
   });
 
-  test("a revision is newer than its write and older than every write that is", () => {
+  test("a revision is newer than its write and older than every later write", () => {
     fc.assert(
       fc.property(version, version, fc.array(reason, { maxLength: 4 }), (seen, other, reasons) => {
         const revisions = createRevisions("n1", 1);
@@ -163,7 +163,7 @@ describe("versions", () => {
     );
   });
 
-  test("a node that has touched and loaded for months goes on, and others can tell its versions apart", () => {
+  test("revisions keep increasing when touch numbers pass 2^32", () => {
     const value: Version = { counter: 7, node: "n2", incarnation: 1 };
     for (const used of [2 ** 32 - 4, 2 ** 32, 2 ** 40]) {
       const revisions = createRevisions("n1", 1);
@@ -199,7 +199,7 @@ describe("versions", () => {
   });
 });
 
-test("a counter of any size is printed as JavaScript prints it", () => {
+test("formatVersion prints a counter of any size as JavaScript does", () => {
   fc.assert(
     fc.property(
       fc.oneof(fc.maxSafeNat(), fc.double(), fc.constantFrom(2 ** 31, 1e15, 1e15 + 7)),

@@ -73,6 +73,6 @@ test.each<[string, string]>([
      const cache = await openCache({ durability: "journal", disk: createFileDisk(folder) });
      await cache.set("k", 1); console.log(await cache.get("k")); rmSync(folder, { recursive: true });`,
   ],
-])("a program exits by itself without stopping its cache: %s", async (_name, program) => {
+])("the process exits by itself once the program has finished: %s", async (_name, program) => {
   expect(await execute(program)).toEqual({ printed: "1\n", code: 0 });
 });

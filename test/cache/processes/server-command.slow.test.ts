@@ -116,7 +116,7 @@ describe("phyxius-cache", () => {
     },
   );
 
-  test("runs a node that tells how it is, and ends in order", async () => {
+  test("serves commands, INFO, health probes and metrics, and exits with 0 on SIGTERM", async () => {
     const { child, port, http } = await startNode();
     const client = await connectRaw(port);
     expect(await client.ask("SET", "k", "v")).toBe("+OK\r\n");
@@ -130,7 +130,7 @@ describe("phyxius-cache", () => {
     await client.closed;
   });
 
-  test("keeps what was stored in its journal", async () => {
+  test("keeps stored values across SIGKILL when started with --journal", async () => {
     const journal = folder();
     const first = await startNode("--journal", journal);
     expect(await (await connectRaw(first.port)).ask("SET", "k", "v")).toBe("+OK\r\n");
@@ -140,7 +140,7 @@ describe("phyxius-cache", () => {
     expect(await (await connectRaw(second.port)).ask("GET", "k")).toBe("$1\r\nv\r\n");
   });
 
-  test("takes what the command line does not say from the environment, and else from a file", async () => {
+  test("takes settings missing from the command line from the environment, then from the config file", async () => {
     const config = join(folder(), "cache.yaml");
     writeFileSync(config, "port: 0\nhttp-port: many\npassword: of the file\n");
     const env = { PHYXIUS_CONFIG: config, PHYXIUS_HTTP_PORT: "0" };
@@ -153,7 +153,7 @@ describe("phyxius-cache", () => {
   });
 
   test.runIf(isFull && process.platform === "linux")(
-    "goes on when its errors go to a full disk as well",
+    "keeps serving when both stdout and stderr go to a full disk",
     async () => {
       const [port = 0] = await freePorts(1);
       const command = [
@@ -174,25 +174,28 @@ describe("phyxius-cache", () => {
     },
   );
 
-  test.runIf(process.platform === "linux")("goes on when the disk with its log is full", async () => {
-    const [port = 0] = await freePorts(1);
-    const child = spawn(
-      "sh",
-      ["-c", 'exec "$0" "$@" > /dev/full', process.execPath, program, `--port=${port}`, "--http-port=0"],
-      {
-        stdio: ["ignore", "ignore", "pipe"],
-      },
-    );
-    started.push(child);
-    const [text] = (await once(child.stderr, "data")) as [Buffer];
-    expect(String(text)).toContain("cannot write the output: ENOSPC");
-    const client = await connectRaw(port);
-    expect(await client.ask("SET", "k", "v")).toBe("+OK\r\n");
-    child.kill("SIGTERM");
-    expect((await once(child, "exit"))[0]).toBe(0);
-  });
+  test.runIf(process.platform === "linux")(
+    "keeps serving and reports ENOSPC when stdout goes to a full disk",
+    async () => {
+      const [port = 0] = await freePorts(1);
+      const child = spawn(
+        "sh",
+        ["-c", 'exec "$0" "$@" > /dev/full', process.execPath, program, `--port=${port}`, "--http-port=0"],
+        {
+          stdio: ["ignore", "ignore", "pipe"],
+        },
+      );
+      started.push(child);
+      const [text] = (await once(child.stderr, "data")) as [Buffer];
+      expect(String(text)).toContain("cannot write the output: ENOSPC");
+      const client = await connectRaw(port);
+      expect(await client.ask("SET", "k", "v")).toBe("+OK\r\n");
+      child.kill("SIGTERM");
+      expect((await once(child, "exit"))[0]).toBe(0);
+    },
+  );
 
-  test("gives up values used longest ago when its memory is full", async () => {
+  test("evicts the least recently used values when it reaches --max-memory", async () => {
     const { port } = await startNode("--max-memory=100kb");
     const client = await connectRaw(port);
     for (let key = 0; key < 50; key++) {
@@ -201,7 +204,7 @@ describe("phyxius-cache", () => {
     expect(await client.ask("EXISTS", "k0", "k49")).toBe(":1\r\n");
   });
 
-  test("encrypts what clients and other nodes tell it", async () => {
+  test("uses TLS for clients and peers, and rejects a peer without a certificate", async () => {
     const certificate = (name: string): string =>
       fileURLToPath(new URL(`../../support/certificates/${name}`, import.meta.url));
     const ports = await freePorts(2);
@@ -232,7 +235,7 @@ describe("phyxius-cache", () => {
     for (const client of clients) client.disconnect();
   });
 
-  test("says in one line what is wrong", async () => {
+  test("reports a startup error in one line and exits with code 2", async () => {
     const { port } = await startNode();
     const config = join(folder(), "cache.yaml");
     writeFileSync(config, "max-memroy: 5mb\n");
@@ -264,7 +267,7 @@ describe("phyxius-cache", () => {
 });
 
 describe("phyxius-cache dev", () => {
-  test("starts three nodes, of which one may be killed", async () => {
+  test("starts three nodes that keep serving when one is killed", async () => {
     // A folder is for one node.
     const child = start(["dev"], { PHYXIUS_JOURNAL: folder() });
     const ready = /(redis:\/\/127\.0\.0\.1:(\d+)  \(kill (\d+)[^]*){3}/;
@@ -285,7 +288,7 @@ describe("phyxius-cache dev", () => {
     await last.closed;
   });
 
-  test.runIf(isFull)("starts them again, even if all of them were killed", async () => {
+  test.runIf(isFull)("restarts its nodes, even if all of them were killed", async () => {
     const child = start(["dev"]);
     const [text] = await heard(child, /(\(kill (\d+)[^]*){3}/);
     for (const [, pid] of text.matchAll(/\(kill (\d+)/g)) process.kill(Number(pid), "SIGKILL");
@@ -294,14 +297,14 @@ describe("phyxius-cache dev", () => {
     expect((await once(child, "exit"))[0]).toBe(0);
   });
 
-  test.runIf(isFull)("ends without a stack when nobody reads what it prints", () => {
+  test.runIf(isFull)("exits without a stack trace when its output pipe is closed", () => {
     const { stderr } = spawnSync("sh", ["-c", '"$0" "$1" dev | head -1', process.execPath, program], {
       encoding: "utf8",
     });
     expect(stderr).toBe("");
   });
 
-  test("ends when they cannot begin", async () => {
+  test("exits with code 2 when its nodes cannot start with the given policy", async () => {
     const [code, text] = await refusal(["dev", "--policy=naive"]);
     expect(text).toContain("option policy: expected a policy that supports membership changes");
     expect(code).toBe(2);

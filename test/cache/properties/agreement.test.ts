@@ -120,7 +120,7 @@ const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ what: fc.constant("lose" as const), number: fc.nat({ max: 1000 }) }) },
 );
 
-test("no two configurations of one epoch are decided, whatever becomes of the messages", () => {
+test("at most one configuration is decided per epoch, despite lost and reordered messages", () => {
   let decidedRuns = 0;
   let contestedRuns = 0;
   fc.assert(
@@ -144,7 +144,7 @@ test("no two configurations of one epoch are decided, whatever becomes of the me
   expect(contestedRuns).toBeGreaterThan(5);
 });
 
-test("whoever is promised by a majority proposes what may have been decided", () => {
+test("mustPropose returns the configuration accepted under the highest ballot, or else its own", () => {
   const ballot = (counter: number): Ballot => ({ counter, node: "p0", incarnation: 1 });
   const accepted = { ballot: ballot(3), configuration: wishOf(1) };
   const promises: Votes[] = [
@@ -156,7 +156,7 @@ test("whoever is promised by a majority proposes what may have been decided", ()
   expect(mustPropose(promises.slice(0, 1), wishOf(0))).toEqual(wishOf(0));
 });
 
-test("a voter is bound by its promise, and says so", () => {
+test("voteOn rejects a ballot below its promise, and a repeated request changes nothing", () => {
   const low: Ballot = { counter: 1, node: "p0", incarnation: 1 };
   const high: Ballot = { counter: 1, node: "p1", incarnation: 1 };
   const { votes } = voteOn(NO_VOTES, high, null);

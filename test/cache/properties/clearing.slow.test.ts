@@ -179,7 +179,7 @@ function withGenerations(change: (sound: Generations) => Generations) {
   };
 }
 
-describe("a namespace that is cleared, whatever is cut off or restarts", () => {
+describe("clearing a namespace under random partitions and restarts", () => {
   testProperty([steps], { numRuns: amount(25, 75) })("is linearizable with abd", async (given) => {
     const operations = await historyOf(given, {});
     const report = checkHistory({ operations }, { model: clearable });
@@ -218,7 +218,7 @@ describe("a namespace that is cleared, whatever is cut off or restarts", () => {
         },
       }),
     },
-  ])("would not be so with $defect", async ({ change }) => {
+  ])("the history check detects the planted defect: $defect", async ({ change }) => {
     const wrong = new Set<string>();
     for (const given of fc.sample(steps, { seed: 1, numRuns: 100 })) {
       const operations = await historyOf(given, withGenerations(change));

@@ -77,7 +77,7 @@ async function startClient(cluster: Cluster): Promise<{
   };
 }
 
-describe("a client that keeps what it has read", () => {
+describe("a client with client-side caching", () => {
   testProperty([fc.array(step, { minLength: 10, maxLength: 30 })], { numRuns: 60 })(
     "does not keep for ever what was replaced, whatever is cut off or restarts",
     async (steps) => {

@@ -123,14 +123,14 @@ describe("a store that evicts", () => {
       operation: 1,
     }));
 
-  test("begins with no more values than it may keep, whatever its journal has", () => {
+  test("starts within its value limit even if its log holds more values", () => {
     const { state } = storeOf(recordsOf(VALUES_MAX + 2));
     const kept = [...state.deref().records.values()];
     expect(kept).toHaveLength(VALUES_MAX + 2);
     expect(kept.filter(({ value }) => value !== null)).toHaveLength(VALUES_MAX);
   });
 
-  test("takes over no more values than it may keep, in one change", () => {
+  test("stays within its value limit when applyAll receives a larger batch", () => {
     const { state, store } = storeOf();
     assert.equal(store.applyAll(recordsOf(12)), false);
     const kept = [...state.deref().records.values()];

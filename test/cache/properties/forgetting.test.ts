@@ -97,7 +97,7 @@ const policies = [
   ["quorum", { policy: quorum }],
 ] as const;
 
-describe.for(policies)("forgetting, with %s", ([, options]) => {
+describe.for(policies)("dropping expired records and tombstones, with %s", ([, options]) => {
   testProperty([fc.array(step, { maxLength: 12 })], { numRuns: 25 })(
     "brings nothing back, and is complete in the end",
     async (steps) => {

@@ -30,7 +30,7 @@ describe("a histogram", () => {
     },
   );
 
-  test("takes whatever a clock may say", () => {
+  test("clamps negative, tiny and huge durations, and returns 0 when empty", () => {
     const histogram = new Histogram();
     for (const odd of [-5, 0, 0.0004, 1e12]) histogram.record(odd);
     expect(histogram.count).toBe(4);
@@ -39,7 +39,7 @@ describe("a histogram", () => {
     expect(new Histogram().quantileMs(0.99)).toBe(0);
   });
 
-  test("counts more than 2^32 alike, as a busy server has within a day", () => {
+  test("counts more than 2^32 samples in one bucket without overflow", () => {
     const histogram = new Histogram();
     histogram.record(0);
     // To record them one by one would take a minute.
@@ -49,7 +49,7 @@ describe("a histogram", () => {
     expect(histogram.quantileMs(1)).toBe(5);
   });
 
-  test("of recent durations forgets what is old", () => {
+  test("with a sample limit discards old durations", () => {
     const histogram = new Histogram(1024);
     for (let count = 0; count < 1000; count++) histogram.record(900);
     expect(histogram.quantileMs(0.5)).toBeGreaterThanOrEqual(900);

@@ -16,7 +16,7 @@ const step = fc.record({
 
 const isWrite = (act: string) => act === "set" || act === "delete";
 
-describe("what is loaded or touched", () => {
+describe("late writes from loads and touches", () => {
   testProperty([fc.array(step, { minLength: 2, maxLength: 8 })], { numRuns: 60 })(
     "never replaces what was set or deleted after it had begun, on any node",
     async (steps) => {

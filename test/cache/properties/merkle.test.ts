@@ -33,7 +33,7 @@ const contents = fc
 const change = fc.record({ key, counter: fc.option(fc.nat(1_000_000)) });
 
 describe("a Merkle tree", () => {
-  test("shows exactly the keys that differ", () => {
+  test("finds exactly the keys that differ between two trees", () => {
     fc.assert(
       fc.property(contents, fc.array(change, { maxLength: 20 }), (records, changes) => {
         const others = new Map(records);
@@ -50,7 +50,7 @@ describe("a Merkle tree", () => {
     );
   });
 
-  test("depends on what it holds, not on how it came to it", () => {
+  test("has digests that depend only on its contents, not on the order of updates", () => {
     fc.assert(
       fc.property(contents, fc.array(change, { maxLength: 400, size: "max" }), (records, changes) => {
         const grown = treeOf(records);
@@ -82,7 +82,7 @@ describe("a Merkle tree", () => {
     );
   });
 
-  test("has current sums at every level when reads and writes alternate", () => {
+  test("has current digests and counts at every level when reads and writes alternate", () => {
     const deep = createMerkleTree(3);
     // A tree without levels sums up each range from its records.
     const flat = createMerkleTree(0);
@@ -95,7 +95,7 @@ describe("a Merkle tree", () => {
     }
   });
 
-  test("tells versions apart in each of their parts", () => {
+  test("gives different digests to versions that differ in counter, node or incarnation", () => {
     const digests = [
       { counter: 1, node: "n1", incarnation: 1 },
       { counter: 2, node: "n1", incarnation: 1 },

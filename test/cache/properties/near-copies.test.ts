@@ -47,75 +47,78 @@ const WAYS = [
   { name: "paxos", restartsMax: 1, numRuns: 30 },
 ];
 
-describe.each(WAYS)("what near copies say, with $name", ({ name: policyName, restartsMax, numRuns }) => {
-  testProperty([fc.array(step, { minLength: 8, maxLength: 20 })], { numRuns: amount(10, numRuns) })(
-    "was replaced no longer ago than the bound, and has not expired, whatever is cut off or restarts",
-    async (steps) => {
-      const cluster = createCluster(5, {
-        replication: 3,
-        latencyMs: 5,
-        policy: policyNamed(policyName),
-        timing: { deadlineMs: 200 },
-        nearCopies: { staleMsMax: STALE_MS_MAX },
-      });
-      const { clock, network } = cluster;
-      const writes: Write[] = [];
-      let restarts = 0;
+describe.each(WAYS)(
+  "reads from near-cache copies, with $name",
+  ({ name: policyName, restartsMax, numRuns }) => {
+    testProperty([fc.array(step, { minLength: 8, maxLength: 20 })], { numRuns: amount(10, numRuns) })(
+      "was replaced no longer ago than the bound, and has not expired, whatever is cut off or restarts",
+      async (steps) => {
+        const cluster = createCluster(5, {
+          replication: 3,
+          latencyMs: 5,
+          policy: policyNamed(policyName),
+          timing: { deadlineMs: 200 },
+          nearCopies: { staleMsMax: STALE_MS_MAX },
+        });
+        const { clock, network } = cluster;
+        const writes: Write[] = [];
+        let restarts = 0;
 
-      function checkAll(): void {
-        const { monoMs } = clock.now();
-        for (const name of names) {
-          const hit = cluster.node(name).peek<number>("k");
-          if (hit === undefined) continue;
-          const written = writes[hit.value] as Write;
-          if (written.isAcknowledged) expect(monoMs).toBeLessThan(written.endedMs + TTL_MS);
-          for (const later of writes.slice(hit.value + 1)) {
-            if (!later.isAcknowledged || later.startedMs < written.endedMs) continue;
-            expect(monoMs - later.endedMs).toBeLessThanOrEqual(STALE_MS_MAX);
+        function checkAll(): void {
+          const { monoMs } = clock.now();
+          for (const name of names) {
+            const hit = cluster.node(name).peek<number>("k");
+            if (hit === undefined) continue;
+            const written = writes[hit.value] as Write;
+            if (written.isAcknowledged) expect(monoMs).toBeLessThan(written.endedMs + TTL_MS);
+            for (const later of writes.slice(hit.value + 1)) {
+              if (!later.isAcknowledged || later.startedMs < written.endedMs) continue;
+              expect(monoMs - later.endedMs).toBeLessThanOrEqual(STALE_MS_MAX);
+            }
           }
         }
-      }
 
-      async function pass(durationMs: number): Promise<void> {
-        for (let passedMs = 0; passedMs < durationMs; passedMs += 10) {
-          await cluster.pass(10);
-          checkAll();
+        async function pass(durationMs: number): Promise<void> {
+          for (let passedMs = 0; passedMs < durationMs; passedMs += 10) {
+            await cluster.pass(10);
+            checkAll();
+          }
         }
-      }
 
-      for (const each of steps) {
-        if (each.act === "set") {
-          const write: Write = { startedMs: clock.now().monoMs, endedMs: Infinity, isAcknowledged: false };
-          const place = writes.push(write) - 1;
-          const running = [cluster.node(writer).set("k", place, TTL_MS)].map((ended) =>
-            ended
-              .then(
-                () => void (write.isAcknowledged = true),
-                () => {},
-              )
-              .finally(() => {
-                write.endedMs = clock.now().monoMs;
-                running.length = 0;
-              }),
-          );
-          await clock.flush();
-          while (running.length > 0) await pass(10);
-        } else if (each.act === "get") {
-          void cluster.node(each.node).lookup("k");
-          await pass(40);
-        } else if (each.act === "pass") await pass(each.ms);
-        else if (each.act === "heal") network.heal();
-        else if (each.act === "isolate") network.cut([holder], replicas);
-        else if (each.act === "cut") network.cut([each.end], [each.replica]);
-        else if (restarts++ < restartsMax) {
-          // One only, as many as these policies bear without time to catch up.
-          cluster.crash(each.replica);
-          cluster.restart(each.replica);
+        for (const each of steps) {
+          if (each.act === "set") {
+            const write: Write = { startedMs: clock.now().monoMs, endedMs: Infinity, isAcknowledged: false };
+            const place = writes.push(write) - 1;
+            const running = [cluster.node(writer).set("k", place, TTL_MS)].map((ended) =>
+              ended
+                .then(
+                  () => void (write.isAcknowledged = true),
+                  () => {},
+                )
+                .finally(() => {
+                  write.endedMs = clock.now().monoMs;
+                  running.length = 0;
+                }),
+            );
+            await clock.flush();
+            while (running.length > 0) await pass(10);
+          } else if (each.act === "get") {
+            void cluster.node(each.node).lookup("k");
+            await pass(40);
+          } else if (each.act === "pass") await pass(each.ms);
+          else if (each.act === "heal") network.heal();
+          else if (each.act === "isolate") network.cut([holder], replicas);
+          else if (each.act === "cut") network.cut([each.end], [each.replica]);
+          else if (restarts++ < restartsMax) {
+            // One only, as many as these policies bear without time to catch up.
+            cluster.crash(each.replica);
+            cluster.restart(each.replica);
+          }
         }
-      }
-      network.heal();
-      await pass(300);
-      await cluster.stop();
-    },
-  );
-});
+        network.heal();
+        await pass(300);
+        await cluster.stop();
+      },
+    );
+  },
+);

@@ -63,7 +63,7 @@ function tailLength(outcomes: readonly (number | null)[], isError: boolean): num
   return outcomes.length - 1 - other;
 }
 
-describe("the status of a node", () => {
+describe("the health status of a peer", () => {
   testProperty([history])(
     "follows from the order of answers and errors, and from nothing else",
     (outcomes) => {

@@ -113,7 +113,7 @@ class Node {
   }
 }
 
-describe("a log", () => {
+describe("the write-ahead log", () => {
   testProperty(
     [fc.array(step, { minLength: 20, maxLength: 80, size: "max" }), fc.integer({ min: 0, max: 300 })],
     { numRuns: amount(100, 600), examples: [[OLD_INCARNATION_UNDER_WAY, 50]] },

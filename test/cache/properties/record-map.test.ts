@@ -22,7 +22,7 @@ function recordOf(key: string, counter: number, value: string | null = `${counte
 const MANY = Array.from({ length: 1300 }, (_, index) => recordOf(`k${index}`, 500 + index));
 const keysOf = (records: Iterable<CacheRecord>): string[] => [...records].map(({ key }) => key).sort();
 
-test("a packed record comes back as it was", () => {
+test("Packer round-trips any record", () => {
   const text = fc.string({ unit: anyCharacter, maxLength: 300, size: "max" });
   const maybe = <T>(some: fc.Arbitrary<T>) => fc.option(some, { nil: undefined, freq: 2 });
   const writer = { node: fc.string(), incarnation: fc.maxSafeNat() };
@@ -46,7 +46,7 @@ test("a packed record comes back as it was", () => {
   );
 });
 
-test("a map has what a plain one has after writes, removals, hiding and sweeps, and earlier maps stay as they were", () => {
+test("RecordMap matches a plain map under random changes, and its earlier versions stay unchanged", () => {
   const key = fc.oneof(
     fc.constantFrom(...TWINS),
     fc.nat(20).map((number) => `k${number * 70}`),
@@ -91,7 +91,7 @@ test("a map has what a plain one has after writes, removals, hiding and sweeps, 
   expect(MANY.map((record) => first.get(record.key))).toEqual(MANY);
 });
 
-test("every earlier map can be read and changed, in any order", () => {
+test("every earlier version of a RecordMap can be read and changed, in any order", () => {
   const write = fc.tuple(fc.nat(2000), fc.nat(2000), fc.constantFrom("v", null, undefined));
   const step = fc.record({
     back: fc.oneof(fc.constant(0), fc.nat(12)),
@@ -130,30 +130,33 @@ test("every earlier map can be read and changed, in any order", () => {
   );
 });
 
-test.each([Infinity, 7])("batches leave earlier maps as they were, with a read after %d writes", (readAt) => {
-  const model = new Map(MANY.map((record) => [record.key, record]));
-  const textOf = (records: Iterable<CacheRecord>): string =>
-    Array.from(records, ({ key, value }) => `${key} ${value}`)
-      .sort()
-      .join();
-  const versions: [RecordMap, string][] = [];
-  let map = RecordMap.of(MANY);
-  for (let batch = 0; batch < 6; batch++) {
-    const origin = map;
-    versions.push([origin, textOf(model.values())]);
-    for (let write = 0; write < 200; write++) {
-      // Old and new keys, some of them twice.
-      const record = recordOf(`k${1200 + 20 * batch + (write % 150)}`, 1000 * batch + write);
-      map = write === 0 ? map.put(record) : map.putInPlace(record, origin);
-      model.set(record.key, record);
-      if (write === readAt) origin.get("k0");
+test.each([Infinity, 7])(
+  "in-place batches leave earlier RecordMap versions unchanged, with a read after %d writes",
+  (readAt) => {
+    const model = new Map(MANY.map((record) => [record.key, record]));
+    const textOf = (records: Iterable<CacheRecord>): string =>
+      Array.from(records, ({ key, value }) => `${key} ${value}`)
+        .sort()
+        .join();
+    const versions: [RecordMap, string][] = [];
+    let map = RecordMap.of(MANY);
+    for (let batch = 0; batch < 6; batch++) {
+      const origin = map;
+      versions.push([origin, textOf(model.values())]);
+      for (let write = 0; write < 200; write++) {
+        // Old and new keys, some of them twice.
+        const record = recordOf(`k${1200 + 20 * batch + (write % 150)}`, 1000 * batch + write);
+        map = write === 0 ? map.put(record) : map.putInPlace(record, origin);
+        model.set(record.key, record);
+        if (write === readAt) origin.get("k0");
+      }
     }
-  }
-  versions.push([map, textOf(model.values())]);
-  for (const [version, expected] of versions) expect(textOf(version.values())).toBe(expected);
-});
+    versions.push([map, textOf(model.values())]);
+    for (const [version, expected] of versions) expect(textOf(version.values())).toBe(expected);
+  },
+);
 
-test("an earlier map forgets its last lookup when a later one has changed that key", () => {
+test("an earlier RecordMap version keeps its record and slot when a later version changes the key", () => {
   const map = RecordMap.of(MANY);
   const twin = map.keepOnly(() => true);
   twin.markSlot("k1", 7);
@@ -161,7 +164,7 @@ test("an earlier map forgets its last lookup when a later one has changed that k
   expect([twin.get("k1"), twin.slotOf("k1")]).toEqual([MANY[1], 7]);
 });
 
-test("keys of one hash are on one page, and have marks of their own", () => {
+test("RecordMap puts keys with colliding hashes on one page and keeps their slots separate", () => {
   const map = RecordMap.of([...MANY, ...TWINS.map((key) => recordOf(key, 1))]);
   const hash = hashText(TWINS[0]);
   expect(keysOf(map.page({ from: hash }, 1).records)).toEqual(TWINS);
@@ -169,7 +172,7 @@ test("keys of one hash are on one page, and have marks of their own", () => {
   expect([1, 2].map((slot) => map.keyInSlot(slot, hash))).toEqual(TWINS);
 });
 
-test("a vote outlasts the value, but not the hiding of its record", () => {
+test("RecordMap keeps a record's vote when its value is removed, but not after keepOnly drops it", () => {
   const record = recordOf("a", 1);
   const map = RecordMap.of([record]);
   map.markVoted("a", true);
@@ -182,7 +185,7 @@ test("a vote outlasts the value, but not the hiding of its record", () => {
   ).toBe(false);
 });
 
-test("it is a Map of Immutable.js", () => {
+test("RecordMap behaves like an Immutable.js Map", () => {
   const map = RecordMap.of(MANY.slice(0, 5));
   const plain = ImmutableMap(MANY.slice(0, 5).map((record) => [record.key, record] as const));
   expect([ImmutableMap.isMap(map), is(map, plain), is(plain, map)]).toEqual([true, true, true]);
@@ -200,7 +203,7 @@ test("it is a Map of Immutable.js", () => {
   for (const use of uses) expect(use(map)).toEqual(use(plain));
 });
 
-test("the set of a key's replicas has the nodes of its placement", () => {
+test("createReplicaSets returns the same nodes as the placement's ownersOf", () => {
   const group = fc.subarray(
     Array.from({ length: 20 }, (_, index) => `n${index}`),
     { minLength: 3 },

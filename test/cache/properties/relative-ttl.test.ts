@@ -242,7 +242,7 @@ testProperty([world], { numRuns: amount(50, 250) })(
   },
 );
 
-test("much of what wanders arrives in time, and some of it is refused", () => {
+test("the relative-TTL generator produces both timely deliveries and rejected messages", () => {
   const tally = { inTime: 0, refused: 0 };
   for (const setting of fc.sample(world, { numRuns: 200, seed: 7 })) {
     const { nodes, endMs, goOn, refused } = wander(setting);

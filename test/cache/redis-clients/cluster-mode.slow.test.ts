@@ -21,7 +21,7 @@ async function endServerAt(port: number | undefined): Promise<void> {
 test.each([
   [5, Cluster5],
   [6, Cluster6 as unknown as typeof Cluster5],
-])("a cluster client of ioredis %i goes on at another node when its own ends", async (_version, Cluster) => {
+])("a cluster client of ioredis %i fails over when its node stops", async (_version, Cluster) => {
   const client = new Cluster(cluster.ports.map((port) => ({ host: "127.0.0.1", port })));
   expect(await client.set("a", "1")).toBe("OK");
   expect(await client.mget("a", "none")).toEqual(["1", null]);
@@ -35,20 +35,23 @@ test.each([
 test.each([
   [5, createCluster5 as unknown as typeof createCluster],
   [6, createCluster],
-])("a cluster client of redis %i finds its node; 6 goes on at another one", async (version, create) => {
-  const client = create({
-    rootNodes: cluster.urls.map((url) => ({ url })),
-    // It looks for other nodes after 5 s by default, and version 5 never does.
-    topologyRefreshOnReconnectionAttemptStrategy: 1,
-  });
-  client.on("error", () => {});
-  await client.connect();
-  expect(await client.set("a", "1")).toBe("OK");
-  expect(await client.mGet(["a", "none"])).toEqual(["1", null]);
-  if (version === 6) {
-    await endServerAt(client.masters[0]?.port);
-    // What it asked the old node meanwhile fails.
-    await vi.waitFor(async () => expect(await client.get("a")).toBe("1"), { timeout: 10_000 });
-  }
-  client.destroy();
-});
+])(
+  "a cluster client of node-redis %i connects, and version 6 fails over when its node stops",
+  async (version, create) => {
+    const client = create({
+      rootNodes: cluster.urls.map((url) => ({ url })),
+      // It looks for other nodes after 5 s by default, and version 5 never does.
+      topologyRefreshOnReconnectionAttemptStrategy: 1,
+    });
+    client.on("error", () => {});
+    await client.connect();
+    expect(await client.set("a", "1")).toBe("OK");
+    expect(await client.mGet(["a", "none"])).toEqual(["1", null]);
+    if (version === 6) {
+      await endServerAt(client.masters[0]?.port);
+      // What it asked the old node meanwhile fails.
+      await vi.waitFor(async () => expect(await client.get("a")).toBe("1"), { timeout: 10_000 });
+    }
+    client.destroy();
+  },
+);

@@ -28,7 +28,7 @@ describe("ioredis", () => {
   test.each([
     [5, Redis5],
     [6, Redis6 as unknown as typeof Redis5],
-  ])("%i", async (version, Redis) => {
+  ])("version %i runs common commands and scripts without a connection error", async (version, Redis) => {
     const redis = new Redis(url, { keyPrefix: `ioredis${version}:` });
     const errors: Error[] = [];
     redis.on("error", (error) => void errors.push(error));
@@ -52,12 +52,12 @@ describe("ioredis", () => {
   });
 });
 
-describe("redis", () => {
+describe("node-redis", () => {
   test.each([
     [4, createClient4 as unknown as typeof createClient],
     [5, createClient5 as unknown as typeof createClient],
     [6, createClient],
-  ])("%i", async (version, create) => {
+  ])("version %i runs common commands and pub/sub without a connection error", async (version, create) => {
     const client = create({ url });
     const errors: Error[] = [];
     client.on("error", (error: Error) => void errors.push(error));
@@ -84,8 +84,8 @@ describe("redis", () => {
   });
 });
 
-describe("stores of other packages", () => {
-  test("keyv", async () => {
+describe("third-party stores backed by the server", () => {
+  test("keyv sets, gets, deletes and clears values", async () => {
     const keyv = new Keyv({ store: new KeyvRedis(url), namespace: "keyv" });
     await keyv.setMany([
       { key: "a", value: { n: 1 } },
@@ -98,7 +98,7 @@ describe("stores of other packages", () => {
     await keyv.disconnect();
   });
 
-  test("cache-manager", async () => {
+  test("cache-manager caches a wrapped function, reports its TTL and clears it", async () => {
     const keyv = new Keyv({ store: new KeyvRedis(url, { namespace: "manager" }) });
     const cache = createCache({ stores: [keyv], ttl: 10_000 });
     let calls = 0;
@@ -135,11 +135,11 @@ describe("stores of other packages", () => {
   });
 });
 
-describe("tools of Redis", () => {
+describe("Redis command-line tools", () => {
   const run = promisify(execFile);
   const port = (): string => String(cluster.ports[0]);
 
-  test("redis-cli", async () => {
+  test("redis-cli runs SET, --scan, INFO and COMMAND INFO", async () => {
     const ask = async (...words: string[]) => (await run("redis-cli", ["-p", port(), ...words])).stdout;
     expect(await ask("SET", "cli", "1")).toBe("OK\n");
     expect(await ask("--scan", "--pattern", "cl*")).toBe("cli\n");
@@ -147,7 +147,7 @@ describe("tools of Redis", () => {
     expect(await ask("COMMAND", "INFO", "get", "mset", "nothing")).toContain("get\n2\nreadonly\n1\n1\n1\n");
   });
 
-  test("redis-benchmark", async () => {
+  test("redis-benchmark completes its SET, GET and INCR runs", async () => {
     const args = [
       "-p",
       port(),

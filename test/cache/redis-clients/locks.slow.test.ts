@@ -42,7 +42,7 @@ async function mostTogether(
 }
 
 describe("packages whose scripts touch one key", () => {
-  test("redlock lets one in at a time, extends and releases", async () => {
+  test("redlock admits one holder at a time, and can extend and release the lock", async () => {
     const locks = clients.map((each) => new Redlock([each], { retryCount: 2000, retryDelay: 10 }));
     const most = await mostTogether(9, async (index, inside) => {
       const lock = await (locks[index % 3] as Redlock).acquire(["redlock"], 600_000);
@@ -53,7 +53,7 @@ describe("packages whose scripts touch one key", () => {
     expect(await client(0).exists("redlock")).toBe(0);
   });
 
-  test("the Mutex of redis-semaphore does too", async () => {
+  test("the Mutex of redis-semaphore admits one holder at a time", async () => {
     const most = await mostTogether(9, async (index, inside) => {
       const options = { retryInterval: 10, acquireTimeout: 600_000, lockTimeout: 600_000 };
       const mutex = new Mutex(client(index % 3), "semaphore", options);
@@ -64,7 +64,7 @@ describe("packages whose scripts touch one key", () => {
     expect(most).toBe(1);
   });
 
-  test("rate-limiter-flexible lets as many through as it should, at whatever node they are", async () => {
+  test("rate-limiter-flexible admits exactly 10 of 30 requests spread over three nodes", async () => {
     const limiters = clients.map(
       (each) => new RateLimiterRedis({ storeClient: each, points: 10, duration: 60, keyPrefix: "flexible" }),
     );
@@ -76,7 +76,7 @@ describe("packages whose scripts touch one key", () => {
     expect((refused.reason as RateLimiterRes).msBeforeNext).toBeGreaterThan(50_000);
   });
 
-  test("rate-limit-redis counts in its window", async () => {
+  test("rate-limit-redis shares one hit counter across nodes", async () => {
     const stores = clients.map((each) => {
       const store = new RedisStore({
         prefix: "express:",

@@ -23,12 +23,15 @@ test.each<[string, Runbook, RegExp, string]>([
   ["chain", "recover", /^all nodes lose power.*delete recovered/, "! all nodes lose power"],
   ["multi-paxos", "restore", /^n1 loses power.*SNAPSHOT.IMPORT" \(2\)/, "Repeat the command"],
   ["paxos", "backup", /^n1 loses power.*SNAPSHOT.READ" \(2\)/, "any previous file is unchanged"],
-])("under %s, %s ends with all values in the case %s", async (policy, runbook, title, message) => {
-  const { transcript } = await runCase(await caseOf(policy, runbook, title));
-  expect(transcript.join("\n")).toContain(message);
-});
+])(
+  "under %s, the runbook %s preserves all values in the case %s",
+  async (policy, runbook, title, message) => {
+    const { transcript } = await runCase(await caseOf(policy, runbook, title));
+    expect(transcript.join("\n")).toContain(message);
+  },
+);
 
-describe("a recovery", () => {
+describe("a recovery from one surviving node", () => {
   async function simulate(
     script: (site: Site, operator: Operator) => Promise<void>,
     policy = "multi-paxos",
@@ -60,7 +63,7 @@ describe("a recovery", () => {
       expect([site.problemOf("n2"), site.problemOf("n3")]).toEqual([null, null]);
     }));
 
-  test("does not count as complete when the survivor returns with an empty folder, until the operator says so", () =>
+  test("stays incomplete if the survivor returns empty, until the operator deletes the marker file", () =>
     simulate(async (site, operator) => {
       await interruptImport(site, operator);
       await operator.follow(["empty n1", "start n1", "pause", "pause"]);
@@ -76,7 +79,7 @@ describe("a recovery", () => {
       expect(operator.transcript.at(-1)).toContain('recover "n1" instead');
     }));
 
-  test("on a second node is rejected even after the first one is complete", () =>
+  test("is rejected on a second node even after the first recovery is complete", () =>
     simulate(async (site, operator) => {
       const oldFolder = site.filesOf("n2");
       await operator.follow([...RUNBOOKS.recover, "stop n2"]);
@@ -86,7 +89,7 @@ describe("a recovery", () => {
       await requireAllValues(site, "recover");
     }));
 
-  test("replaces the survivor's advice once the operator has followed it", () =>
+  test("reports the running import instead of outdated advice once the operator has acted", () =>
     simulate(async (site, operator) => {
       let problem: string | null = null;
       site.onStep = (step) => {
@@ -110,14 +113,14 @@ describe("a recovery", () => {
       await requireAllValues(site, "recover");
     }, "chain"));
 
-  test("gives its advice at once on a node with an old folder", () =>
+  test("tells the operator at once to stop a node that started with its old folder", () =>
     simulate(async (site, operator) => {
       await operator.follow(["recover n1", "start n1", "start n2"]);
       await site.sleep(2000);
       expect(site.problemOf("n2")).toContain('Stop all nodes except "n1"');
     }));
 
-  test("gives its advice on a node that opened its old log before the survivor started", () =>
+  test("tells the operator to stop a node that opened its old log before the survivor started", () =>
     simulate(async (site, operator) => {
       site.onStep = (step) => {
         if (step !== "n2: create log.new") return;
@@ -128,7 +131,7 @@ describe("a recovery", () => {
       expect(site.problemOf("n2")).toContain('Stop all nodes except "n1"');
     }));
 
-  test("by mistake does not stop a cluster that still has most of its disks", async () => {
+  test("does not stop a cluster that still has most of its disks, if started by mistake", async () => {
     const site = await stoppedSite("multi-paxos", "restore");
     const operator = new Operator(site, "recover");
     await site.run(async () => {

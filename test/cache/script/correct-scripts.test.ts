@@ -17,7 +17,7 @@ describe("sim.eventually", () => {
       expect(Math.round((sim.now() - startMs) / 1000)).toBe(15);
     }));
 
-  test("accepts the result of a slow attempt that another one has joined", () =>
+  test("accepts the result of a slow attempt even after a second attempt has started", () =>
     simulate({ ...STRICT, nodes: 1 }, async (sim) => {
       let attempts = 0;
       const slow = async () => {
@@ -39,7 +39,7 @@ describe("sim.eventually", () => {
   });
 });
 
-describe("after a restart of its node", () => {
+describe("a script's listeners after their node restarts", () => {
   test("a followChanges listener learns of the gap and of later changes, until it is removed", () =>
     simulate(STRICT, async (sim) => {
       const seen: (string | null)[] = [];
@@ -79,7 +79,7 @@ describe("calls that the policy does not support", () => {
       .lock("job")
       .catch(() => null);
 
-  test("make a script untested if it has no other calls", async () => {
+  test("fail the script as untested if it makes no other calls", async () => {
     await expect(simulate({ ...ONE, policy: "abd" }, tryLock)).rejects.toThrow(
       "untested: the policy abd rejected all its calls (lock) with NotSupportedError",
     );
@@ -121,17 +121,23 @@ describe("in a Vitest test", () => {
   describe.each([
     ["times out", 1, "Test timed out"],
     ["forgets await", undefined, "Write await before simulate()"],
-  ])("that %s", (_, timeout, message) => {
+  ])("a simulation in a test that %s", (_, timeout, message) => {
     let runCount = 0;
     let messages: string[] = [];
 
-    test.fails("the test fails", { ...(timeout && { timeout }) }, async ({ onTestFailed }) => {
-      onTestFailed(({ task }) => void (messages = (task.result?.errors ?? []).map((error) => error.message)));
-      const running = simulate({ seeds: 100_000, nodes: 1, report: false }, () => void runCount++);
-      if (timeout !== undefined) await running;
-    });
+    test.fails(
+      "makes the test fail (expected failure)",
+      { ...(timeout && { timeout }) },
+      async ({ onTestFailed }) => {
+        onTestFailed(
+          ({ task }) => void (messages = (task.result?.errors ?? []).map((error) => error.message)),
+        );
+        const running = simulate({ seeds: 100_000, nodes: 1, report: false }, () => void runCount++);
+        if (timeout !== undefined) await running;
+      },
+    );
 
-    test("the failure names that cause, and no seed runs during the next test", async () => {
+    test("names the cause in the failure, and runs no further seed during the next test", async () => {
       const countBefore = runCount;
       await simulate({ ...ONE, nodes: 1 }, () => {});
       await sleep(1);

@@ -9,23 +9,26 @@ const ONE = { seed: 1, report: false, policy: "paxos" } as const;
 
 afterEach(() => void vi.restoreAllMocks());
 
-test.each(["getOrLoad", "lookup"])("%s must not find an expired negative entry", async (method) => {
-  async function script(sim: Sim): Promise<void> {
-    const node = sim.node("n1");
-    await node.getOrLoad("k", () => undefined, { negativeTtlMs: 500 });
-    for (const ms of [100, 600]) {
-      await sim.sleep(ms);
-      await (method === "lookup" ? node.lookup("k") : node.getOrLoad("k", () => 1));
+test.each(["getOrLoad", "lookup"])(
+  "a script fails if %s returns an expired negative entry",
+  async (method) => {
+    async function script(sim: Sim): Promise<void> {
+      const node = sim.node("n1");
+      await node.getOrLoad("k", () => undefined, { negativeTtlMs: 500 });
+      for (const ms of [100, 600]) {
+        await sim.sleep(ms);
+        await (method === "lookup" ? node.lookup("k") : node.getOrLoad("k", () => 1));
+      }
     }
-  }
-  const policy = brokenPaxos((node) => ({
-    fill: (operation, value, ttlMs, seen) => node.fill(operation, value, 2 * ttlMs, seen),
-  }));
-  await simulate(ONE, script);
-  await expect(simulate({ ...ONE, policy }, script)).rejects.toThrow("found a negative entry");
-});
+    const policy = brokenPaxos((node) => ({
+      fill: (operation, value, ttlMs, seen) => node.fill(operation, value, 2 * ttlMs, seen),
+    }));
+    await simulate(ONE, script);
+    await expect(simulate({ ...ONE, policy }, script)).rejects.toThrow("found a negative entry");
+  },
+);
 
-test("a node must not evict below its limit in bytes, in a script or in a plan", async () => {
+test("eviction below bytesMax is reported as a violation, in a script and in a plan", async () => {
   const keys = ["a", "b", "c", "d"];
   const limits = { bytesMax: 350, stubsMax: 10 };
   const runScript = (): Promise<void> =>
@@ -84,11 +87,11 @@ test.each<[string, (sim: Sim) => unknown]>([
       return sim.sleep(250);
     },
   ],
-])("a script that does not await %s, which stays open, is untested", async (what, script) => {
+])("a script that returns without awaiting a pending %s fails as untested", async (what, script) => {
   await expect(simulate(ONE, script)).rejects.toThrow(`returned without waiting for ${what}`);
 });
 
-test("background loops, unawaited writes and unused timeouts are no missing await", async () => {
+test("background loops, unawaited writes and unused timers do not fail a script as a missing await", async () => {
   const unchecked: string[] = [];
   vi.spyOn(console, "warn").mockImplementation((text: string) => unchecked.push(text));
   const result = simulate(ONE, async (sim) => {
@@ -118,7 +121,7 @@ test.each<[string, (sim: Sim, check: () => void) => unknown]>([
   ["a tick", (sim, check) => process.nextTick(() => void sim.sleep(5).then(check))],
   ["sim.eventually", (sim, check) => void sim.eventually(check)],
   ["vi.waitFor", (_, check) => void vi.waitFor(check)],
-])("an assertion that is left to %s still decides the test", async (_, script) => {
+])("a failing assertion in an unawaited callback of %s still fails the test", async (_, script) => {
   const options = { ...ONE, onUnchecked: (what: string) => expect.fail(what) };
   await simulate(options, (sim) => script(sim, () => {}));
   await expect(simulate(options, (sim) => script(sim, () => expect.fail("it is false")))).rejects.toThrow(

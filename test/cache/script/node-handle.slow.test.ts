@@ -32,7 +32,7 @@ async function application(cache: Cache): Promise<unknown[]> {
 }
 
 test.each(["abd", "paxos", "multi-paxos"])(
-  "%s: arguments and the async context reach a node as they reach a real cache",
+  "%s: a simulated node handles arguments and async context like a real cache",
   async (policy) => {
     const cache = createCache();
     const real = await application(cache).finally(() => cache.stop());
@@ -61,7 +61,7 @@ test("a paused node releases a lock, stores a loaded value and responds only whe
     expect(await two.get("k")).toBe(1);
   }));
 
-test("a crash ends the locks of a node, and an open release", () =>
+test("a crash aborts the node's locks, and makes a pending release indeterminate", () =>
   simulate(ONE, async (sim) => {
     const [held, releasing] = [
       defined(await sim.node("n1").lock("a")),

@@ -45,7 +45,7 @@ async function observe(options: SimulateOptions, script = writeEverywhere) {
   return { runs, warnings, faults: runs.flatMap(({ plan }) => plan.faults) };
 }
 
-test("crashes meet a short script, and leave each node two seconds to catch up before another crashes", async () => {
+test("crashes occur during a short script, with two seconds between a restart and the next crash", async () => {
   const { runs, warnings } = await observe({ scenario: "crash-restart" });
   expect(warnings).toEqual([]);
   expect(
@@ -60,17 +60,17 @@ test("crashes meet a short script, and leave each node two seconds to catch up b
   }
 });
 
-test("the budget allows a rolling restart, which erases the nodes in turn", async () => {
+test("the fault budget allows a rolling restart, although it erases every node in turn", async () => {
   const { faults } = await observe({ scenario: "rolling-restart", seeds: 1 });
   expect(faults.map(({ kind }) => kind)).toContain("rolling-restart");
 });
 
-test("a fault keeps the machine that the scenario names", async () => {
+test("a fault hits only the machine that the scenario names", async () => {
   const { faults } = await observe({ scenario: scenarioWith({ kind: "pause", among: ["n2"] }) });
   expect(new Set(faults.map((fault) => "machine" in fault && fault.machine))).toEqual(new Set(["n2"]));
 });
 
-test("a fault keeps the time that the scenario names, and a script that ends earlier gets a warning", async () => {
+test("a fault starts at the scenario's time, and a script that ends earlier gets a warning", async () => {
   const scenario = scenarioWith({ kind: "pause", at: "3s", lasts: "1s" });
   const { faults, warnings } = await observe({ scenario, seeds: 2 }, async (sim) => {
     sim.pause("n1", 1);
@@ -82,7 +82,7 @@ test("a fault keeps the time that the scenario names, and a script that ends ear
   expect((await observe({ scenario, seeds: 1 }, (sim) => sim.sleep(3500))).warnings).toEqual([]);
 });
 
-test("faults still meet calls after the safety phase", async () => {
+test("faults are still injected into calls made after the scenario's safety phase", async () => {
   const { faults } = await observe({ scenario: "pause-primary", seeds: 3 }, (sim) =>
     sim.sleep(20_000).then(() => writeEverywhere(sim)),
   );
@@ -113,7 +113,7 @@ test("timers are late under a scenario's faults, unless timerLateMsMax is 0", as
   await simulate({ ...options, timerLateMsMax: 0 }, script);
 });
 
-test("the page opens with the timeline, and has a lane for the origin", async () => {
+test("the failure report opens with the script's timeline, and has a lane for the origin", async () => {
   const { report } = await failureOf(
     simulate({ seed: 1, origin: { concurrency: 2, serviceTime: "10ms" } }, async (sim) => {
       await sim.origin.set("k", "<b>");

@@ -8,7 +8,7 @@ const withOrigin = (origin: SimulateOptions["origin"]): SimulateOptions => ({
   origin,
 });
 
-test("queries of a script queue, and are rejected beyond the queue limit", () =>
+test("origin queries queue beyond the concurrency limit, and are rejected beyond queueMax", () =>
   simulate(withOrigin({ concurrency: 2, serviceTime: "100ms", queueMax: 1 }), async (sim) => {
     const startMs = sim.now();
     const ends = ["a", "b", "c", "d"].map((key) =>
@@ -21,7 +21,7 @@ test("queries of a script queue, and are rejected beyond the queue limit", () =>
     expect(await Promise.all(ends)).toEqual([100, 100, 200, "origin-overloaded"]);
   }));
 
-test("a read returns the data as of its start", () =>
+test("an origin read returns the data as of its start", () =>
   simulate(withOrigin({}), async ({ origin }) => {
     origin.data.set("k", "old");
     expect(await Promise.all([origin.set("k", "new"), origin.get("k")])).toEqual([undefined, "old"]);
@@ -33,16 +33,18 @@ test("a read returns the data as of its start", () =>
 test.each([
   ["finish", 1],
   ["cancel", undefined],
-] as const)("with abandoned: %s, a write that timed out leaves %s", (abandoned, value) =>
-  simulate(withOrigin({ concurrency: 1, abandoned }), async ({ origin }) => {
-    const error = await origin
-      .set("k", 1, { signal: AbortSignal.timeout(5) })
-      .catch(({ name }: Error) => name);
-    expect([error, await origin.get("k")]).toEqual(["TimeoutError", value]);
-  }),
+] as const)(
+  "with the origin option abandoned: %s, a write that timed out leaves the value %s",
+  (abandoned, value) =>
+    simulate(withOrigin({ concurrency: 1, abandoned }), async ({ origin }) => {
+      const error = await origin
+        .set("k", 1, { signal: AbortSignal.timeout(5) })
+        .catch(({ name }: Error) => name);
+      expect([error, await origin.get("k")]).toEqual(["TimeoutError", value]);
+    }),
 );
 
-test("an outage fails an open write without committing it", () =>
+test("an origin outage fails a pending write without committing it", () =>
   simulate(withOrigin({}), async (sim) => {
     const write = sim.origin.set("k", 1).catch(({ code }: { code: string }) => code);
     sim.fault({ kind: "origin-outage" }).stop();

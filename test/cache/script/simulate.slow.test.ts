@@ -52,7 +52,7 @@ test.each(SOUND)("%s: a write survives a partition and a crash", (policy) =>
   ),
 );
 
-describe("faults", () => {
+describe("fault injection in a script", () => {
   test("delay adds its latency in one direction or both", () =>
     simulate(PAIR, async (sim) => {
       sim.node("n2").onAsk("echo", () => null);
@@ -130,7 +130,7 @@ describe("faults", () => {
   );
 });
 
-describe("application code", () => {
+describe("application code in a simulation", () => {
   test("timers, dates and random numbers are virtual, and depend only on the seed", async () => {
     const drawn: string[] = [];
     async function script(sim: Sim): Promise<void> {
@@ -149,7 +149,7 @@ describe("application code", () => {
     expect(drawn.map((each) => each === drawn[0])).toEqual([true, true, false]);
   });
 
-  test("real I/O fails with its line even if it is caught, and the globals are restored", async () => {
+  test("real I/O fails the script even if the error is caught, and the globals are restored", async () => {
     const before = [setTimeout, Date, Math.random];
     const { message } = await failureOf({}, () => assert.throws(() => readFileSync("package.json")));
     expect(message).toMatch(/fs.readFileSync was used .* at .*simulate.slow.test.ts:\d+/);
@@ -165,8 +165,8 @@ describe("application code", () => {
   });
 });
 
-describe("failures", () => {
-  test("an assertion keeps its fields and stack, and gets the seed and a report of the steps", async () => {
+describe("a failing script", () => {
+  test("keeps the assertion's fields and stack, and adds the seed and a report of the steps", async () => {
     const error = await failureOf({ seed: undefined, report: undefined }, async (sim) => {
       await sim.node("n1").set("k", { a: 1 });
       sim.partition(["n1"]);
@@ -209,12 +209,12 @@ describe("failures", () => {
       { invariants: [{ name: "own", summary: "Fails.", check: () => [{ summary: "never true" }] }] },
       () => {},
     ],
-  ])("the error matches %s", async (message, options, script) => {
+  ])("reports an error that matches %s", async (message, options, script) => {
     expect((await failureOf(options, script)).message).toMatch(message);
   });
 });
 
-describe("checks of calls", () => {
+describe("automatic checks of a script's calls", () => {
   const paxos = defined(policyNamed("paxos"));
   const dropsThirdWrite: Policy = {
     ...paxos,
@@ -316,7 +316,7 @@ describe("checks of calls", () => {
     expect(errors.some((error) => error instanceof UnavailableError)).toBe(true);
   });
 
-  test("the same calls show that naive is not linearizable", async () => {
+  test("random calls reveal that the naive policy is not linearizable", async () => {
     const options = { policy: "naive", nodes: 5, invariants: ["linearizable"] };
     const { message } = await failureOf(options, (sim) =>
       Promise.all([1, 2, 3].map(() => randomClient(sim, []))),

@@ -87,7 +87,7 @@ function verdictOf(run: RunRecord, effortMax = 400_000): string {
   return searchOrder(steps, contextOf(run, "k", steps), effortMax);
 }
 
-describe("the specification", () => {
+describe("the sequential specification of a key", () => {
   const jittered = set("1", { ttl: { minMs: 15, maxMs: 25 } });
   const rejected = (found: string | null) => swap(null, { isSet: false, found });
 
@@ -111,7 +111,7 @@ describe("the specification", () => {
       { type: "list", isListed: false },
       { type: "list", isListed: true },
     ],
-  ])("%s", (_, before, right, wrong) => {
+  ])("accepts the correct result and rejects a wrong result: %s", (_, before, right, wrong) => {
     expect([right, wrong].map((last) => verdictOf(runOf(inTurn(...before, last))))).toEqual([
       "legal",
       "illegal",
@@ -128,7 +128,7 @@ describe("the specification", () => {
     expect([10, 40].map((ms) => verdictOf(withChangeAt(ms)))).toEqual(["illegal", "legal"]);
   });
 
-  test("an eviction explains a miss between itself and the next write, and no outdated hit", () => {
+  test("an eviction permits a miss only until the next write, and never a stale hit", () => {
     const verdicts = (found: string | null) =>
       [5, 15, 25].map((ms) => verdictOf(runOf(inTurn(set("1"), set("2"), read(found)), [ms])));
     expect(verdicts(null)).toEqual(["illegal", "legal", "illegal"]);
@@ -146,7 +146,7 @@ describe("the specification", () => {
   });
 });
 
-describe("the search", () => {
+describe("the linearizability search", () => {
   /** Tries every order of every subset that has all required steps. */
   function bruteForce(state: KeyState, left: readonly Step[], context: KeyContext): boolean {
     if (left.every(({ untilUs }) => untilUs === Infinity)) return true;
@@ -222,7 +222,7 @@ describe("the search", () => {
     expect(verdictOf(runOf(calls))).toBe(verdict);
   });
 
-  test("is no pass when it gives up", () => {
+  test("reports an undecided result, not a pass, when it gives up", () => {
     const run = runOf([...many(300, (n) => [set(`${n}`), 0, 1]), [count(-5), 2, 3]]);
     const evidence = defined(invariantByName("linearizable")?.evidence)(run, () => false);
     expect(evidence).toMatchObject({ checked: 0, waived: 1, isUndecided: true });

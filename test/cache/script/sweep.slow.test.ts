@@ -35,12 +35,12 @@ async function outcomeOf(sim: Sim, write: () => Promise<unknown>, read: () => un
   return (await read()) === undefined ? "no effect" : "lost response";
 }
 
-describe("the sweep", () => {
+describe("the fault sweep over a script's calls", () => {
   test.each([
     ["partition-heal", ["ok", "no effect", "lost response", "late", "late"], "3 of 3", "partition"],
     ["crash-restart", ["ok", "no effect", "lost response"], "2 of 3", "crash"],
   ])(
-    "gives a write each outcome that %s can cause, with one fault of that scenario",
+    "forces each write outcome that the scenario %s can cause, with one fault per run",
     async (scenario, expected, count, kind) => {
       const outcomes: string[] = [];
       const kinds: string[][] = [];
@@ -62,7 +62,7 @@ describe("the sweep", () => {
     },
   );
 
-  test("gives a query of the origin each outcome", async () => {
+  test("forces an origin query to succeed, fail, lose its response, and be late", async () => {
     const outcomes: string[] = [];
     const scenario = {
       ...(scenarioWith({ kind: "origin-outage", lasts: "1s" }) as object),
@@ -84,7 +84,7 @@ describe("the sweep", () => {
     expect(summary).toBe("3 of 3 single faults");
   });
 
-  test("keeps a case that it cannot set up in the total, and warns with its line and reason", async () => {
+  test("counts an outcome that it cannot force as uncovered, and warns with the line and reason", async () => {
     const warnings: string[] = [];
     const scenario = scenarioWith(
       { kind: "duplicate", share: "50%", lasts: "10s" },
@@ -125,12 +125,12 @@ describe("the sweep", () => {
     await first.catch(() => delay(3000).then(() => sim.node("n1").set("fallback", 1)));
   }
 
-  test("gives a second fault to a call that appears only after the first", async () => {
+  test("injects a second fault into a fallback call that happens only after the first fault", async () => {
     const { faults } = await failureOf(simulate({ ...QUICK, scenario: scenarioWith(CRASH) }, fallsBack));
     expect(defined(faults).map(({ call }) => call)).toEqual(['set("k") on n1', 'set("fallback") on n1']);
   });
 
-  test("gives no run more faults than the scenario's count", async () => {
+  test("injects no more faults in a run than the scenario's count", async () => {
     const { untried } = await simulate(
       { ...QUICK, scenario: scenarioWith({ ...CRASH, count: 1 }) },
       fallsBack,
@@ -210,7 +210,7 @@ describe("the sweep", () => {
     },
   );
 
-  test("ends a timer's delay in the middle of concurrent code", async () => {
+  test("delays a timer so that it fires in the middle of concurrent code", async () => {
     const options = { ...QUICK, scenario: scenarioWith(PAUSE) };
     const { faults } = await failureOf(
       simulate(options, async () => {
@@ -231,14 +231,14 @@ describe("the sweep", () => {
   });
 });
 
-describe("a list of faults", () => {
+describe("the fault list of a failed script", () => {
   const options = { ...QUICK, scenario: "partition-heal" };
   const countOnce = (before?: (sim: Sim) => Promise<unknown>) => async (sim: Sim) => {
     await before?.(sim);
     assert.equal(await sim.eventually(() => sim.node("n1").increment("visits")), 1);
   };
 
-  test("is printed as options that repeat the failure after an unrelated edit, and with other seeds", async () => {
+  test("is printed as options that reproduce the failure after an unrelated edit and with other seeds", async () => {
     const { message, seed } = await failureOf(simulate(options, countOnce()));
     const pasted = runInNewContext(
       `({ ${defined(/^seed: [^]*^\],/m.exec(message))[0]} })`,
@@ -276,7 +276,7 @@ describe("a list of faults", () => {
     await simulate({ ...QUICK, faults: [{ ...fault, nth: 1 }] }, script);
   });
 
-  test("of a random seed is shrunk to the faults that the failure needs", async () => {
+  test("is shrunk from a random seed's faults to the faults that the failure needs", async () => {
     const random = {
       ...QUICK,
       scenario: scenarioWith({ ...PAUSE, count: 6, lasts: "300ms..1500ms" }),
@@ -306,7 +306,7 @@ describe("a list of faults", () => {
     for (const one of defined(faults)) await simulate({ ...random, seed, faults: [one] }, script);
   });
 
-  test("is untested if the budget forbids one of its faults", async () => {
+  test("fails the script as untested if the fault budget forbids one of its faults", async () => {
     const faults = ["n2", "n3"].map((machine) => ({
       call: 'set("k") on n1',
       kind: "crash",

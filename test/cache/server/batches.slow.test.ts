@@ -155,7 +155,7 @@ async function exec(client: Client, ...lines: readonly string[]): Promise<string
 }
 
 test.each([1, 2])(
-  "a pipeline of reads and writes through node %i is one entry, which is cleared",
+  "a pipeline through node %i is replicated as one log entry, which is then deleted",
   async (node) => {
     const { connect, take } = await start();
     const client = await connect(node);
@@ -175,7 +175,7 @@ test.each([1, 2])(
   },
 );
 
-test("a batch that computes for long is cut, and its rest follows in order", async () => {
+test("a batch that computes for too long is split, and the remaining commands run in order", async () => {
   function slowRandom(): number {
     cluster.clock.advanceBy(ms(15));
     return 0;
@@ -196,7 +196,7 @@ test("a batch that computes for long is cut, and its rest follows in order", asy
   ).toBe("s,s,s,s,last,last");
 });
 
-test("reads of long values go a few at a time, since the client may not take their replies", async () => {
+test("pipelined reads of long values are split into several batches", async () => {
   const { connect, take } = await start();
   const client = await connect(2);
   await cluster.await(cluster.node("n2").set("long", "x".repeat(900_000)));
@@ -210,7 +210,7 @@ describe("a command with very many keys", () => {
   const keysOf = (count: number): string[] => Array.from({ length: count }, (_, at) => `m${at}`);
   const mset = (count: number): string => `MSET ${keysOf(count).join(" 1 ")} 1`;
 
-  test("is one entry, sent once, even if it outlasts the usual deadline and election timeout", async () => {
+  test("is one log entry, sent once, even if it outlasts the usual deadline and election timeout", async () => {
     const count = amount(1100, 16_384);
     const { connect, take, faults } = await start({ limits });
     const client = await connect(2);
@@ -248,7 +248,7 @@ describe("a command with very many keys", () => {
     expect(await cluster.await(replies)).toEqual(["+OK"]);
   });
 
-  test("does not delay the replacement of a leader that falls silent after it", async () => {
+  test("does not delay a later failover from an unresponsive leader", async () => {
     const { connect, faults } = await start({ limits });
     const client = await connect(2);
     await cluster.await(client(mset(1100)));
@@ -257,17 +257,20 @@ describe("a command with very many keys", () => {
     expect(await cluster.await(client("SET a 1"))).toEqual(["+OK"]);
   });
 
-  test.each([1, 2])("is not one entry through node %i while a replica has fixed timeouts", async (node) => {
-    const { connect, faults } = await start({ limits, splitTransactions: "reject" });
-    const client = await connect(node);
-    faults.earlier.add("n3");
-    faults.missing = { pace: null };
-    for (const line of ["SET a 1", "SET a 2", mset(2)])
-      expect(await cluster.await(client(line))).toEqual(["+OK"]);
-    expect((await cluster.await(client(mset(1025)))).map(codeOf)).toEqual(["-CROSSSLOT"]);
-  });
+  test.each([1, 2])(
+    "is rejected with CROSSSLOT through node %i while an older replica has fixed timeouts",
+    async (node) => {
+      const { connect, faults } = await start({ limits, splitTransactions: "reject" });
+      const client = await connect(node);
+      faults.earlier.add("n3");
+      faults.missing = { pace: null };
+      for (const line of ["SET a 1", "SET a 2", mset(2)])
+        expect(await cluster.await(client(line))).toEqual(["+OK"]);
+      expect((await cluster.await(client(mset(1025)))).map(codeOf)).toEqual(["-CROSSSLOT"]);
+    },
+  );
 
-  test("is executed once if it arrives twice, and again if its result is lost", async () => {
+  test("is executed once when delivered twice, and still succeeds if its response is lost", async () => {
     const { connect, take, faults } = await start({ limits });
     const client = await connect(2);
     take("results");
@@ -290,7 +293,7 @@ describe("a command with very many keys", () => {
   });
 
   test.each([0, 1])(
-    "changes nothing in database %i past the limit, if the server rejects splits",
+    "fails with CROSSSLOT and changes nothing in database %i if too large and splits are rejected",
     async (database) => {
       const { connect } = await start({ limits, splitTransactions: "reject" });
       const client = await connect(1);
@@ -300,7 +303,7 @@ describe("a command with very many keys", () => {
   );
 });
 
-test("single commands of several clients are one append, and no entry", async () => {
+test("single commands from several clients share one append, without a transaction entry", async () => {
   const { connect, take } = await start();
   const clients = [await connect(2), await connect(2), await connect(2)];
   take("append");
@@ -308,7 +311,7 @@ test("single commands of several clients are one append, and no entry", async ()
   expect(sizesOf(take("append"))).toEqual([3, 3]);
 });
 
-describe("the leader is cut off in the middle of a pipeline, and the majority changes between two reads", () => {
+describe("a leader that is partitioned in the middle of a pipeline", () => {
   test.each([
     {
       name: "one follower has its entry",
@@ -319,7 +322,7 @@ describe("the leader is cut off in the middle of a pipeline, and the majority ch
     { name: "only the leader has its records", loses: (message) => !isEntry(message), is: "new" },
     { name: "only the leader has its entry", loses: () => true, is: "$-1" },
   ] as { name: string; loses: (message: PolicyRequest, to: string) => boolean; is: string }[])(
-    "$name",
+    "leaves all writes or none, consistently across two majorities, when $name",
     async ({ loses, is }) => {
       const { connect, faults } = await start();
       const [writer, reader] = [await connect(1), await connect(3)];
@@ -341,7 +344,7 @@ describe("the leader is cut off in the middle of a pipeline, and the majority ch
   );
 });
 
-test("after all nodes have crashed, an entry whose records only one journal has is finished", async () => {
+test("after a full crash, a transaction is completed even if only one log has its records", async () => {
   const { connect, faults, open } = await start({ isDurable: true });
   const writer = await connect(1);
   faults.stallsRepair = true;
@@ -387,7 +390,7 @@ test.each(["multi-paxos", "paxos"])(
 );
 
 test.each([0, 1])(
-  "in database %i, transfers through all nodes keep the sum, and nobody sees half of one",
+  "in database %i, concurrent transfers through all nodes keep the sum, and reads are atomic",
   async (database) => {
     const { connect } = await start();
     const clients = [await connect(1), await connect(2), await connect(3), await connect(3)];
@@ -409,7 +412,7 @@ test.each([0, 1])(
   },
 );
 
-test("a transaction may watch several keys, and change others", async () => {
+test("a transaction may watch several keys, and aborts if one of them changes", async () => {
   const { connect } = await start();
   const [client, other] = [await connect(2), await connect(3)];
   await cluster.await(client("MSET a 1 b 1", "WATCH a b"));
@@ -420,7 +423,7 @@ test("a transaction may watch several keys, and change others", async () => {
   expect(await cluster.await(other("MGET a c d e"))).toEqual(["$-1,1,1,$-1"]);
 });
 
-test("commands that are all or nothing take several keys, and a script that fails changes none", async () => {
+test("MSETNX, MSETEX and a failing script are all-or-nothing across several keys", async () => {
   const client = await (await start()).connect(2);
   const failing = `EVAL "redis.call('SET', KEYS[1], 9) redis.call('SET', KEYS[2], 9) error('no')" 2 a c`;
   const replies = await cluster.await(
@@ -436,7 +439,7 @@ test("commands that are all or nothing take several keys, and a script that fail
   expect(replies.map(codeOf)).toEqual([":1", ":0", ":0", ":1", "-ERR", "4,4,$-1"]);
 });
 
-test("a full store takes a pipeline as far as it fits, and a transaction whole or not at all", async () => {
+test("a full store applies a pipeline as far as it fits, and a transaction entirely or not at all", async () => {
   const client = await (await start({ limits: { recordsMax: 5 } })).connect(2);
   const sets = KEYS.map((key) => `SET ${key} 1`);
   expect(codeOf((await exec(client, ...sets)) ?? "")).toBe("-EXECABORT");
@@ -447,7 +450,7 @@ test("a full store takes a pipeline as far as it fits, and a transaction whole o
   expect(await exec(client, "DEL k0", "INCR k1")).toBe(":1,:2");
 });
 
-test("a store that evicts keeps the entry until it is finished, and the newest values", async () => {
+test("a transaction survives a leader crash in a full store with LRU eviction", async () => {
   const { connect, faults } = await start({ eviction: "lru", limits: { recordsMax: 10 } });
   const [writer, reader] = [await connect(1), await connect(3)];
   faults.stallsRepair = true;
@@ -461,7 +464,7 @@ test("a store that evicts keeps the entry until it is finished, and the newest v
   expect(await cluster.await(reader(ALL))).toEqual([all("new")]);
 });
 
-test("a long value beside a transaction stays out of its entry", async () => {
+test("a long value written concurrently with a transaction is not included in its log entry", async () => {
   const { connect, take } = await start();
   const [one, other] = [await connect(1), await connect(1)];
   take("append");
@@ -504,7 +507,7 @@ test.each([
   expect(lines).toContain(`cache_transactions:${says}`);
 });
 
-test("with `serial`, each command has its own round trip", async () => {
+test("with pipelineOrder serial, each command has its own round trip", async () => {
   const { connect, take } = await start({ pipelineOrder: "serial" });
   const client = await connect(1);
   take("append");
@@ -512,7 +515,7 @@ test("with `serial`, each command has its own round trip", async () => {
   expect(sizesOf(take("append"))).toEqual([1, 1, 1, 1]);
 });
 
-test("no entry is written while a replica runs an earlier release", async () => {
+test("no transaction entry is written while a replica runs an earlier release", async () => {
   const { connect, take, faults } = await start();
   const client = await connect(2);
   faults.earlier.add("n3");
@@ -527,7 +530,7 @@ test("no entry is written while a replica runs an earlier release", async () => 
   expect(take("append").filter(isEntry)).toHaveLength(2);
 });
 
-test("a pipeline that is in flight when the keys move to several groups is finished key by key", async () => {
+test("a pipeline in flight while a fourth node joins applies each command exactly once", async () => {
   const { connect, faults } = await start({ nodes: 4, members: ["n1", "n2", "n3"] });
   const client = await connect(2);
   faults.delays = ({ kind }) => (kind === "results" ? [] : [0]);
@@ -540,7 +543,7 @@ test("a pipeline that is in flight when the keys move to several groups is finis
   ]);
 });
 
-test("the cluster grows only when the entry is finished", async () => {
+test("a membership change waits until the pending transaction entry is finished", async () => {
   const { connect, faults } = await start({ nodes: 4, members: ["n1", "n2", "n3"] });
   const client = await connect(1);
   faults.delays = (message) =>
@@ -558,7 +561,7 @@ test("the cluster grows only when the entry is finished", async () => {
   ]);
 });
 
-test("a replica that has voted for growth takes no new entry", async () => {
+test("a replica that has voted to add a member accepts no new transaction entry", async () => {
   const { connect, faults, take } = await start({ nodes: 4, members: ["n1", "n2", "n3"] });
   const client = await connect(1);
   // The entry arrives between the votes and the decision.
@@ -574,16 +577,19 @@ test("a replica that has voted for growth takes no new entry", async () => {
   expect([sizes.includes(KEYS.length), (await cluster.await(replies)).join()]).toEqual([false, all("+OK")]);
 });
 
-test.each(["paxos", "multi-paxos"])("under %s, writes of one key share their round trips", async (policy) => {
-  const { connect } = await start({ policy });
-  const client = await connect(2);
-  const { monoMs } = cluster.clock.now();
-  const replies = await cluster.await(client(...Array<string>(50).fill("INCR n")));
-  expect(replies).toEqual(Array.from({ length: 50 }, (_, at) => `:${at + 1}`));
-  expect(cluster.clock.now().monoMs - monoMs).toBeLessThan(300);
-});
+test.each(["paxos", "multi-paxos"])(
+  "under %s, pipelined writes of one key share their round trips",
+  async (policy) => {
+    const { connect } = await start({ policy });
+    const client = await connect(2);
+    const { monoMs } = cluster.clock.now();
+    const replies = await cluster.await(client(...Array<string>(50).fill("INCR n")));
+    expect(replies).toEqual(Array.from({ length: 50 }, (_, at) => `:${at + 1}`));
+    expect(cluster.clock.now().monoMs - monoMs).toBeLessThan(300);
+  },
+);
 
-test("a lease does not let a read overtake a write", async () => {
+test("a leader lease does not serve the reads of a pipeline whose write cannot commit", async () => {
   const { connect } = await start({ policyOptions: { reads: "lease" } });
   const client = await connect(1);
   await cluster.await(client("SET second 0"));
@@ -602,7 +608,7 @@ test("without a quorum, a batch fails after one deadline", async () => {
   expect(cluster.clock.now().monoMs - monoMs).toBeLessThan(1100);
 });
 
-test("pipelines that arrive while a flush holds operations back have a deadline too", async () => {
+test("pipelines that are blocked by a flush still fail at their deadline", async () => {
   const { connect, faults } = await start();
   const flusher = await connect(1);
   const clients: Client[] = [];
@@ -623,7 +629,7 @@ test("pipelines that arrive while a flush holds operations back have a deadline 
   );
 });
 
-test("a batch that is repeated does not show what happened after its writes", async () => {
+test("a retried batch does not read a value that was written in response to its own write", async () => {
   const { connect, faults } = await start();
   const [client, other] = [await connect(2), await connect(1)];
   faults.delays = ({ kind }) => (kind === "results" ? [] : [0]);
@@ -656,7 +662,7 @@ const FAULTS: Record<string, (random: () => number, faults: { delays: Delays }) 
   },
 };
 
-describe.each(Object.entries(FAULTS))("while %s", (_name, inject) => {
+describe.each(Object.entries(FAULTS))("pipeline ordering while %s", (_name, inject) => {
   const seeds = Array.from({ length: amount(4, 300) }, (_, seed) => seed);
 
   test.each(seeds)("no client sees a later write without the earlier ones, seed %i", async (seed) => {

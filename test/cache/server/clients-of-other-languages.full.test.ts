@@ -31,10 +31,13 @@ async function outputOf(command: string, file: string, port: number | undefined)
   return stdout + stderr;
 }
 
-test.for(PROGRAMS)("a program with $client", async ({ file, client, command, probe }, { skip }) => {
-  if (!hasRedis) skip("redis-server is not installed");
-  if (spawnSync(command, probe).status !== 0) skip(`${client} is not installed`);
-  const expected = await outputOf(command, file, redis?.port);
-  expect(expected.split("\n").length).toBeGreaterThan(8);
-  expect(await outputOf(command, file, cluster?.ports[1])).toBe(expected);
-});
+test.for(PROGRAMS)(
+  "a program using $client prints the same output as against Redis",
+  async ({ file, client, command, probe }, { skip }) => {
+    if (!hasRedis) skip("redis-server is not installed");
+    if (spawnSync(command, probe).status !== 0) skip(`${client} is not installed`);
+    const expected = await outputOf(command, file, redis?.port);
+    expect(expected.split("\n").length).toBeGreaterThan(8);
+    expect(await outputOf(command, file, cluster?.ports[1])).toBe(expected);
+  },
+);

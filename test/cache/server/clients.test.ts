@@ -21,8 +21,8 @@ function soon(reply: Promise<string>): Promise<string | null> {
   return Promise.race([reply, new Promise<null>((resolve) => setTimeout(resolve, 50, null))]);
 }
 
-describe("a pause", () => {
-  test("holds what writes until its end, in order, and nobody else", async () => {
+describe("CLIENT PAUSE", () => {
+  test("with WRITE blocks a writer's commands until UNPAUSE, in order, but not other readers", async () => {
     const [admin, writer, reader] = (await connect(3)) as [RawClient, RawClient, RawClient];
     expect(await admin.ask("CLIENT", "PAUSE", "1000000", "WRITE")).toBe("+OK\r\n");
     await writer.ask("MULTI");
@@ -36,14 +36,14 @@ describe("a pause", () => {
     expect(await read).toBe("$1\r\n1\r\n");
   });
 
-  test("may be ended by a client that asks for more at once, and has its replies in order", async () => {
+  test("keeps replies in order when one pipeline pauses, unpauses and writes", async () => {
     const [client] = (await connect(1)) as [RawClient];
     client.write("CLIENT PAUSE 1000000 WRITE\r\nCLIENT UNPAUSE\r\nPING 1\r\nSET a 1\r\nPING 2\r\n");
     for (const reply of ["+OK", "+OK", "$1\r\n1", "+OK", "$1\r\n2"])
       expect(await client.next()).toBe(`${reply}\r\n`);
   });
 
-  test("ends in time, gets no shorter, and does not keep the server from its end", async () => {
+  test("expires on time, is not shortened by a later pause, and ends when the server stops", async () => {
     const [admin, other] = (await connect(2)) as [RawClient, RawClient];
     await admin.ask("CLIENT", "PAUSE", "20", "ALL");
     expect(await other.ask("PING")).toBe("+PONG\r\n");
@@ -57,8 +57,8 @@ describe("a pause", () => {
   });
 });
 
-describe("a client that wants no answers", () => {
-  test("gets none, but its commands are run", async () => {
+describe("a client with CLIENT REPLY OFF or SKIP", () => {
+  test("gets no replies, but its commands are executed", async () => {
     const [client] = (await connect(1)) as [RawClient];
     for (const [words, reply] of [
       [["CLIENT", "REPLY", "OFF"], null],
@@ -77,7 +77,7 @@ describe("a client that wants no answers", () => {
   });
 
   // As with Redis 7.0.15.
-  test("is told all the same what it listens to", async () => {
+  test("still receives SUBSCRIBE and UNSUBSCRIBE confirmations", async () => {
     const [client] = (await connect(1)) as [RawClient];
     client.write("CLIENT REPLY OFF\r\n");
     expect(await client.ask("SUBSCRIBE", "a")).toBe("*3\r\n$9\r\nsubscribe\r\n$1\r\na\r\n:1\r\n");
@@ -86,7 +86,7 @@ describe("a client that wants no answers", () => {
   });
 });
 
-test("a client that monitors the node sees what others ask, but no passwords", async () => {
+test("MONITOR shows other clients' commands with passwords redacted", async () => {
   const [monitor, other] = (await connect(2)) as [RawClient, RawClient];
   expect(await monitor.ask("MONITOR")).toBe("+OK\r\n");
   await other.ask("SET", "a b", Buffer.from('x\ny\0"\\é'));
@@ -109,7 +109,7 @@ test("a client that monitors the node sees what others ask, but no passwords", a
 test.each([
   ["HELLO 3 SETNAME auth AUTH default secret", '"SETNAME" "auth" "AUTH" "(redacted)" "(redacted)"'],
   ["HELLO 3 AUTH default secret AUTH default secret", '"(redacted)" "AUTH" "(redacted)" "(redacted)"'],
-])("a client that monitors the node sees no password in %s", async (command, end) => {
+])("MONITOR redacts the password in %s", async (command, end) => {
   const [monitor, other] = (await connect(2)) as [RawClient, RawClient];
   await monitor.ask("MONITOR");
   await other.ask(...command.split(" "));
@@ -118,7 +118,7 @@ test.each([
   expect(heard).not.toContain("secret");
 });
 
-test("a client ends others by what they are, and not itself unless it says so", async () => {
+test("CLIENT KILL selects clients by type or user, and kills the caller only with SKIPME no", async () => {
   const [admin, subscriber, other] = (await connect(3)) as [RawClient, RawClient, RawClient];
   await subscriber.ask("SUBSCRIBE", "news");
   expect(await admin.ask("CLIENT", "KILL", "TYPE", "pubsub")).toBe(":1\r\n");

@@ -37,7 +37,7 @@ test("a hash behaves like a map, whatever bytes it holds and however many fields
   fc.assert(property, { seed: 1 });
 });
 
-test("the format that write-ahead logs hold stays as it is", () => {
+test("a hash is serialized in the format that existing write-ahead logs contain", () => {
   const hash = withFields(emptyCollection("hash"), [
     ["a", "`|^"],
     [Uint8Array.of(255), ""],
@@ -45,7 +45,7 @@ test("the format that write-ahead logs hold stays as it is", () => {
   expect(JSON.stringify(hash)).toBe('{"\\u0000redis":"hash","size":2,"packed":"|a^`0`1`2|`b/w==^|"}');
 });
 
-test("a collection over a limit is refused", () => {
+test("a collection with more than 65,536 members or 4 MiB is rejected", () => {
   const full = withMembers(
     emptyCollection("set"),
     Array.from({ length: 65_536 }, (_, at) => `${at}`),
@@ -55,7 +55,7 @@ test("a collection over a limit is refused", () => {
   expect(() => withFields(emptyCollection("hash"), [["a", "é".repeat(2_097_152)]])).toThrow("4194304 bytes");
 });
 
-test("a sample repeats members only for a negative count, and can be any of them", () => {
+test("random sampling of a set can return any member, and repeats members only for a negative count", () => {
   const set = withMembers(emptyCollection("set"), ["a", "b", "c"]);
   const random = createScriptRandom();
   const drawn = (count: number) =>
@@ -70,7 +70,7 @@ test("a sample repeats members only for a negative count, and can be any of them
   expect(drawn(-2).size).toBe(9);
 });
 
-test("clients of different nodes lose no change of one hash or set, and pop no member twice", async () => {
+test("concurrent HINCRBY, SADD and SPOP through different nodes lose no update and pop nothing twice", async () => {
   const cluster = await serveCluster(3);
   const clients = await Promise.all(cluster.ports.map(connectRaw));
   const fromAll = (wordsOf: (name: string) => string[]) =>

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { CommandWindow } from "../../../src/server/command-window.ts";
 
-test("the window grows while it is full and fast, and shrinks while commands are slow", () => {
+test("CommandWindow grows while it is full and commands are fast, and shrinks while they are slow", () => {
   const window = new CommandWindow();
   window.connections = 1;
   function round(tookMs: number, length = window.share): number {

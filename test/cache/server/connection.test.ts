@@ -20,60 +20,57 @@ function heapBytes(): number {
   return process.memoryUsage().heapUsed;
 }
 
-test.runIf(isFull)(
-  "a client that never waits for its replies costs no more memory the longer it goes on",
-  async () => {
-    const replies: ((reply: Reply) => void)[] = [];
-    let handlers: ConnectionHandlers | undefined;
-    const clock = createControlledClock();
-    const parts = {
-      host: {
-        clock,
-        turns: new Turns(clock, null),
-        input: new InputBuffers(clock, 0, 0),
-        output: new OutputBuffers(clock, 0, () => 0),
-        replica: null,
-        endpoint: ENDPOINT,
-        requiresPassword: false,
-        counts: { commands: 0, failures: 0, readBytes: 0, writtenBytes: 0 },
-      },
-      commands: {
-        run: () => new Promise<Reply>((resolve) => replies.push(resolve)),
-        overlapOf: () => ({ kind: "exclusive", cost: 0 }),
-        isHeld: () => false,
-      },
-      limits: { wordBytesMax: VALUE_BYTES, commandBytesMax: 2 * VALUE_BYTES },
-      window: new CommandWindow(),
-      soon() {},
-      onClose() {},
-    } as unknown as ConnectionParts;
-    const connection = {
-      remote: ENDPOINT,
-      waitingBytes: 0,
-      open: (given: ConnectionHandlers) => void (handlers = given),
-      write: () => true,
-      pause() {},
-      resume() {},
-      end() {},
-      destroy() {},
-    };
-    const client = new ClientConnection(1, connection, parts);
-    const send = (): void => handlers?.onBytes(requestOf(["SET", "k", Buffer.alloc(VALUE_BYTES, "v")]));
-    // One is carried out, and another one waits, at any time.
+test.runIf(isFull)("memory stays bounded for a client that always has a command in flight", async () => {
+  const replies: ((reply: Reply) => void)[] = [];
+  let handlers: ConnectionHandlers | undefined;
+  const clock = createControlledClock();
+  const parts = {
+    host: {
+      clock,
+      turns: new Turns(clock, null),
+      input: new InputBuffers(clock, 0, 0),
+      output: new OutputBuffers(clock, 0, () => 0),
+      replica: null,
+      endpoint: ENDPOINT,
+      requiresPassword: false,
+      counts: { commands: 0, failures: 0, readBytes: 0, writtenBytes: 0 },
+    },
+    commands: {
+      run: () => new Promise<Reply>((resolve) => replies.push(resolve)),
+      overlapOf: () => ({ kind: "exclusive", cost: 0 }),
+      isHeld: () => false,
+    },
+    limits: { wordBytesMax: VALUE_BYTES, commandBytesMax: 2 * VALUE_BYTES },
+    window: new CommandWindow(),
+    soon() {},
+    onClose() {},
+  } as unknown as ConnectionParts;
+  const connection = {
+    remote: ENDPOINT,
+    waitingBytes: 0,
+    open: (given: ConnectionHandlers) => void (handlers = given),
+    write: () => true,
+    pause() {},
+    resume() {},
+    end() {},
+    destroy() {},
+  };
+  const client = new ClientConnection(1, connection, parts);
+  const send = (): void => handlers?.onBytes(requestOf(["SET", "k", Buffer.alloc(VALUE_BYTES, "v")]));
+  // One is carried out, and another one waits, at any time.
+  send();
+  send();
+  const before = heapBytes();
+  for (let round = 0; round < 1000; round++) {
     send();
-    send();
-    const before = heapBytes();
-    for (let round = 0; round < 1000; round++) {
-      send();
-      replies.shift()?.(OK);
-      await Promise.resolve();
-    }
-    expect(client.buffers.replies).toBe(1);
-    expect(heapBytes() - before).toBeLessThan(100 * VALUE_BYTES);
-  },
-);
+    replies.shift()?.(OK);
+    await Promise.resolve();
+  }
+  expect(client.buffers.replies).toBe(1);
+  expect(heapBytes() - before).toBeLessThan(100 * VALUE_BYTES);
+});
 
-test("a long command may follow AUTH at once, also when other clients use up the turn", async () => {
+test("a long command pipelined after AUTH is accepted, even when another client uses up the time slice", async () => {
   const system = createSystemClock();
   let monoMs = 0;
   const now = () => ({ ...system.now(), monoMs: (monoMs += 10) as Millis });

@@ -15,11 +15,11 @@ test.each([
   ["00c2ffffff7f0a002c74e59ee02eada1", "2147483647"],
   ["00c30a405002616261e042010161620a00949d5f0eb1dea445", "ab".repeat(40)],
   ["00c3094047017878e03a000178790a00a40f4d34110d01ce", `${"x".repeat(70)}y`],
-])("what redis-server 7.0.15 gives for a value is read: %s", (payload, value) => {
+])("the DUMP payload %s from redis-server 7.0.15 is decoded", (payload, value) => {
   expect(restoredFrom(bytes(payload))).toEqual({ value });
 });
 
-test("a list of redis-server is refused as another type", () => {
+test("a DUMP payload of a Redis list is rejected as an unsupported type", () => {
   expect(restoredFrom(bytes("120102090900000001000101ff0a0010828f9209b3f446"))).toEqual({ problem: "type" });
 });
 
@@ -27,12 +27,12 @@ test.each([
   ["006120", 4],
   ["0061e0", 10],
   ["0061e001", 11],
-])("a packed text that ends within a repetition is refused: %s", (packed, length) => {
+])("unpackLzf rejects input that ends inside a back-reference: %s", (packed, length) => {
   expect(unpackLzf(bytes(packed), length)).toBeNull();
 });
 
-describe("a payload", () => {
-  test("gives the value back", () => {
+describe("a DUMP payload", () => {
+  test("round-trips any binary or integer value", () => {
     const value = fc.oneof(
       fc.uint8Array({ maxLength: 20_000 }),
       fc.integer().map((number) => Buffer.from(`${number}`)),
@@ -44,7 +44,7 @@ describe("a payload", () => {
     );
   });
 
-  test("that was changed anywhere is refused", () => {
+  test("fails its checksum if any byte is changed", () => {
     const payload = bytesOf(payloadOf("some value"));
     for (let at = 0; at < payload.length; at++) {
       const changed = Buffer.from(payload);
@@ -58,7 +58,7 @@ test.each([
   ["IDLETIME -1", "ERR Invalid IDLETIME value, must be >= 0"],
   ["FREQ 256", "ERR Invalid FREQ value, must be >= 0 and <= 255"],
   ["FREQ 1 IDLETIME 1", "ERR syntax error"],
-])("RESTORE refuses %s, as Redis does", (options, problem) => {
+])("RESTORE rejects %s with the same error as Redis", (options, problem) => {
   const words = ["RESTORE", "k", "0", payloadOf("v"), ...options.split(" ")];
   expect(() => DUMPS["RESTORE"]?.plan(words, 0, () => 0)).toThrow(problem);
 });

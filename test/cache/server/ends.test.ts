@@ -40,7 +40,7 @@ function createWatchedClock(): { readonly clock: Clock; readonly waiting: Set<un
   return { clock, waiting };
 }
 
-test("a server that has stopped keeps no program from its end", async () => {
+test("a stopped server leaves no timer that would keep the process alive", async () => {
   const { clock, waiting } = createWatchedClock();
   cluster = await serveCluster(1, { clock });
   const client = await connectRaw(cluster.ports[0] as number);
@@ -49,7 +49,7 @@ test("a server that has stopped keeps no program from its end", async () => {
   await vi.waitFor(() => expect(waiting.size).toBe(0), 500);
 });
 
-test("a server does not wait for programs that keep idle connections, and see no end before they use them", async () => {
+test("stopping a server does not wait for an idle client that keeps its connection half open", async () => {
   cluster = await serveCluster(1);
   const socket = createConnection({
     port: cluster.ports[0] as number,
@@ -63,7 +63,7 @@ test("a server does not wait for programs that keep idle connections, and see no
   socket.destroy();
 });
 
-test("a client that reads late, and has asked for more after its end, gets all replies up to there", async () => {
+test("a slow reader that sends more commands after QUIT receives all replies up to QUIT", async () => {
   cluster = await serveCluster(1);
   const client = await connectRaw(cluster.ports[0] as number);
   await client.ask("SET", "k", "v".repeat(1_000_000));
@@ -77,7 +77,7 @@ test("a client that reads late, and has asked for more after its end, gets all r
   for (const length of [1_000_012, 1_000_012, 5]) expect((await client.next()).length).toBe(length);
 });
 
-test.runIf(existsSync(TIMERS))("a client whose machine is gone does not stay for ever", async () => {
+test.runIf(existsSync(TIMERS))("client connections have TCP keep-alive enabled", async () => {
   cluster = await serveCluster(1);
   const [port = 0] = cluster.ports;
   const client = await connectRaw(port);

@@ -74,7 +74,7 @@ test("expiry times are exact when the server's clock is ahead of the node's", as
   await expectExactTimes([cluster.ports[0], cluster.ports[0]] as number[], steps);
 });
 
-test.runIf(hasRedis)("so does Redis", async () => {
+test.runIf(hasRedis)("real Redis also keeps expiry times to the millisecond", async () => {
   const redis = await startRedis();
   started.push(redis);
   await expectExactTimes([redis.port, redis.port]);

@@ -4,7 +4,7 @@ import { connectRaw } from "../../support/raw-client.ts";
 import { serveCluster } from "../../support/served-cluster.ts";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 
-test.each(["0", "1"])("FLUSHALL makes room on a node that database %s has filled", async (database) => {
+test.each(["0", "1"])("FLUSHALL frees capacity on a node that database %s has filled", async (database) => {
   const cluster = await serveCluster(1, { limits: { bytesMax: 100 } });
   const client = await connectRaw(cluster.ports[0] as number);
   onTestFinished(() => {
@@ -19,7 +19,7 @@ test.each(["0", "1"])("FLUSHALL makes room on a node that database %s has filled
   expect(await client.ask("DBSIZE")).toBe(":1\r\n");
 });
 
-test("a cluster that flushes at once ends watches, tells tracking clients, and keeps other databases", async () => {
+test("a bulk flush aborts watches, notifies tracking clients, and keeps other databases", async () => {
   const cluster = await serveCluster(3, {
     hooks: { ...NO_HOOKS, sizes: { recordsPerStep: 8 } },
     timing: { deadlineMs: 60_000 },

@@ -101,7 +101,7 @@ const times = <Item>(count: number, make: (index: number) => Item): Item[] =>
 const setOf = (bytes: number): Buffer => requestOf(["SET", "k", "v".repeat(bytes)]);
 const unfinished = (bytes: number): Buffer => setOf(bytes).subarray(0, -10);
 
-test("uploads that together exceed the limit take turns, and all succeed", async () => {
+test("uploads that together exceed the input buffer limit take turns, and all succeed", async () => {
   const { server, connect, pass, peakBytes } = await start();
   const clients = times(12, () => connect(setOf(400_000), setOf(400_000)));
   await pass(1000);
@@ -110,7 +110,7 @@ test("uploads that together exceed the limit take turns, and all succeed", async
   expect([server.inputBytes, server.counts.evictedClients]).toEqual([0, 0]);
 });
 
-test("transactions that together exceed the limit take turns, and all succeed", async () => {
+test("transactions that together exceed the input buffer limit take turns, and all succeed", async () => {
   const { connect, pass } = await start();
   const clients = times(12, () =>
     connect(requestOf(["MULTI"]), ...times(4, () => setOf(100_000)), requestOf(["EXEC"])),
@@ -135,7 +135,7 @@ test("stalled uploads do not delay a short command, and are disconnected in favo
   expect(peakBytes()).toBeLessThan(CEILING);
 });
 
-test("an upload that has grown larger than the stalled ones outlasts them", async () => {
+test("stalled uploads are disconnected before a larger upload that is making progress", async () => {
   const { connect, pass } = await start({ inputBytesMax: 4 * LIMIT });
   const stalled = times(12, () => connect(unfinished(400_000).subarray(0, 10_000)));
   await pass(100);
@@ -149,7 +149,7 @@ test("an upload that has grown larger than the stalled ones outlasts them", asyn
   expect(stalled.filter(({ isDestroyed }) => isDestroyed).length).toBeGreaterThan(1);
 });
 
-test("a single client may exceed the limit for as long as its upload takes", async () => {
+test("a single client may exceed the input buffer limit for as long as its upload takes", async () => {
   const { connect, pass } = await start();
   const client = connect(unfinished(900_000));
   await pass(10_000);
@@ -163,22 +163,25 @@ test.each<[string, (index: number) => string[], string]>([
   ["subscriptions", (index) => ["SUBSCRIBE", String(index).padEnd(10_000)], "PING"],
   ["patterns", (index) => ["PSUBSCRIBE", String(index).padEnd(100)], "PING"],
   ["watched keys", (index) => ["WATCH", ...times(50, (key) => `${index} ${key}`)], "PING"],
-])("a client that keeps adding to %s is disconnected at the ceiling", async (_name, wordsOf, first) => {
-  const { server, connect, pass, peakBytes } = await start();
-  const client = connect(requestOf([first]), ...times(300, (index) => requestOf(wordsOf(index))));
-  await pass(200);
-  expect([client.isDestroyed, server.inputBytes]).toEqual([true, 0]);
-  expect(peakBytes()).toBeLessThanOrEqual(CEILING);
-});
+])(
+  "a client that keeps adding to %s is disconnected at the hard input buffer limit",
+  async (_name, wordsOf, first) => {
+    const { server, connect, pass, peakBytes } = await start();
+    const client = connect(requestOf([first]), ...times(300, (index) => requestOf(wordsOf(index))));
+    await pass(200);
+    expect([client.isDestroyed, server.inputBytes]).toEqual([true, 0]);
+    expect(peakBytes()).toBeLessThanOrEqual(CEILING);
+  },
+);
 
-test("a command of very many empty arguments counts by their number", async () => {
+test("a command with 100,000 empty arguments exceeds the input buffer limit and is disconnected", async () => {
   const { connect, pass } = await start();
   const client = connect(Buffer.from(`*1000000\r\n${"$0\r\n\r\n".repeat(100_000)}`));
   await pass(100);
   expect(client.isDestroyed).toBe(true);
 });
 
-test("clients without the password cannot fill the limit", async () => {
+test("unauthenticated clients cannot exceed the input buffer limit", async () => {
   const { connect, pass, peakBytes } = await start({ password: "secret" });
   times(20, () => connect(requestOf(times(9, () => "w".repeat(16_000))).subarray(0, -10)));
   await pass(100);
@@ -186,7 +189,7 @@ test("clients without the password cannot fill the limit", async () => {
   expect(peakBytes()).toBeGreaterThan(LIMIT / 2);
 });
 
-test("a limit of 0 delays and disconnects nobody", async () => {
+test("with inputBytesMax 0, no client is paused or disconnected", async () => {
   const { server, connect, pass } = await start({ inputBytesMax: 0 });
   const clients = times(8, () => connect(unfinished(400_000)));
   await pass(5000);

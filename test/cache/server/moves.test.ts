@@ -17,8 +17,8 @@ async function start(): Promise<readonly [RawClient, RawClient, RawClient]> {
   return clients as unknown as readonly [RawClient, RawClient, RawClient];
 }
 
-describe("a value that gets another key", () => {
-  test("takes its time to live and its form along", async () => {
+describe("RENAME and MOVE", () => {
+  test("preserve the value's TTL and JSON structure", async () => {
     const [one, other] = await start();
     await cluster.caches[0]?.set("user", { name: "Ada" }, 100_000);
     expect(await one.ask("RENAME", "user", "person")).toBe("+OK\r\n");
@@ -30,7 +30,7 @@ describe("a value that gets another key", () => {
     expect(await one.ask("EXISTS", "person")).toBe(":0\r\n");
   });
 
-  test("takes along what others add to it meanwhile", async () => {
+  test("lose no concurrent increment of the source key", async () => {
     const [one, other, third] = await start();
     const adding = Promise.all(
       [other, third].map(async (client) => {
@@ -48,7 +48,7 @@ describe("a value that gets another key", () => {
     expect(sum).toBe(200);
   });
 
-  test("goes to one of those who want it, and the others keep what they had", async () => {
+  test("let exactly one of three concurrent renames of a key succeed, and leave other targets unchanged", async () => {
     const askers = await start();
     for (let round = 0; round < 10; round++) {
       await askers[0].ask("MSET", "job", `${round}`, "w0", "own", "w1", "own", "w2", "own");
@@ -62,7 +62,7 @@ describe("a value that gets another key", () => {
     }
   });
 
-  test("is at both keys when the change fails between them, and the client hears of it", async () => {
+  test("reply UNCERTAIN and leave both keys when deleting the source fails", async () => {
     const [client, other] = await start();
     const [cache] = cluster.caches;
     if (cache === undefined) throw new Error("no node");

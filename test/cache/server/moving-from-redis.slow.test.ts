@@ -51,19 +51,22 @@ test.runIf(hasRedis).each([
   ["a set", "hashtable", TEXTS],
   ["a hash", "listpack", TEXTS],
   ["a hash", "hashtable", [...TEXTS, "x".repeat(20_001)]],
-])("%s that redis-server keeps as %s moves there and back", async (type, encoding, texts) => {
-  const [old, now] = [await connectRaw(redis.port), await connectRaw(cluster.ports[0] as number)];
-  const key = `${type} ${encoding}`;
-  const isSet = type === "a set";
-  await old.ask("CONFIG", "SET", "hash-max-listpack-value", "20000");
-  await old.ask(isSet ? "SADD" : "HSET", key, ...texts.flatMap((text) => [text, text]));
-  expect(await old.ask("OBJECT", "ENCODING", key)).toContain(encoding);
-  const read = [isSet ? "SMISMEMBER" : "HMGET", key, ...texts];
-  const expected = await old.ask(...read);
-  expect(await old.ask("MIGRATE", "127.0.0.1", String(cluster.ports[1]), key, "0", "5000")).toBe("+OK\r\n");
-  expect(await now.ask(...read)).toBe(expected);
-  const payload = (await now.ask("DUMP", key)).replace(/^\$\d+\r\n/, "").slice(0, -2);
-  expect(await old.ask("RESTORE", key, "0", Buffer.from(payload, "latin1"))).toBe("+OK\r\n");
-  expect(await old.ask(...read)).toBe(expected);
-  for (const { socket } of [old, now]) socket.destroy();
-});
+])(
+  "%s in the Redis encoding %s can be migrated from redis-server and back",
+  async (type, encoding, texts) => {
+    const [old, now] = [await connectRaw(redis.port), await connectRaw(cluster.ports[0] as number)];
+    const key = `${type} ${encoding}`;
+    const isSet = type === "a set";
+    await old.ask("CONFIG", "SET", "hash-max-listpack-value", "20000");
+    await old.ask(isSet ? "SADD" : "HSET", key, ...texts.flatMap((text) => [text, text]));
+    expect(await old.ask("OBJECT", "ENCODING", key)).toContain(encoding);
+    const read = [isSet ? "SMISMEMBER" : "HMGET", key, ...texts];
+    const expected = await old.ask(...read);
+    expect(await old.ask("MIGRATE", "127.0.0.1", String(cluster.ports[1]), key, "0", "5000")).toBe("+OK\r\n");
+    expect(await now.ask(...read)).toBe(expected);
+    const payload = (await now.ask("DUMP", key)).replace(/^\$\d+\r\n/, "").slice(0, -2);
+    expect(await old.ask("RESTORE", key, "0", Buffer.from(payload, "latin1"))).toBe("+OK\r\n");
+    expect(await old.ask(...read)).toBe(expected);
+    for (const { socket } of [old, now]) socket.destroy();
+  },
+);

@@ -32,7 +32,7 @@ async function expectReplies(
   }
 }
 
-test("INCREX counts within bounds, and begins a window once", () =>
+test("INCREX respects its bounds, and with ENX sets the TTL only once", () =>
   expectReplies([
     ["INCREX a", "*2 :1 :1"],
     ["INCREX a BYINT 5 UBOUND 100 EX 100 ENX", "*2 :6 :5"],
@@ -61,7 +61,7 @@ test("INCREX counts within bounds, and begins a window once", () =>
     ["INCREX b EX 0", "-ERR invalid expire time in 'increx' command"],
   ]));
 
-test("INCREX tells fractions as numbers to clients that know them", async () => {
+test("INCREX BYFLOAT replies with RESP3 doubles", async () => {
   const newer = await connectRaw(cluster.ports[1] as number);
   await newer.ask("HELLO", "3");
   expect(await newer.ask("INCREX", "fraction", "BYFLOAT", "1.5")).toBe("*2\r\n,1.5\r\n,1.5\r\n");
@@ -90,7 +90,7 @@ test("MSETEX sets several values with one time to live", () =>
     ["COMMAND GETKEYS MSETEX 2 a 1 b 2 NX", "*2 $1 a $1 b"],
   ]));
 
-test("SCAN filters by type, and OBJECT ENCODING follows the settings", () =>
+test("SCAN filters by type, and OBJECT ENCODING follows set-max-intset-entries", () =>
   expectReplies([
     ["SADD typed:set 1 2", ":2"],
     ["HSET typed:hash a 1", ":1"],
@@ -101,14 +101,14 @@ test("SCAN filters by type, and OBJECT ENCODING follows the settings", () =>
     ["OBJECT ENCODING typed:set", "$9 hashtable"],
   ]));
 
-test("numbers at their limits are treated as in Redis", () =>
+test("INCRBYFLOAT rounding and EXPIRE overflow match Redis", () =>
   expectReplies([
     ["INCRBYFLOAT tie 0.024390243902439025", "$19 0.02439024390243902"],
     ["INCRBYFLOAT tie -0.024390243902439025", "$1 0"],
     ["EXPIRE tie -9223372036854776", "-ERR invalid expire time in 'expire' command"],
   ]));
 
-test("what this server does not have is refused with the reason", () =>
+test("an unsupported command, such as LPUSH, is rejected with an explanation", () =>
   expectReplies([
     [
       "LPUSH a b",

@@ -21,7 +21,7 @@ async function nextEvent(subscriber: RawClient): Promise<string> {
   return `${lines.at(-4)} ${lines.at(-2)}`;
 }
 
-test("one of three replicas announces an expiry, and none that of a value which was deleted or flushed before", async () => {
+test("an expiry is announced once across three replicas, and not for a deleted or flushed key", async () => {
   const cluster = await serveCluster(3, { notifyKeyspaceEvents: "Ex" });
   started.push(cluster);
   const subscriber = await clientOf(cluster.ports[1], "PSUBSCRIBE *");
@@ -43,7 +43,7 @@ test("one of three replicas announces an expiry, and none that of a value which 
   expect(await (await clientOf(cluster.ports[0])).ask("INFO", "stats")).toMatch(/expired_keys:[1-3]\r/);
 });
 
-test("evictions and misses are announced", async () => {
+test("evictions and misses produce keyspace notifications", async () => {
   const cache = createCache({ policy: "paxos", eviction: "lru", limits: { recordsMax: 2 } });
   const server = await startServer({
     cache,
@@ -60,7 +60,7 @@ test("evictions and misses are announced", async () => {
   ]);
 });
 
-test("a server that starts later adopts the setting of the others, and an unknown flag is refused", async () => {
+test("a server that starts later adopts notify-keyspace-events, and an unknown flag is rejected", async () => {
   const cluster = await serveCluster(2);
   started.push(cluster);
   await cluster.servers[1]?.stop();

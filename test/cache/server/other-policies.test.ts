@@ -45,18 +45,21 @@ async function expectWorking(ports: readonly number[]): Promise<RawClient> {
   return clients[0] as RawClient;
 }
 
-describe.each(["chain", "abd", "quorum", "async-primary"])("under %s", (policy) => {
-  test("unconditional commands work, and the others change nothing", async () => {
-    const cluster = await serveCluster(3, { policy, limits: { ttlMsMax: END } });
-    onTestFinished(() => cluster.stop());
-    const client = await expectWorking(cluster.ports);
-    for (const commands of REFUSED)
-      expect(await ask(client, commands), commands).toMatch(/-ERR the policy .* cannot update/);
-    expect(await ask(client, "GET a")).toBe("$1 2");
-  });
-});
+describe.each(["chain", "abd", "quorum", "async-primary"])(
+  "the Redis server under %s, which has no atomic updates",
+  (policy) => {
+    test("runs unconditional commands, and rejects conditional commands without changing data", async () => {
+      const cluster = await serveCluster(3, { policy, limits: { ttlMsMax: END } });
+      onTestFinished(() => cluster.stop());
+      const client = await expectWorking(cluster.ports);
+      for (const commands of REFUSED)
+        expect(await ask(client, commands), commands).toMatch(/-ERR the policy .* cannot update/);
+      expect(await ask(client, "GET a")).toBe("$1 2");
+    });
+  },
+);
 
-test.runIf(hasRedis)("Redis gives the same replies", async () => {
+test.runIf(hasRedis)("real Redis gives the same replies to the unconditional commands", async () => {
   const redis = await startRedis();
   onTestFinished(() => redis.stop());
   await expectWorking([redis.port]);

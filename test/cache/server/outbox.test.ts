@@ -46,7 +46,7 @@ test.each([
   expect(batches).toEqual(expected);
 });
 
-test("nobody waits for a frozen peer until it answers again, and it misses nothing", async () => {
+test("senders stop waiting for a frozen peer, which still gets every message when it resumes", async () => {
   const { clock, batches, send, answer } = start();
   const first = send("a", "b");
   clock.advanceBy(ms(200));
@@ -58,7 +58,7 @@ test("nobody waits for a frozen peer until it answers again, and it misses nothi
   expect(batches).toEqual(["a", "bc", "d"]);
 });
 
-test("a peer that stays silent loses old messages, and gets none twice", async () => {
+test("messages queued over 5 s for an unresponsive peer are dropped, and none is sent twice", async () => {
   const { clock, batches, send, answer } = start();
   void send("a", "b");
   clock.advanceBy(ms(5001));

@@ -74,7 +74,7 @@ async function start(outputBytesMax = LIMIT) {
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 const valueOf = (index: number, length = 600_000): string => "".padEnd(length, `value ${index};`);
 
-test("above the limit, clients that have stopped reading are disconnected, and a slow reader gets its whole reply", async () => {
+test("over the output limit, stalled clients are disconnected, and a slow reader gets its whole reply", async () => {
   const { cache, server, pass, connect } = await start();
   const sockets: TestSocket[] = [];
   for (let index = 0; index < 5; index++) {
@@ -105,7 +105,7 @@ test.each([
     cause: ["SET", valueOf(0, 500), "1"],
   },
 ])(
-  "a burst for $name never exceeds twice the limit, and spares the one that reads",
+  "a burst for $name stays within twice the output limit, and keeps the client that reads",
   async ({ commands, cause }) => {
     const limit = 20 * cause.join("").length;
     const { server, connect, pass } = await start(limit);
@@ -122,7 +122,7 @@ test.each([
   },
 );
 
-test("equal values are kept once, and values that differ in one byte are not confused", async () => {
+test("output buffers share equal values, and keep values that differ in one byte apart", async () => {
   const { server, connect } = await start(0);
   const value = valueOf(0);
   const values = [value, value, value, `${value.slice(0, 200_000)}!${value.slice(200_001)}`];
@@ -133,13 +133,13 @@ test("equal values are kept once, and values that differ in one byte are not con
   expect(server.outputBytes).toBe(0);
 });
 
-test("one reply may exceed every limit, and is sent whole to a client that has finished sending", async () => {
+test("a single reply may exceed the output limit, and is sent whole to a half-closed client", async () => {
   const { connect } = await start(1000);
   const socket = await connect(["ECHO", valueOf(0)]);
   socket.handlers?.onEnd?.();
   expect([socket.read() === bulk(valueOf(0)), socket.state]).toEqual([true, "ended"]);
 });
 
-test("a negative limit is rejected", async () => {
+test("a negative outputBytesMax is rejected", async () => {
   await expect(start(-1)).rejects.toThrow("outputBytesMax must be a whole number of bytes");
 });

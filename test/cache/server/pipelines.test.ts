@@ -64,8 +64,8 @@ function holdNextSet(): (error?: Error) => void {
 const untilStarted = (count: number) =>
   vi.waitUntil(() => cluster.servers[0]?.counts.commands === count, { timeout: 20_000, interval: 2 });
 
-describe("behind a slow write", () => {
-  test("by default, a client of another node does not see a later write", async () => {
+describe("a pipeline behind a slow write", () => {
+  test("by default does not show a later write to a client of another node", async () => {
     const [client] = await start(3, {});
     const remote = await connectRaw(cluster.ports[1] as number);
     clients.push(remote);
@@ -78,7 +78,7 @@ describe("behind a slow write", () => {
     expect(await pipeline(remote, "GET flag", "GET data")).toEqual(["$1 1", "$3 new"]);
   });
 
-  test("commands, transactions and scripts on other keys run, and replies keep their order", async () => {
+  test("runs commands, transactions and scripts on other keys, and keeps replies in order", async () => {
     const [client, other] = await start();
     const release = holdNextSet();
     const source = "return redis.call('incr', KEYS[1])";
@@ -94,7 +94,7 @@ describe("behind a slow write", () => {
   test.each([
     ["GET data", "$3 new"],
     ["COPY data copy", ":1"],
-  ])("a client that has seen a later write sees the slow one too: %s", async (line, expected) => {
+  ])("shows the slow write to a client that has seen a later write: %s", async (line, expected) => {
     const [client, other] = await start();
     const release = holdNextSet();
     const replies = pipeline(client, "SET data new", "SET flag 1");
@@ -107,7 +107,7 @@ describe("behind a slow write", () => {
     await replies;
   });
 
-  test("PUBLISH waits without holding up later commands, and PING holds them up", async () => {
+  test("delays PUBLISH without blocking later commands, while PING blocks them", async () => {
     const [client, subscriber] = await start();
     await subscriber.ask("SUBSCRIBE", "news");
     const release = holdNextSet();
@@ -128,7 +128,7 @@ describe("behind a slow write", () => {
     expect((await subscriber.next()) + (await subscriber.next())).toMatch(/\na\r.*\nb\r/s);
   });
 
-  test("a connection starts a bounded number of commands", async () => {
+  test("starts at most 64 commands on one connection", async () => {
     const [client] = await start(1, {});
     const release = holdNextSet();
     const replies = pipeline(client, ...Array<string>(600).fill("SET k v"));
@@ -153,8 +153,8 @@ describe("behind a slow write", () => {
 
 const FAILING = "redis.call('del', KEYS[1]) error('no')";
 
-describe("commands that wait for one key", () => {
-  test("share an operation, and each gets its own result", async () => {
+describe("pipelined commands on the same key", () => {
+  test("share one cache operation, and each gets its own result", async () => {
     const [client] = await start();
     const updates = vi.spyOn(cache, "updateEntry");
     const replies = await pipeline(client, ...Array<string>(60).fill("INCR n"));
@@ -165,14 +165,14 @@ describe("commands that wait for one key", () => {
   test.each([
     ["a value that is too long", `APPEND k ${"x".repeat(1000)}`],
     ["a script that fails", `EVAL "${FAILING}" 1 k`],
-  ])("do not fail with %s among them", async (_name, line) => {
+  ])("still succeed when the batch contains %s", async (_name, line) => {
     const [client] = await start();
     await client.ask("SCRIPT", "LOAD", FAILING);
     const replies = await pipeline(client, "SET k a", "APPEND k b", line, "APPEND k c", "GET k");
     expect(replies).toEqual(["+OK", ":2", expect.stringMatching(/^-ERR/), ":3", "$3 abc"]);
   });
 
-  test("are not repeated if their operation may have happened", async () => {
+  test("are not retried after an indeterminate failure", async () => {
     const [client] = await start();
     vi.spyOn(cache, "updateEntry").mockRejectedValueOnce(new IndeterminateError("lost", null));
     const replies = await pipeline(client, "SET k 1", "INCR k", "GET k", "INCR k", "GET k");
@@ -185,7 +185,7 @@ describe("commands that wait for one key", () => {
     ]);
   });
 
-  test("do not wait for one deadline after another when the cluster is down", async () => {
+  test("fail together after one attempt when the cluster is down", async () => {
     const [client] = await start();
     const updates = vi.spyOn(cache, "updateEntry").mockRejectedValue(new UnavailableError("cut off"));
     vi.spyOn(cache, "get").mockRejectedValue(new UnavailableError("cut off"));
@@ -194,7 +194,7 @@ describe("commands that wait for one key", () => {
     expect(updates).toHaveBeenCalledTimes(1);
   });
 
-  test("are split if they compute for long", async () => {
+  test("are split into several operations if they compute for too long", async () => {
     const [client] = await start();
     const updates = vi.spyOn(cache, "updateEntry");
     const replies = await pipeline(client, "SADD s a b c d e", ...Array<string>(4).fill("SPOP s"));
@@ -202,7 +202,7 @@ describe("commands that wait for one key", () => {
     expect(updates).toHaveBeenCalledTimes(3);
   });
 
-  test("get the replies of the attempt that was decided on, also if it was not the last", async () => {
+  test("get the replies of the attempt that committed, even if it was not the last attempt", async () => {
     const [client] = await start();
     vi.spyOn(cache, "updateEntry").mockImplementation(async (_key, change) => {
       const { result } = change(undefined);

@@ -27,7 +27,7 @@ function createReader(isTrusted = true): { reader: RequestReader; requests: Requ
   return { reader, requests };
 }
 
-describe("commands", () => {
+describe("the RESP request reader", () => {
   const commands = fc.array(fc.array(word, { minLength: 1, maxLength: 5 }), { maxLength: 8 });
 
   testProperty([commands, fc.array(fc.nat(30))], seeded)(
@@ -47,19 +47,19 @@ describe("commands", () => {
     },
   );
 
-  test("may be typed by people", () => {
+  test("parses inline commands with quotes and escapes", () => {
     const { reader, requests } = createReader();
     reader.read(Buffer.from("\r\nset a  \"two words\\x41\\n\" 'it\\'s'\nPING\r\n"));
     expect(requests.map(({ words }) => words)).toEqual([["set", "a", "two wordsA\n", "it's"], ["PING"]]);
   });
 
-  test("may be typed in any language", () => {
+  test("parses non-ASCII inline commands, and splits only at ASCII whitespace", () => {
     const { reader, requests } = createReader();
     reader.read(Buffer.from("SET à voilà\t日本\u00a0\u0085\v\f\r\n"));
     expect(requests.map(({ words }) => words)).toEqual([["SET", "à", "voilà", "日本\u00a0\u0085"]]);
   });
 
-  test("with arguments that are too long are notified of, and those after them are read", () => {
+  test("reports an oversized argument as dropped, and reads the next command", () => {
     const { reader, requests } = createReader();
     const long = requestOf(["SET", "k", "x".repeat(1001)]);
     for (const byte of long) reader.read(Uint8Array.of(byte));
@@ -78,17 +78,17 @@ describe("commands", () => {
     ["*abc\r\n", "invalid multibulk length"],
     ['set "a\r\n', "unbalanced quotes in request"],
     ["x".repeat(70_000), "too big inline request"],
-  ])("that are none are refused: %j", (text, problem) => {
+  ])("throws a ProtocolError for the malformed input %j", (text, problem) => {
     expect(() => createReader().reader.read(Buffer.from(text))).toThrow(new ProtocolError(problem));
   });
 
-  test("of strangers are short", () => {
+  test("rejects long commands from unauthenticated clients", () => {
     expect(() => createReader(false).reader.read(Buffer.from("*11\r\n"))).toThrow("unauthenticated");
     expect(() => createReader(false).reader.read(Buffer.from("*2\r\n$16385\r\n"))).toThrow("unauthenticated");
   });
 });
 
-describe("replies", () => {
+describe("the RESP reply writer", () => {
   function written(reply: Reply, protocol: 2 | 3): string {
     const writer = new ReplyWriter();
     writer.protocol = protocol;
@@ -96,12 +96,12 @@ describe("replies", () => {
     return Buffer.from(writer.take()).toString("latin1");
   }
 
-  test("count bytes, not characters", () => {
+  test("gives bulk lengths in bytes, not characters", () => {
     expect(written("é", 2)).toBe("$2\r\n\u00c3\u00a9\r\n");
     expect(written(Uint8Array.of(255, 13, 10), 2)).toBe("$3\r\n\u00ff\r\n\r\n");
   });
 
-  test("say nothing, and maps, as the client knows them", () => {
+  test("encodes null and maps according to the protocol version", () => {
     expect([written(null, 2), written(null, 3)]).toEqual(["$-1\r\n", "_\r\n"]);
     const pairs = new Pairs([["a", 1]]);
     expect([written(pairs, 2), written(pairs, 3)]).toEqual([
@@ -110,7 +110,7 @@ describe("replies", () => {
     ]);
   });
 
-  test("that are long stay in order", () => {
+  test("keeps long and short array elements in order", () => {
     const long = "x".repeat(20_000);
     expect(written(["a", long, Buffer.from(long), "b"], 2)).toBe(
       `*4\r\n$1\r\na\r\n$20000\r\n${long}\r\n$20000\r\n${long}\r\n$1\r\nb\r\n`,
@@ -118,7 +118,7 @@ describe("replies", () => {
   });
 });
 
-describe("keys", () => {
+describe("key names", () => {
   testProperty([word, word], seeded)(
     "come back as they were, and are the same for nobody else",
     (one, other) => {
@@ -130,7 +130,7 @@ describe("keys", () => {
     },
   );
 
-  test("that are text are that text", () => {
+  test("keyOf leaves a UTF-8 key unchanged", () => {
     for (const key of ["user:1", "größe", "日本", "😀"]) expect(keyOf(key)).toBe(key);
   });
 
@@ -145,7 +145,7 @@ describe("keys", () => {
     ["\\*", "*", true],
     ["\\*", "a", false],
     ["a*a*a*a*a*a*a*a*b", "a".repeat(10_000), false],
-  ])("%s against %s", (pattern, key, isLike) => {
+  ])("the glob %s gives the expected result for the key %s", (pattern, key, isLike) => {
     expect(createGlob(pattern)(key)).toBe(isLike);
   });
 });

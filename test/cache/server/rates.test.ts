@@ -2,7 +2,7 @@ import { createControlledClock, ms } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import { createRates } from "../../../src/server/rates.ts";
 
-test("a rate covers the time since an earlier call, and a second caller does not reset it", () => {
+test("a command rate covers the time since the last sample, and an immediate second call repeats it", () => {
   const clock = createControlledClock();
   const totals = { commands: 0, readBytes: 0, writtenBytes: 0 };
   const rates = createRates(clock, totals);

@@ -26,8 +26,8 @@ function change(counter: number, more: Partial<KeyChange> = {}): void {
   keys.change(0, "k", { key: "k", namespace: undefined, version, operation: "", hasValue: true, ...more });
 }
 
-describe("a reader of a key is told", () => {
-  test("once of what comes after what it has read, and of nothing before", () => {
+describe("invalidation of keys that a tracking client has read", () => {
+  test("is sent once for a newer version, and not for the version read or an older one", () => {
     keys.begin("a", 0, "k")(entry(5));
     change(4);
     change(5);
@@ -38,7 +38,7 @@ describe("a reader of a key is told", () => {
     expect(keys.size).toBe(0);
   });
 
-  test("of what changed while it read, if that is not what it got", () => {
+  test("is sent for a change during the read, unless the read returned that change", () => {
     const [end, endOther] = [keys.begin("a", 0, "k"), keys.begin("b", 0, "k")];
     change(6);
     expect(reported).toEqual([]);
@@ -47,21 +47,21 @@ describe("a reader of a key is told", () => {
     expect(reported).toEqual(["a k"]);
   });
 
-  test("when everything may have changed while it read", () => {
+  test("is sent when all keys were invalidated during the read", () => {
     const end = keys.begin("a", 0, "k");
     expect(keys.dropAll("a")).toBe(true);
     end(entry(5));
     expect(reported).toEqual(["a k"]);
   });
 
-  test("when two reads at once got different values", () => {
+  test("is sent when two concurrent reads returned different versions", () => {
     const [end, endOther] = [keys.begin("a", 0, "k"), keys.begin("a", 0, "k")];
     end(entry(5));
     endOther(entry(6));
     expect(reported).toEqual(["a k"]);
   });
 
-  test("that there was nothing only when there is something", () => {
+  test("is sent after a miss only when the key gets a value", () => {
     keys.begin("a", 0, "k")(nothing);
     change(6, { hasValue: false });
     expect(reported).toEqual([]);
@@ -69,13 +69,13 @@ describe("a reader of a key is told", () => {
     expect(reported).toEqual(["a k"]);
   });
 
-  test("when a replica has given up the value that it read", () => {
+  test("is sent when a replica drops the value that was read", () => {
     keys.begin("a", 0, "k")(entry(5));
     change(5, { hasValue: false });
     expect(reported).toEqual(["a k"]);
   });
 
-  test("when the time of the value is over", async () => {
+  test("is sent when the value expires", async () => {
     keys.begin("a", 0, "k")(entry(5, 250));
     for (let passed = 0; passed < 500 && reported.length === 0; passed += 50) {
       expect(keys.size).toBe(1);
@@ -85,7 +85,7 @@ describe("a reader of a key is told", () => {
     expect(reported).toEqual(["a k"]);
   });
 
-  test("not of what it has changed itself, of other databases, or after a read that failed", () => {
+  test("is not sent for the client's own change, another database, or a failed read", () => {
     keys.begin("a", 0, "k")(entry(5));
     keys.begin("a", 1, "k")(entry(5));
     keys.begin("b", 0, "k")(null);
@@ -98,7 +98,7 @@ describe("a reader of a key is told", () => {
   });
 });
 
-test("a key that changes all the time is not remembered until each of its values would have ended", () => {
+test("tracking a frequently changed key does not accumulate expiry entries for its old values", () => {
   const dayMs = 86_400_000;
   for (let counter = 1; counter <= 100; counter++) {
     keys.begin("a", 0, "k")(entry(counter, dayMs + counter * 1000));

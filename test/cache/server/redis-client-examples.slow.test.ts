@@ -19,16 +19,16 @@ const file = (name: string): string =>
 /** With the address of a node, and any free port for what it serves itself. */
 const environment = (): NodeJS.ProcessEnv => ({ ...process.env, REDIS_URL: cluster.urls[0], PORT: "0" });
 
-describe("the example of", () => {
+describe("the Redis client examples", () => {
   test.each([
     ["keyv", "{ name: 'Ada' }\n"],
     ["cache-manager", "{ euros: 12 }\n"],
-  ])("%s prints what it stored", async (name, expected) => {
+  ])("the %s example prints the value that it stored", async (name, expected) => {
     const { stdout } = await promisify(execFile)(process.execPath, [file(name)], { env: environment() });
     expect(stdout).toBe(expected);
   });
 
-  test.runIf(isFull)("express keeps its sessions when its process is another one", async () => {
+  test.runIf(isFull)("the express example keeps its sessions across a process restart", async () => {
     let cookie = "";
     for (const visit of [1, 2]) {
       const child = spawn(process.execPath, [file("express-sessions")], {
@@ -44,29 +44,32 @@ describe("the example of", () => {
     }
   });
 
-  test.runIf(isFull)("express goes on when its connection was lost", async () => {
-    const sockets: Socket[] = [];
-    const relay = createServer((socket) => {
-      const onward = connect(cluster.ports[0] as number, "127.0.0.1");
-      sockets.push(socket, onward);
-      for (const each of [socket, onward]) each.on("error", () => {});
-      socket.pipe(onward).pipe(socket);
-    }).listen(0, "127.0.0.1");
-    await once(relay, "listening");
-    const { port } = relay.address() as AddressInfo;
-    const child = spawn(process.execPath, [file("express-sessions")], {
-      env: { ...environment(), REDIS_URL: `redis://127.0.0.1:${port}` },
-      stdio: ["ignore", "pipe", "ignore"],
-    });
-    const [address] = (await once(child.stdout, "data")) as [Buffer];
-    const first = await fetch(String(address).trim());
-    const cookie = first.headers.get("set-cookie")?.split(";")[0] ?? "";
-    // The session is stored before the answer ends.
-    expect(await first.text()).toBe("visit 1\n");
-    for (const socket of sockets) socket.destroy();
-    expect(await (await fetch(String(address).trim(), { headers: { cookie } })).text()).toBe("visit 2\n");
-    child.kill();
-    await once(child, "exit");
-    relay.close();
-  });
+  test.runIf(isFull)(
+    "the express example keeps its session after losing its connection to the cache",
+    async () => {
+      const sockets: Socket[] = [];
+      const relay = createServer((socket) => {
+        const onward = connect(cluster.ports[0] as number, "127.0.0.1");
+        sockets.push(socket, onward);
+        for (const each of [socket, onward]) each.on("error", () => {});
+        socket.pipe(onward).pipe(socket);
+      }).listen(0, "127.0.0.1");
+      await once(relay, "listening");
+      const { port } = relay.address() as AddressInfo;
+      const child = spawn(process.execPath, [file("express-sessions")], {
+        env: { ...environment(), REDIS_URL: `redis://127.0.0.1:${port}` },
+        stdio: ["ignore", "pipe", "ignore"],
+      });
+      const [address] = (await once(child.stdout, "data")) as [Buffer];
+      const first = await fetch(String(address).trim());
+      const cookie = first.headers.get("set-cookie")?.split(";")[0] ?? "";
+      // The session is stored before the answer ends.
+      expect(await first.text()).toBe("visit 1\n");
+      for (const socket of sockets) socket.destroy();
+      expect(await (await fetch(String(address).trim(), { headers: { cookie } })).text()).toBe("visit 2\n");
+      child.kill();
+      await once(child, "exit");
+      relay.close();
+    },
+  );
 });

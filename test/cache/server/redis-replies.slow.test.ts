@@ -315,17 +315,17 @@ async function compare(turns: fc.Arbitrary<readonly Turn[]>, count: number, numR
 }
 
 describe.runIf(hasRedis).each(["paxos", "multi-paxos"])(
-  "under %s, a cluster answers as redis-server does, byte for byte,",
+  "under %s, a cluster's replies match redis-server byte for byte",
   (policy) => {
     beforeAll(() => void (cluster = clusters[policy] as ServedCluster));
 
-    test("what one client says at once", async () => {
+    test("for random pipelined commands from one client", async () => {
       const words = fc.oneof({ weight: 3, arbitrary: onKeys }, { weight: 1, arbitrary: others });
       const turns = fc.array(fc.tuple(fc.constant(0), words), { minLength: 10, maxLength: 40 });
       await compare(turns, 1, 300);
     });
 
-    test("commands on hashes and sets", async () => {
+    test("for random commands on hashes and sets", async () => {
       const modes = fc.oneof(command(word("MULTI", "EXEC")), command("EXEC"));
       const words = fc.oneof({ weight: 12, arbitrary: onCollections }, { weight: 1, arbitrary: modes });
       const said = fc.tuple(
@@ -339,7 +339,7 @@ describe.runIf(hasRedis).each(["paxos", "multi-paxos"])(
       );
     });
 
-    test("with the same keyspace notifications, at another node", async () => {
+    test("for keyspace notifications received through another node", async () => {
       const turns = fc.array(fc.tuple(fc.constant(0), onCollections), { minLength: 30, maxLength: 60 });
       const framed = turns.map((said): Turn[] => [
         [1, ["CONFIG", "SET", "notify-keyspace-events", "KEAn"]],
@@ -355,7 +355,7 @@ describe.runIf(hasRedis).each(["paxos", "multi-paxos"])(
     test.each([
       ["transactions", change],
       ["messages", message],
-    ])("what two clients say in turn: %s", async (_name, words) => {
+    ])("for two clients that take turns with %s", async (_name, words) => {
       const turns = fc.array(fc.tuple(fc.nat(1), words), { minLength: 4, maxLength: 25 });
       await compare(turns, 2, 80);
     });

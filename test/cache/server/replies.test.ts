@@ -16,14 +16,14 @@ const conversation = readFileSync(here("conversation.txt"), "utf8")
   }));
 
 /** The replies were recorded from Redis 7.0.15. To record them again, run this file with `-t redis-server -u`. */
-describe.each(comparedServers)("a client of %s is answered as Redis would answer it", (_, start) => {
+describe.each(comparedServers)("the replies of %s", (_, start) => {
   let cluster: ComparedServer;
   beforeAll(async () => {
     cluster = await start();
   });
   afterAll(() => cluster.stop());
 
-  test.each([2, 3])("in RESP%i", async (protocol) => {
+  test.each([2, 3])("match the recorded replies of Redis in RESP%i", async (protocol) => {
     const client = await connectRaw(cluster.ports.at(-1) as number);
     await client.ask("FLUSHALL");
     if (protocol === 3) await client.ask("HELLO", "3");

@@ -8,7 +8,7 @@ function run(source: string, args: readonly string[] = []): unknown {
   return compileScript(source).run([], args, () => null);
 }
 
-describe("a script", () => {
+describe("a Lua script", () => {
   test.each([
     ["while true do end", "steps"],
     ["while true do pcall(function() while true do end end) end", "steps"],
@@ -26,7 +26,7 @@ describe("a script", () => {
     ["local s = ('x'):rep(4e6) string.pack('zzzz', s, s, s, s)", "bytes"],
     ["math.max = function() return 0 end return (''):rep(2e7)", "bytes"],
     ["local _ = (' '):rep(-2e7) return #('x'):rep(2e7)", "bytes"],
-  ])("that would take everything is ended: %s", (source, what) => {
+  ])("is aborted when it exceeds the step or memory limit: %s", (source, what) => {
     expect(() => run(source)).toThrow(`the script ${what === "steps" ? "takes" : "makes"} more than`);
   });
 
@@ -35,7 +35,7 @@ describe("a script", () => {
     ["ARGV[1]:find('%d+')", `${"a".repeat(20_000)}12`, 20_001],
     ["ARGV[1]:gmatch('[^,]+')()", "a,".repeat(10_000), "a"],
     ["#(ARGV[1]:gsub('%s+', ''))", "a ".repeat(10_000), 10_000],
-  ])("may search with a pattern that could take long, and does not: %s", (search, text, expected) => {
+  ])("may use a backtracking pattern that finishes quickly on its input: %s", (search, text, expected) => {
     expect(run(`return ${search}`, [text])).toBe(expected);
   });
 
@@ -47,13 +47,13 @@ describe("a script", () => {
     expect(run("return (('a b'):gsub(' ', ARGV[1]))", [by])).toBe(expected);
   });
 
-  test("leaves nothing behind for its next run", () => {
+  test("keeps no state between runs, and cannot set a global variable", () => {
     const script = compileScript("KEYS.seen = (KEYS.seen or 0) + 1 return KEYS.seen");
     expect([1, 2].map(() => script.run([], [], () => null))).toEqual([1, 1]);
     expect(() => run("shared = 1")).toThrow("global variable 'shared'");
   });
 
-  test("reaches nothing but the language", () => {
+  test("cannot access os, io, require or other host libraries", () => {
     for (const name of ["os", "io", "require", "dofile", "loadfile", "debug", "package", "js"]) {
       expect(() => run(`return ${name}.x`), name).toThrow("nonexistent global variable");
     }
@@ -63,28 +63,28 @@ describe("a script", () => {
     ["table.move({ 1, 2, 3 }, 1, 3, 2)", [1, 1, 2, 3]],
     ["table.move({ 1, 2 }, 1, 2, 2, { 9 })", [9, 1, 2]],
     ["string.pack('>I2c3z', 0x4142, 'c', 'de')", "ABc\0\0de\0"],
-  ])("may use what Lua 5.3 adds: %s", (source, expected) => {
+  ])("may use Lua 5.3 library functions: %s", (source, expected) => {
     expect(run(`return ${source}`)).toEqual(expected);
   });
 
-  test("may answer with tables in tables", () => {
+  test("may return nested tables, but not a cyclic table", () => {
     expect(() => run("local t = 1 for _ = 1, 15 do t = { map = { a = t } } end return t")).not.toThrow();
     expect(() => run("local t = {} t[1] = t return t")).toThrow("reached lua stack limit");
   });
 
-  test("reads bytes as they are", () => {
+  test("receives binary arguments unchanged", () => {
     const bytes = Uint8Array.of(0, 255, 200);
     expect(compileScript("return ARGV[1]").run([], [bytes], () => null)).toEqual(bytes);
     expect(compileScript("return #ARGV[1]").run([], [bytes], () => null)).toBe(3);
   });
 });
 
-describe("the first line of a script", () => {
+describe("the shebang line of a Lua script", () => {
   test.each([
     ["return 1", null],
     ["#!lua\nreturn 1", "writes"],
     ["#!lua flags=allow-oom,no-writes\r\nreturn 1", "reads"],
-  ])("says what it may do: %j", (source, access) => {
+  ])("sets the script's read or write access: %j", (source, access) => {
     const script = compileScript(source);
     expect(script.access).toBe(access);
     expect(script.run([], [], () => null)).toBe(1);
@@ -95,13 +95,13 @@ describe("the first line of a script", () => {
     ["#!js\nreturn 1", "Unexpected engine in script shebang: #!js"],
     ["#!lua flags=no-reads\nreturn 1", "Unexpected flag in script shebang: no-reads"],
     ["#!lua name=x\nreturn 1", "Unknown lua shebang option: name=x"],
-  ])("is refused: %j", (source, problem) => {
+  ])("is rejected if invalid: %j", (source, problem) => {
     expect(() => compileScript(source)).toThrow(problem);
   });
 });
 
 // What Redis 7.0.15 gives.
-describe("numbers", () => {
+describe("numbers in Lua scripts", () => {
   test.each([
     ["'%g %g %g %g', 1e6, 0.00001, 123456789, 0.5", "1e+06 1e-05 1.23457e+08 0.5"],
     ["'%e %.0e %E', 1.5, 2.5, 1e-7", "1.500000e+00 2e+00 1.000000E-07"],
@@ -111,14 +111,14 @@ describe("numbers", () => {
     ["'%5.3d|%x|%#X|%u|%c', 7.9, 255.5, 255, 3.7, 65.2", "  007|ff|0XFF|3|A"],
     ["'%x %d %g', -1, '7', '1e3'", "ffffffffffffffff 7 1000"],
     ["'%q %s %%', 1.5, 12345678901234.5", '"1.5" 12345678901234 %'],
-  ])("string.format(%s)", (args, expected) => {
+  ])("string.format(%s) gives the expected text", (args, expected) => {
     expect(run(`return string.format(${args})`)).toBe(expected);
   });
 
   test.each([
     ["math.max('10', '9')", 10],
     ["math.min('10', 5, '7')", 5],
-  ])("are compared as such when they are given as texts: %s", (source, expected) => {
+  ])("numeric strings are compared as numbers: %s", (source, expected) => {
     expect(run(`return ${source}`)).toBe(expected);
   });
 
@@ -137,7 +137,7 @@ describe("numbers", () => {
     ["('hello'):sub(1, 5 / 2)", "he"],
     ["('hello'):sub(-2.5)", "lo"],
     ["('a'):rep(2.5)", "aa"],
-  ])("lose their fraction where a whole one is needed: %s", (source, expected) => {
+  ])("are truncated where an integer is needed: %s", (source, expected) => {
     expect(run(`return ${source}`)).toBe(expected);
   });
 
@@ -146,11 +146,11 @@ describe("numbers", () => {
     ["tonumber('0003', 16)", 25_000],
     ["math.max(1, 3)", 12_000],
     ["math.min(3, 5)", 12_000],
-  ])("are converted and compared in few steps: %s", (source, times) => {
+  ])("can be converted and compared thousands of times within the step limit: %s", (source, times) => {
     expect(run(`local sum = 0 for _ = 1, ${times} do sum = sum + ${source} end return sum`)).toBe(3 * times);
   });
 
-  test("are taken apart into a part and an exponent of 2, and put together", () => {
+  test("math.frexp splits a number into mantissa and exponent, and math.ldexp restores it", () => {
     const source = `local told = {}
       for _, x in ipairs({ 8, 0.3, -5.5, 0, 1e300, 1e-300 }) do
         local part, exponent = math.frexp(x)
@@ -162,7 +162,7 @@ describe("numbers", () => {
     );
   });
 
-  test("are drawn in the same order whenever a server starts", () => {
+  test("math.random starts with a fixed sequence, and continues it across runs", () => {
     const source =
       "return { tostring(math.random()), tostring(math.random()), math.random(100), math.random(5, 9) }";
     expect(run(source)).toEqual(["0.39646477363839", "0.84048536971234", 36, 7]);
@@ -175,7 +175,7 @@ describe("numbers", () => {
     ["42", ["0.74452500033403", 35]],
     ["-1.9", ["0.30002572727391", 5]],
     ["1e12", ["0.75932615192576", 42]],
-  ])("are drawn from the seed %s", (seed, expected) => {
+  ])("math.random gives the expected sequence after math.randomseed(%s)", (seed, expected) => {
     expect(run(`math.randomseed(${seed}) return { tostring(math.random()), math.random(100) }`)).toEqual(
       expected,
     );
@@ -186,19 +186,19 @@ describe("numbers", () => {
     ["math.random(3, 1)", "bad argument #2 to 'random' (interval is empty)"],
     ["math.random('x')", "bad argument #1 to 'random' (number expected, got string)"],
     ["math.random(1, 2, 3)", "wrong number of arguments"],
-  ])("%s is refused", (source, problem) => {
+  ])("the invalid call %s is rejected", (source, problem) => {
     expect(() => run(`return ${source}`)).toThrow(problem);
   });
 });
 
-describe("the library for JSON", () => {
+describe("the Lua cjson library", () => {
   test.each([
     ["return cjson.encode({ 1, 'x', true, { a = 1.5 }, {}, cjson.null })", '[1,"x",true,{"a":1.5},{},null]'],
     ["return cjson.encode({ [1] = 1, [3] = 3 })", "[1,null,3]"],
     ["return cjson.encode('/\"\\\\\\1é')", '"\\/\\"\\\\\\u0001é"'],
     ['return cjson.encode(cjson.decode(\'{"list":[1,null,-0,"é"]}\'))', '{"list":[1,null,-0,"é"]}'],
     ['return cjson.decode(\'{"a":{"b":[1,2]}}\').a.b[2]', 2],
-  ])("%s", (source, expected) => {
+  ])("gives the expected result for: %s", (source, expected) => {
     expect(run(source)).toBe(expected);
   });
 
@@ -210,12 +210,12 @@ describe("the library for JSON", () => {
     ["local t = {} for i = 1, 40 do t = { t, t } end return cjson.encode(t)", "makes more than"],
     ["return cjson.decode('{')", "invalid token"],
     ["return cjson.decode(('['):rep(2000) .. (']'):rep(2000))", "too many nested data structures"],
-  ])("refuses %s", (source, problem) => {
+  ])("rejects: %s", (source, problem) => {
     expect(() => run(source)).toThrow(problem);
   });
 });
 
-test("of the scripts that clients call by name, those used longest ago are forgotten", async () => {
+test("the script cache evicts the least recently used script", async () => {
   const nodes: Nodes = {
     self: "n1",
     getStateSnapshot: () => ({ nodes: new Map() }) as unknown as ReturnType<Nodes["getStateSnapshot"]>,

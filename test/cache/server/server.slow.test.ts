@@ -22,8 +22,8 @@ async function connect(node = 0): Promise<RawClient> {
   return client;
 }
 
-describe("programs that embed the cache, and clients,", () => {
-  test("see the same text, under the same key", async () => {
+describe("the embedded cache API and Redis clients", () => {
+  test("see the same text under the same key", async () => {
     await start(3);
     const client = await connect(1);
     const [cache] = cluster.caches;
@@ -33,7 +33,7 @@ describe("programs that embed the cache, and clients,", () => {
     expect(await client.ask("GET", "text")).toBe("$3\r\na\nb\r\n");
   });
 
-  test("see anything else as JSON", async () => {
+  test("share objects and numbers as JSON", async () => {
     await start();
     const client = await connect();
     const [cache] = cluster.caches;
@@ -46,7 +46,7 @@ describe("programs that embed the cache, and clients,", () => {
     expect(await cache?.increment("visits")).toBe(2);
   });
 
-  test("see the same bytes", async () => {
+  test("see the same binary keys and values", async () => {
     await start(3);
     const client = await connect();
     const bytes = Buffer.from([0, 255, 13, 10, 36]);
@@ -59,7 +59,7 @@ describe("programs that embed the cache, and clients,", () => {
     expect(await cluster.caches[2]?.get("k2")).toEqual(new Uint8Array(bytes));
   });
 
-  test("see zeros as bytes where JSON has no room for them", async () => {
+  test("share a long run of zero bytes as binary when its JSON form would exceed the value limit", async () => {
     await start(1, { limits: { valueBytesMax: 16_777_216 } });
     const client = await connect();
     expect(await client.ask("SETBIT", "bits", "30000001", "1")).toBe(":0\r\n");
@@ -71,7 +71,7 @@ describe("programs that embed the cache, and clients,", () => {
     expect(await cluster.caches[0]?.get("other")).toBeInstanceOf(Uint8Array);
   });
 
-  test("keep what a client sets until it is deleted", async () => {
+  test("both see no expiry on a key written by a plain SET", async () => {
     await start();
     const client = await connect();
     await client.ask("SET", "k", "v");
@@ -80,8 +80,8 @@ describe("programs that embed the cache, and clients,", () => {
   });
 });
 
-describe("a connection", () => {
-  test("gets its replies in the order of its commands, and each sees those before it", async () => {
+describe("a client connection", () => {
+  test("gets pipelined replies in order, and each command sees the earlier writes", async () => {
     await start(3);
     const client = await connect();
     const commands = Array.from({ length: 200 }, (_, index) => [
@@ -96,7 +96,7 @@ describe("a connection", () => {
     }
   });
 
-  test("reads a key after the many keys that it has asked for before", async () => {
+  test("runs a GET only after an earlier MGET of many keys has read the same key", async () => {
     await start();
     const client = await connect();
     let reads = 0;
@@ -107,7 +107,7 @@ describe("a connection", () => {
     expect(await client.next()).toBe("$1\r\n2\r\n");
   });
 
-  test("that sends no protocol is told so, after what it had asked, and closed; others notice nothing", async () => {
+  test("is closed after a protocol error, following its earlier replies, without affecting others", async () => {
     await start();
     const [bad, good] = [await connect(), await connect()];
     bad.write("PING\r\n*1\r\n!!\r\nPING\r\n");
@@ -117,7 +117,7 @@ describe("a connection", () => {
     expect(await good.ask("PING")).toBe("+PONG\r\n");
   });
 
-  test("may announce much and send half of a command, and costs nobody anything", async () => {
+  test("does not affect other clients when it announces a huge argument and sends only part of it", async () => {
     await start(1, { wordBytesMax: 1000 });
     const [half, good] = [await connect(), await connect()];
     half.write("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$536870912\r\n");
@@ -133,7 +133,7 @@ describe("a connection", () => {
   test.each([
     ["SETRANGE", "k", "500000000", "x"],
     ["SETBIT", "k", "4000000000", "1"],
-  ])("cannot have others wait with a few words: %s", async (...words) => {
+  ])("gets an error for a short command that would create a huge string: %s", async (...words) => {
     await start();
     const client = await connect();
     expect(await client.ask(...words)).toMatch(/^-ERR string exceeds maximum allowed size/);
@@ -141,7 +141,7 @@ describe("a connection", () => {
   });
 
   test.each(["POST / HTTP/1.1", "GET / HTTP/1.1\r\nHost: localhost:6379"])(
-    "of a browser is closed before it changes anything: %s",
+    "is closed on an HTTP request before it changes anything: %s",
     async (head) => {
       await start();
       const [browser, good] = [await connect(), await connect()];
@@ -151,7 +151,7 @@ describe("a connection", () => {
     },
   );
 
-  test("that takes no replies is not read from, until it does", async () => {
+  test("is throttled while it reads no replies, and gets them all when it resumes", async () => {
     await start();
     const [slow, good] = [await connect(), await connect()];
     await good.ask("SET", "k", "x".repeat(500_000));
@@ -164,7 +164,7 @@ describe("a connection", () => {
     for (let reply = 0; reply < 60; reply++) expect((await slow.next()).length).toBe(500_011);
   });
 
-  test("after its end gets what it had asked for", async () => {
+  test("still gets its replies after it half-closes", async () => {
     await start(3);
     const client = await connect();
     client.write(Buffer.concat([requestOf(["SET", "k", "v"]), requestOf(["GET", "k"])]));
@@ -173,13 +173,13 @@ describe("a connection", () => {
     await client.closed;
   });
 
-  test("one too many is refused in words", async () => {
+  test("is rejected with an error message beyond clientsMax", async () => {
     await start(1, { clientsMax: 1 });
     await (await connect()).ask("PING");
     expect(await (await connect()).next()).toBe("-ERR max number of clients reached\r\n");
   });
 
-  test("finishes what it does when the server stops, and ends", async () => {
+  test("gets the replies to its pending commands before a stopping server closes it", async () => {
     await start(3);
     const client = await connect();
     client.write(Buffer.concat(Array.from({ length: 20 }, () => requestOf(["INCR", "n"]))));
@@ -190,8 +190,8 @@ describe("a connection", () => {
   });
 });
 
-describe("a password", () => {
-  test("counts for a long command that is sent together with it", async () => {
+describe("password authentication", () => {
+  test("applies to a long command that is pipelined right after AUTH", async () => {
     await start(1, { password: "secret" });
     const long = requestOf(["SET", "k", "v".repeat(20_000)]);
     const many = requestOf(["EXISTS", ...Array.from({ length: 20 }, () => "k")]);
@@ -203,7 +203,7 @@ describe("a password", () => {
     expect(await stranger.next()).toBe("-ERR Protocol error: unauthenticated multibulk length\r\n");
   });
 
-  test("is asked for before anything else", async () => {
+  test("is required before any other command, through AUTH or HELLO", async () => {
     await start(1, { password: "secret" });
     const client = await connect();
     expect(await client.ask("GET", "k")).toBe("-NOAUTH Authentication required.\r\n");
@@ -216,7 +216,7 @@ describe("a password", () => {
   });
 });
 
-describe("messages", () => {
+describe("pub/sub messages", () => {
   test("reach subscribers at every node", async () => {
     await start(3);
     const [one, other, publisher] = [await connect(0), await connect(2), await connect(1)];
@@ -265,7 +265,7 @@ describe("messages", () => {
     expect(await other.ask("PUBLISH", "news", "1")).toBe(":1\r\n");
   });
 
-  test("that are refused as too long reach nobody", async () => {
+  test("that are rejected as too long reach no subscriber", async () => {
     await start(2, { limits: { valueBytesMax: 1000 } });
     const [subscriber, publisher] = [await connect(), await connect()];
     await subscriber.ask("SUBSCRIBE", "news");
@@ -274,7 +274,7 @@ describe("messages", () => {
     expect(await subscriber.next()).toBe("*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$1\r\ny\r\n");
   });
 
-  test("of shards reach those who listen to shards, and nobody else", async () => {
+  test("sent with SPUBLISH reach only SSUBSCRIBE subscribers", async () => {
     await start(3);
     const [one, other, publisher] = [await connect(0), await connect(2), await connect(1)];
     expect(await one.ask("SSUBSCRIBE", "news")).toBe("*3\r\n$10\r\nssubscribe\r\n$4\r\nnews\r\n:1\r\n");
@@ -290,7 +290,7 @@ describe("messages", () => {
 });
 
 describe("a transaction", () => {
-  test("that watches a key loses no update, at whatever node its clients are", async () => {
+  test("with WATCH loses no update from clients on different nodes", async () => {
     await start(3);
     const add = async (client: RawClient): Promise<void> => {
       for (;;) {
@@ -310,7 +310,7 @@ describe("a transaction", () => {
     expect(await connected[0]?.ask("GET", "n")).toBe("$2\r\n24\r\n");
   });
 
-  test("is not made if one of its commands was too long", async () => {
+  test("is aborted if one of its commands was too long", async () => {
     await start(1, { wordBytesMax: 1000 });
     const client = await connect();
     await client.ask("SET", "old", "v");
@@ -321,7 +321,7 @@ describe("a transaction", () => {
     expect(await client.ask("GET", "old")).toBe("$1\r\nv\r\n");
   });
 
-  test("leaves no subscriber behind if its client goes away in the middle of it", async () => {
+  test("leaves no subscription behind if its client disconnects during EXEC", async () => {
     await start();
     const [cache] = cluster.caches as [Cache];
     const [leaving, other] = [await connect(), await connect()];
@@ -342,7 +342,7 @@ describe("a transaction", () => {
     expect(await other.ask("PUBLISH", "news", "x")).toBe(":0\r\n");
   });
 
-  test("changes a key in one step though it publishes in between", async () => {
+  test("changes a key atomically even with a PUBLISH between two increments", async () => {
     await start();
     const [cache] = cluster.caches as [Cache];
     const client = await connect();
@@ -358,7 +358,7 @@ describe("a transaction", () => {
     expect(await client.ask("EXEC")).toBe("*4\r\n:1\r\n:0\r\n+PONG\r\n:2\r\n");
   });
 
-  test("is not made if a key has changed since it was watched first", async () => {
+  test("is aborted if a key changed after its first WATCH, even if it is watched again", async () => {
     await start(1);
     const [one, other] = [await connect(0), await connect(0)];
     await one.ask("WATCH", "n");
@@ -371,7 +371,7 @@ describe("a transaction", () => {
   });
 });
 
-test("a script that was loaded at one node can be called at any other, until it is forgotten", async () => {
+test("a script loaded on one node can be called on any other, until SCRIPT FLUSH", async () => {
   await start(3);
   const [one, other, third] = [await connect(0), await connect(1), await connect(2)];
   const name = /\n(\w+)/.exec(await one.ask("SCRIPT", "LOAD", "return 5"))?.[1] as string;
@@ -390,8 +390,8 @@ test("a script may call PING", async () => {
   );
 });
 
-describe("commands on all keys", () => {
-  test("concern the whole cluster, and one database", async () => {
+describe("DBSIZE, SCAN and FLUSHDB", () => {
+  test("cover the whole cluster, but only the selected database", async () => {
     await start(3);
     const [one, other] = [await connect(0), await connect(1)];
     for (let key = 0; key < 30; key++) await one.ask("SET", `k${key}`, "v");
@@ -415,14 +415,14 @@ describe("commands on all keys", () => {
   });
 });
 
-describe("a change of several keys", () => {
+describe("a write of several keys", () => {
   test.each([
     [["MSET", "good", "1", "bad", "1"]],
     [["MSETEX", "2", "good", "1", "bad", "1"]],
     [["DEL", "good", "bad"]],
     [["MULTI"], ["DEL", "good", "bad"], ["EXEC"]],
     [["FLUSHDB"]],
-  ])("that fails for one of them does not say that nothing happened: %j", async (...commands) => {
+  ])("replies UNCERTAIN if it fails for one key after changing another: %j", async (...commands) => {
     await start();
     const client = await connect();
     await client.ask("MSET", "good", "0", "bad", "0");
@@ -440,7 +440,7 @@ describe("a change of several keys", () => {
     expect(await client.ask("DEL", "bad", "bad")).toMatch(/^-CLUSTERDOWN /);
   });
 
-  test("does not say so either if FLUSHDB cannot list its second page", async () => {
+  test("replies UNCERTAIN if FLUSHDB cannot list its second page of keys", async () => {
     await start();
     const client = await connect();
     await client.ask("MSET", "first", "0", "second", "0");
@@ -453,7 +453,7 @@ describe("a change of several keys", () => {
     expect(await client.ask("EXISTS", "first", "second")).toBe(":1\r\n");
   });
 
-  test("that has failed changes nothing after its reply", async () => {
+  test("changes nothing more after it has replied with an error", async () => {
     await start(3, { limits: { valueBytesMax: 100 } });
     const client = await connect();
     const pairs = Array.from({ length: 1000 }, (_, key) => [`k${key}`, "old"]).flat();
@@ -478,7 +478,7 @@ describe("a change of several keys", () => {
 });
 
 describe("INFO", () => {
-  test("tells how often commands were run and refused, and which errors clients got", async () => {
+  test("reports the calls, rejections and errors of each command, until CONFIG RESETSTAT", async () => {
     await start();
     const client = await connect();
     for (const words of [["SET", "a", "x"], ["INCR", "a"], ["INCR"], ["FOO"]]) await client.ask(...words);
@@ -497,7 +497,7 @@ describe("INFO", () => {
   });
 
   test.each([[[]], [["WATCH", "a"]]])(
-    "counts what a transaction did as if it had come alone (%j)",
+    "counts the commands of a transaction individually (preceded by %j)",
     async (watch) => {
       await start();
       const client = await connect();
@@ -529,7 +529,7 @@ describe("INFO", () => {
     expect(reported).toMatch(/used_memory:3\d{5}\r\nused_memory_human:3\d\d\.\d\dK\r/);
   });
 
-  test("answers without a majority", async () => {
+  test("still works without a majority", async () => {
     await start(3);
     const client = await connect();
     for (const words of [["SELECT", "1"], ["FLUSHDB"], ["SET", "k", "v"]]) await client.ask(...words);
@@ -539,7 +539,7 @@ describe("INFO", () => {
 });
 
 describe("without a majority", () => {
-  test("clients hear that nothing happened, in words that clients of clusters try again after", async () => {
+  test("a read fails with CLUSTERDOWN, and a write with UNCERTAIN", async () => {
     await start(3);
     const client = await connect();
     await client.ask("SET", "k", "v");

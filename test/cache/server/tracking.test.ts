@@ -33,14 +33,14 @@ function isPushed(reply: string): boolean {
   return reply.startsWith(">") || reply.startsWith("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n");
 }
 
-describe.each(comparedServers)("clients of %s that keep values", (_, start) => {
+describe.each(comparedServers)("client-side caching against %s", (_, start) => {
   let cluster: ComparedServer;
   beforeAll(async () => {
     cluster = await start();
   });
   afterAll(() => cluster.stop());
 
-  test("are told what Redis would tell them, in the same order", async () => {
+  test("sends the same invalidations as Redis, in the same order", async () => {
     const [one = 0, other = one] = cluster.ports;
     const { clients, withIds } = await connect({ a: one, b: other, c: other });
     const early: Readonly<Record<Names, string[]>> = { a: [], b: [], c: [] };
@@ -72,7 +72,7 @@ describe.each(comparedServers)("clients of %s that keep values", (_, start) => {
   });
 });
 
-test("a client of another node cannot be told in the place of one", async () => {
+test("CLIENT TRACKING rejects a REDIRECT to a client of another node", async () => {
   const cluster = await serveCluster(3);
   const [one, other] = await Promise.all(cluster.ports.slice(0, 2).map(connectRaw));
   const id = (await other?.ask("CLIENT", "ID"))?.slice(1, -2) ?? "";
@@ -83,7 +83,7 @@ test("a client of another node cannot be told in the place of one", async () => 
   await cluster.stop();
 });
 
-test("what a client reads within a change it gives up at once", async () => {
+test("a key read inside a script or a writing transaction is invalidated at once", async () => {
   const cluster = await serveCluster(1);
   const client = await connectRaw(cluster.ports[0] as number);
   const reported = ">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n";
@@ -103,7 +103,7 @@ test.each([
   ["a whole transaction", "OPTIN", ["CLIENT CACHING YES", "MULTI", "SELECT 0", "GET k", "EXEC"]],
   ["a command that fails, and no other", "OPTOUT", ["CLIENT CACHING NO", "GETRANGE k x y", "GET k"]],
   ["a command that is refused, and no other", "OPTOUT", ["CLIENT CACHING NO", "GET", "GET k"]],
-])("CLIENT CACHING is about %s", async (_name, mode, commands) => {
+])("CLIENT CACHING applies to %s", async (_name, mode, commands) => {
   const cluster = await serveCluster(1);
   const client = await connectRaw(cluster.ports[0] as number);
   for (const command of ["HELLO 3", `CLIENT TRACKING ON ${mode}`, ...commands, "SET k 1"]) {
@@ -115,7 +115,7 @@ test.each([
   expect(next).toBe(">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n");
 });
 
-test("BCAST without a prefix is about all keys, also after one with a prefix", async () => {
+test("BCAST without a prefix tracks all keys, even after an earlier BCAST with a prefix", async () => {
   const cluster = await serveCluster(1);
   const client = await connectRaw(cluster.ports[0] as number);
   for (const command of [
@@ -138,7 +138,7 @@ test.each(
     [policy, "or not at all with NOLOOP", "BCAST NOLOOP", ""],
   ]),
 )(
-  "under %s, in any database, a client hears once of the keys that it writes, %s",
+  "under %s, a BCAST client in database 9 gets invalidations for its own MSET %s",
   async (policy, _name, mode, expected) => {
     const cluster = await serveCluster(1, { policy });
     const client = await connectRaw(cluster.ports[0] as number);
@@ -174,7 +174,7 @@ test("beyond tracking-table-max-keys the oldest keys are invalidated, and a scri
   expect(next).toBe(">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\na\r\n");
 });
 
-test("with NOLOOP a client still hears that its own value has expired", async () => {
+test("with NOLOOP, a client still gets an invalidation when its own value expires", async () => {
   // With these notifications the node looks for expired values more often.
   const cluster = await serveCluster(1, { notifyKeyspaceEvents: "x" });
   const client = await connectRaw(cluster.ports[0] as number);
@@ -185,7 +185,7 @@ test("with NOLOOP a client still hears that its own value has expired", async ()
   expect(next).toBe(">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n");
 });
 
-test("a redirection is broken as soon as its target has quit", async () => {
+test("a tracking client gets tracking-redir-broken once its redirect target has quit", async () => {
   const cluster = await serveCluster(1);
   const port = cluster.ports[0] as number;
   const { clients, withIds } = await connect({ a: port, b: port, c: port });

@@ -34,12 +34,15 @@ async function expectOneOutcome(port: number, fill: string): Promise<void> {
   expect(await ask(client, "EXISTS x y")).toBe(":0");
 }
 
-describe("a transaction that lacks memory returns one error and has no effects", () => {
-  test.each(["multi-paxos", "paxos", "abd"])("under %s", async (policy) => {
-    await expectOneOutcome(await start({ policy, limits }), FILL);
-  });
+describe("a transaction that runs out of memory", () => {
+  test.each(["multi-paxos", "paxos", "abd"])(
+    "returns one error and has no effect, under %s",
+    async (policy) => {
+      await expectOneOutcome(await start({ policy, limits }), FILL);
+    },
+  );
 
-  test.runIf(hasRedis)("in Redis", async () => {
+  test.runIf(hasRedis)("returns one error and has no effect in real Redis too", async () => {
     const redis = await startRedis();
     onTestFinished(() => redis.stop());
     await expectOneOutcome(redis.port, "CONFIG SET maxmemory 1");
@@ -47,7 +50,7 @@ describe("a transaction that lacks memory returns one error and has no effects",
 });
 
 test.each(["refuse", "lru"] as const)(
-  "with %s, a transaction is rejected as a whole after deletions have used up the reserve",
+  "with eviction %s, a transaction is rejected as a whole once tombstones have filled the store",
   async (eviction) => {
     // No tombstone is collected during the test.
     const timing = { expiryMs: 600_000 };
@@ -77,8 +80,8 @@ describe.each([
   ["paxos", "INCR n; TIME; INCR n", "SET a 1; SET b 1"],
   ["paxos", "INCR n; EVAL return(1) 1 n", "SET a 1; EVAL return(1) 1 a"],
   ["multi-paxos", "INCR n; INCR m; DBSIZE", "SET a 1; DBSIZE; SET b 1"],
-])("under %s, %j is atomic and %j is split", (policy, atomic, split) => {
-  test("the server warns once", async () => {
+])("under %s, where the transaction %j is atomic and %j must be split", (policy, atomic, split) => {
+  test("the server warns only about the first split transaction", async () => {
     const warnings: string[] = [];
     const client = await connectRaw(await start({ policy, onWarning: (text) => warnings.push(text) }));
     await ask(client, `MULTI; ${atomic}; EXEC`);
@@ -87,7 +90,7 @@ describe.each([
     expect(warnings).toEqual([expect.stringContaining("a transaction was split")]);
   });
 
-  test("the server can reject the split one", async () => {
+  test("splitTransactions reject fails only the split transaction, with CROSSSLOT", async () => {
     const client = await connectRaw(await start({ policy, splitTransactions: "reject" }));
     expect(await ask(client, `MULTI; ${atomic}; EXEC`)).toMatch(/^\*\d :1/);
     expect(await ask(client, `MULTI; ${split}; EXEC`)).toMatch(/^-CROSSSLOT/);

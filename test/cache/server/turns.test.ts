@@ -12,7 +12,7 @@ afterEach(async () => {
   await cluster?.stop();
 });
 
-test("the writes of a turn are one change of the store, and the commands behind them see them", async () => {
+test("the writes of one event loop turn are one store update, and later commands see them", async () => {
   const sizes: number[] = [];
   const create = (kit: PolicyKit) => {
     kit.state.watch(({ from, to }) => void (from.records !== to.records && sizes.push(to.records.size)));
@@ -36,7 +36,7 @@ test("the writes of a turn are one change of the store, and the commands behind 
   expect(before.records.size).toBe(0);
 });
 
-test("without an audit log, a subscriber still hears of operations, and they are counted", async () => {
+test("with the audit log disabled, subscribers still get events and statistics are still counted", async () => {
   const cache = createCache({ limits: { journalEntriesMax: 0 } });
   await cache.set("unheard", 1);
   const heard: string[] = [];

@@ -14,7 +14,7 @@ function stored(options: LoadOptions | undefined): LoadOptions | undefined {
   return options?.ttlMs === 0 ? { ...options, ttlMs: 1000 } : options;
 }
 
-describe("a wrong answer is noticed:", () => {
+describe("the simulation detects this planted API bug", () => {
   test.each<[string, RegExp, (cache: Cache) => Partial<Cache>]>([
     ["clear does nothing", /found after its namespace/, inNamespaces(() => ({ clear: async () => {} }))],
     ["deleteTag does nothing", /found after its tag/, () => ({ deleteTag: async () => {} })],
@@ -199,7 +199,7 @@ describe("a wrong answer is noticed:", () => {
     );
   });
 
-  test("what was loaded for a tag outlives it", async () => {
+  test("a loaded value survives deleteTag because its tags were ignored", async () => {
     const operation = { client: "c1", f: "overtake", key: "k" };
     const operations = [10, 12].map((number) => {
       return { ...operation, id: `c1#${number}`, atMs: 100 * number, input: { value: `c1:${number}` } };
@@ -214,14 +214,14 @@ describe("a wrong answer is noticed:", () => {
     expect(violations.map(({ summary }) => summary).join("\n")).toMatch(/from before deleteTag/);
   });
 
-  test("nobody waits for a lock", async () => {
+  test("lock gives up without waiting for waitMs", async () => {
     const operation = { id: "c1#2", client: "c1", atMs: 100, f: "lock", key: "k", input: { value: "c1:2" } };
     const plan = cachePlan({ policy: "paxos", operations: [operation] });
     const { violations } = await outcomeOf(plan, () => ({ lock: async () => undefined }));
     expect(violations.map(({ summary }) => summary).join("\n")).toMatch(/was waited for 0 ms, not 200/);
   });
 
-  test("a lock is given to everybody", async () => {
+  test("a lock is granted to every caller", async () => {
     const { violations } = await outcomeOf(everyApiOperation("paxos"), (cache) => ({
       lock: async (key) => lockOf(key, Number(cache.self.slice(1))),
     }));
@@ -234,7 +234,7 @@ describe("a wrong answer is noticed:", () => {
     });
   });
 
-  test("an increment counts for two clients", async () => {
+  test("two increments return the same count", async () => {
     const { violations } = await outcomeOf(
       everyApiOperation("paxos"),
       inNamespaces((part) => ({
@@ -245,7 +245,7 @@ describe("a wrong answer is noticed:", () => {
     expect(violations.map(({ invariant }) => invariant)).toEqual(["increments"]);
   });
 
-  test("an increment is made twice", async () => {
+  test("an increment is applied twice", async () => {
     const { violations } = await outcomeOf(
       everyApiOperation("paxos"),
       inNamespaces((part) => ({

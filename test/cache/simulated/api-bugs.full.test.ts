@@ -262,7 +262,7 @@ test.each<[string, string, RegExp, Change]>([
       };
     }),
   ],
-])("%s, and a client notices", async (_, f, message, change) => {
+])("simulated clients detect this planted bug: %s", async (_, f, message, change) => {
   const plan = repeatedly(f, 20);
   expect((await outcomeOf(plan, () => ({}))).violations).toEqual([]);
   const { violations } = await outcomeOf(plan, change);

@@ -5,7 +5,7 @@ import { inputOf } from "../../../sim/cache/workload/cache-input.ts";
 import { drawPlan } from "../../../sim/cli/library/draw-plan.ts";
 import { UnavailableError } from "../../../src/index.ts";
 
-test("each seed gives API operations other choices to make", () => {
+test("each seed generates different API operation IDs, which cover all combinations of choices", () => {
   const workload = { clients: 1, operations: 1, mix: { others: 1 } };
   const scenario = { name: "one", story: "One operation.", cluster: { machines: 1 }, workload };
   const ids = Array.from({ length: 200 }, (_, index) => {
@@ -17,7 +17,7 @@ test("each seed gives API operations other choices to make", () => {
   expect(new Set(pairs).size).toBe(9);
 });
 
-test("a question that always fails at once ends with that failure, and is no endless loop", async () => {
+test("repeated() rejects instead of looping forever when a request always fails at once", async () => {
   const ask = () => Promise.reject(new UnavailableError("nobody answers", null));
   await expect(repeated(() => ({ deadlineMs: 100 }), ask)).rejects.toThrow(UnavailableError);
 });

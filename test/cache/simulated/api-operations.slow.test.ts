@@ -10,14 +10,14 @@ import { sampled } from "../../support/depth.ts";
 
 const RIGHT = (): Partial<Cache> => ({});
 
-test("paxos does all of it, and everybody's answers are right", async () => {
+test("under paxos, every simulated API operation succeeds without a violation", async () => {
   const { record: run, violations } = await outcomeOf(everyApiOperation("paxos"), RIGHT);
   expect(violations).toEqual([]);
   const done = run.history.filter(({ result }) => result === "ok").map(({ f }) => f);
   expect(new Set(done)).toEqual(new Set(["set", ...SHORT_OPERATIONS]));
 });
 
-test("the states of the machines can be shown, with what each kind of API operation writes", async () => {
+test("a replay can describe a machine's state after every kind of API operation", async () => {
   const plan = everyApiOperation("paxos");
   const operations = plan.operations.filter(
     ({ f }, place, all) => all.findIndex((other) => other.f === f) === place,
@@ -50,25 +50,28 @@ test.each<[string, Plan["faults"], readonly string[]]>(
     ],
     2,
   ),
-)("%s refuses what it cannot promise with the faults %j", async (policy, faults, refused) => {
-  const { record: run } = await outcomeOf({ ...everyApiOperation(policy), faults }, RIGHT);
-  const errors = run.history.filter(({ error }) => error === "not-supported").map(({ f }) => f);
-  expect(new Set(errors)).toEqual(new Set(refused));
-});
+)(
+  "%s with the faults %j rejects exactly the operations that it cannot guarantee",
+  async (policy, faults, refused) => {
+    const { record: run } = await outcomeOf({ ...everyApiOperation(policy), faults }, RIGHT);
+    const errors = run.history.filter(({ error }) => error === "not-supported").map(({ f }) => f);
+    expect(new Set(errors)).toEqual(new Set(refused));
+  },
+);
 
-describe("where nothing goes wrong", () => {
+describe("a simulated run without faults", () => {
   const remaining = repeatedly("remaining", 8);
   const near = { id: "c2#1", client: "c2", atMs: 50, f: "near", key: "k", input: { value: "c2:1" } };
   const plan = { ...remaining, operations: [near, ...remaining.operations], deadlineMs: 3000 };
   const problemsOf = async (change: (cache: Cache) => Partial<Cache>) =>
     (await outcomeOf(plan, change)).violations.map(({ summary }) => summary).join("\n");
 
-  test("a node keeps a copy of what it reads", async () => {
+  test("reports a violation if a node never keeps a near-cache copy of a value that it read", async () => {
     expect(await problemsOf(RIGHT)).toBe("");
     expect(await problemsOf(() => ({ peek: () => undefined }))).toMatch(/never kept a copy of it/);
   });
 
-  test("no operation fails", async () => {
+  test("reports a violation if an operation fails", async () => {
     const set = () => Promise.reject(new UnavailableError("nobody answers", null));
     expect(await problemsOf(() => ({ set }))).toMatch(
       /nothing went wrong, and an operation ended with "nobody answers"/,
@@ -76,7 +79,7 @@ describe("where nothing goes wrong", () => {
   });
 });
 
-describe("a copy outside of the cache", () => {
+describe("a client-side copy that is invalidated through followChanges", () => {
   const at = (atMs: number, client: string, f: string, value: string) => ({
     id: `${client}#${atMs}`,
     client,
@@ -98,13 +101,13 @@ describe("a copy outside of the cache", () => {
   const outputs = (run: { readonly history: readonly Operation[] }): unknown[] =>
     run.history.filter(({ f }) => f === "outside").map(({ output }) => output);
 
-  test("is given up when the value changes", async () => {
+  test("is replaced when the value changes", async () => {
     const { record: run, violations } = (await replayCache(plan)).outcome;
     expect(violations).toEqual([]);
     expect(outputs(run)).toEqual([null, "old", "new"]);
   });
 
-  test("is noticed when it is kept for ever", async () => {
+  test("is reported as a violation if it is never invalidated", async () => {
     const { record: run, violations } = await outcomeOf(plan, () => ({
       followChanges: async () => () => {},
     }));
@@ -115,7 +118,7 @@ describe("a copy outside of the cache", () => {
   });
 });
 
-describe("a near copy", () => {
+describe("the invariant for near-cache reads", () => {
   const at = (ms: number) => ms * 1000;
   const operation = (id: string, fromMs: number, fields: Partial<Operation>): Operation => ({
     id,
@@ -140,7 +143,7 @@ describe("a near copy", () => {
   const violationsOf = (read: Operation) =>
     nearCopies.check({ ...record(history()), history: [...writes, read] }).map(({ summary }) => summary);
 
-  test("may be outdated for a while, and no longer", () => {
+  test("allows a stale value only within the staleness bound", () => {
     expect(violationsOf(readAt(400, "a"))).toEqual([]);
     expect(violationsOf(readAt(900, "b"))).toEqual([]);
     expect(violationsOf(readAt(900, "a"))).toEqual([
@@ -148,7 +151,7 @@ describe("a near copy", () => {
     ]);
   });
 
-  test("may miss a new value for a while, and no longer", () => {
+  test("allows a miss of a new value only within the staleness bound", () => {
     const ended = (read: Operation, write: Partial<Operation>) =>
       nearCopies
         .check({ ...record(history()), history: [{ ...writes[0]!, ...write }, read] })
@@ -166,7 +169,7 @@ describe("a near copy", () => {
     expect(nearCopies.check(run)).toEqual([]);
   });
 
-  test("is judged by the clock of the machine that has it", () => {
+  test("measures staleness by the clock of the machine that holds the copy", () => {
     const judge = (ms: number, rate: number) => {
       const ownTimeUs = (_machine: string, fromUs: number, untilUs: number) => rate * (untilUs - fromUs);
       return nearCopies.check({ ...record(history()), ownTimeUs, history: [...writes, readAt(ms, "a")] });
@@ -175,7 +178,7 @@ describe("a near copy", () => {
     expect([judge(411, 1), judge(440, 0.9)]).toEqual([[expect.anything()], [expect.anything()]]);
   });
 
-  test("may be anything once a failover has lost writes", () => {
+  test("excuses a stale read only if a failover happened before it", () => {
     const after = (atMs: number) => {
       const excuses = [{ probe: "failed-over", atUs: at(atMs) }];
       return nearCopies.check({ ...record(history()), excuses, history: [...writes, readAt(900, "a")] });
@@ -184,7 +187,7 @@ describe("a near copy", () => {
     expect(after(1000)).toHaveLength(1);
   });
 
-  test("has a value that somebody wrote", () => {
+  test("reports a value that was never written", () => {
     expect(violationsOf(readAt(400, "z"))).toEqual(['c2#1 read "z", which nobody wrote']);
   });
 });

@@ -42,7 +42,7 @@ function agree(from: string, sequence = 0): void {
   arrives(from, { type: "watch-reply", request: 1, sequence, isWatched: true, remainingMs: null });
 }
 
-test("a replica that has told something that never came backs nothing from before", () => {
+test("a near-cache copy does not rely on a replica while an invalidation from it is missing", () => {
   agree("n1");
   agree("n2");
   send("n1", { type: "renew", request: 2 });
@@ -52,7 +52,7 @@ test("a replica that has told something that never came backs nothing from befor
   expect([...backing.reliedOn("k").keys()]).toEqual(["n1", "n2"]);
 });
 
-test("a replica may forget who has a copy only if that one notices", () => {
+test("a replica that stops tracking a near-cache copy is a violation, unless the holder can notice", () => {
   agree("n1", 4);
   const standing = () => ({
     incarnation: 1,

@@ -18,14 +18,14 @@ const SMALL_MAX = 15;
 const medians: number[] = [];
 const sizes: number[] = [];
 
-describe.each(bugs)("$id $name", (bug) => {
+describe.each(bugs)("the planted bug $id $name", (bug) => {
   const scenario = loadedBugScenario(bug);
   const started: Promise<Hunt>[] = [];
   /** Both tests need the first range, and share its hunt. */
   const huntInRange = (index: number): Promise<Hunt> =>
     (started[index] ??= hunt({ bug, scenario, invariants, seeds: rangeOf(index, SEEDS_MAX) }));
 
-  test(`is found in each of ${RANGES} ranges of seeds, and nothing without it`, async () => {
+  test(`is found in each of ${RANGES} seed ranges, with no false alarm when the bug is absent`, async () => {
     const hunts: Hunt[] = [];
     for (let index = 0; index < RANGES; index++) hunts.push(await huntInRange(index));
     const tally = tallyHunts({ bug, hunts });
@@ -34,7 +34,7 @@ describe.each(bugs)("$id $name", (bug) => {
     medians.push(tally.seeds.median);
   });
 
-  test.runIf(!bug.expected.includes(DETERMINISM))("is shown by a small plan", async () => {
+  test.runIf(!bug.expected.includes(DETERMINISM))("shrinks to a small reproducing plan", async () => {
     const { detection } = await huntInRange(0);
     const plan = planOfBug({ bug, scenario, invariants }, detection?.seed ?? 0);
     const shrinking = await shrink(plan, {

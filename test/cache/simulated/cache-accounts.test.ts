@@ -19,7 +19,7 @@ function cacheThatLost(writesLost: number): Cache {
   return { getUsage: () => [], getStats: () => stats } as unknown as Cache;
 }
 
-test("no primary can have lost more writes than clients have made", () => {
+test("the writesLost gauge flags more lost writes than clients have made", () => {
   const set = { id: "c1#1", client: "c1", atMs: 100, f: "set", key: "k", input: { value: "v" } };
   const plan = cachePlan({ operations: [set] });
   const isWithin = (writesLost: number): boolean =>
@@ -29,7 +29,7 @@ test("no primary can have lost more writes than clients have made", () => {
   expect(isWithin(2 ** 32)).toBe(false);
 });
 
-test("a full node may exceed its limit by half, and by what it takes over when it starts again", () => {
+test("the records gauge allows 1.5 times recordsMax, and 4.5 times after a restart", () => {
   const holding = (level: number): Cache =>
     ({ getUsage: () => [{ what: "records", level, max: 4 }], getStats: () => ({}) }) as unknown as Cache;
   const plan = cachePlan({ thresholds: { recordsMax: 4 } });
@@ -39,7 +39,7 @@ test("a full node may exceed its limit by half, and by what it takes over when i
   expect([isWithin(18, true), isWithin(19, true)]).toEqual([true, false]);
 });
 
-test("no operation takes longer than the run, and each kind is timed as often as it ends", () => {
+test("the latency gauge flags an operation longer than the run, and latency counts are tallied", () => {
   const latencies = { get: { count: 3, maxMs: 1e12 } };
   const cache = { getUsage: () => [], getStats: () => ({ latencies }) } as unknown as Cache;
   const longest = gaugesOf(cache, cachePlan()).find(({ level }) => level === 1e12);
@@ -47,7 +47,7 @@ test("no operation takes longer than the run, and each kind is timed as often as
   expect(talliesOf(cache)).toContainEqual(expect.objectContaining({ name: 'durations of "get"', count: 3 }));
 });
 
-test("a failure counts as what the client was told, and has a code", () => {
+test("failure counts are matched against clients' errors, and an unexpected failure is flagged", () => {
   const stats = { failuresByKind: { unavailable: 2, unexpected: 1 } };
   const cache = { getUsage: () => [], getStats: () => stats } as unknown as Cache;
   const unavailable = talliesOf(cache).find(({ name }) => name === 'failures that are "unavailable"');
@@ -60,7 +60,7 @@ test("a failure counts as what the client was told, and has a code", () => {
   expect(gaugesOf(cache, cachePlan())).toContainEqual({ name: "unexpected failures", level: 1, max: 0 });
 });
 
-test("a disk fails only where a fault makes it fail", () => {
+test("a disk failure is flagged under a full-disk fault, but not under a sync-failure fault", () => {
   const cache = { getUsage: () => [], getStats: () => ({ disk: { failures: 1 } }) } as unknown as Cache;
   const isRight = (kind: "full-disk" | "sync-failure"): boolean => {
     const faults = [{ kind, machine: "n1", startMs: 1, endMs: 2, share: 1 }] as unknown as Plan["faults"];
@@ -69,7 +69,7 @@ test("a disk fails only where a fault makes it fail", () => {
   expect([isRight("full-disk"), isRight("sync-failure")]).toEqual([false, true]);
 });
 
-test("a node that has restarted catches up", () => {
+test("a node that has not caught up by the end of the run is flagged", () => {
   const leftBehind = (isDone: boolean): boolean => {
     const state = { catchUp: { isDone }, nodes: new Map(), records: new Map() };
     const cache = { getStats: () => ({ nodeCount: 3 }), getStateSnapshot: () => state } as unknown as Cache;
@@ -80,7 +80,7 @@ test("a node that has restarted catches up", () => {
   expect([leftBehind(true), leftBehind(false)]).toEqual([false, true]);
 });
 
-test("a message is unreadable only where the network flips bits", () => {
+test("a checksum error is flagged unless the network corrupts frames", () => {
   const stats = { rejectedFrames: { checksum: 1 } };
   const cache = { getUsage: () => [], getStats: () => stats } as unknown as Cache;
   const isRight = (settings: Partial<Plan["network"]>): boolean => {
@@ -93,7 +93,7 @@ test("a message is unreadable only where the network flips bits", () => {
   expect(isRight({ links: [{ from: "n1", to: "n2", corrupt: 0.01 }] })).toBe(true);
 });
 
-test("a node has taken over what others hold after a restart, and in a later epoch that the plan explains", () => {
+test("hasTakenOverIn is true after a restart or a planned membership change, and false otherwise", () => {
   const inEpoch = (epoch: number): Cache =>
     ({ getStateSnapshot: () => ({ membership: { configuration: { epoch } } }) }) as unknown as Cache;
   const steady = cachePlan({ clients: [{ id: "c1", machine: "n1" }] });
@@ -104,7 +104,7 @@ test("a node has taken over what others hold after a restart, and in a later epo
   expect(hasTakenOverIn(inEpoch(2), steady, 1)).toBe(false);
 });
 
-test("a node that reports a wrong limit is neither full earlier nor allowed more records", () => {
+test("isFull and usageOf use the plan's recordsMax, not the limit that the node reports", () => {
   const holding = (count: number, max: number): Cache =>
     ({
       getUsage: () => [{ what: "records", level: count, max }],

@@ -15,14 +15,17 @@ test.each([
   [undefined, "outside"],
   ["many", "inside"],
   ["flushes", "inside"],
-])("under the protocol %s, only the record %s the namespace is the clients' key", (protocol, expected) => {
-  const records = Object.entries(STORED).map(([value, key]) => ({
-    key,
-    value,
-    version,
-    expireAtMs: Infinity,
-  }));
-  const state = { records } as unknown as CacheState;
-  const entries = replicasOf({ protocol }, state, 0, ENDS, String, { decode: (text) => text as never });
-  expect(entries.map(({ key, value }) => [key, value])).toEqual([["key", expected]]);
-});
+])(
+  "under the protocol %s, replicasOf maps only the record %s the namespace to the clients' key",
+  (protocol, expected) => {
+    const records = Object.entries(STORED).map(([value, key]) => ({
+      key,
+      value,
+      version,
+      expireAtMs: Infinity,
+    }));
+    const state = { records } as unknown as CacheState;
+    const entries = replicasOf({ protocol }, state, 0, ENDS, String, { decode: (text) => text as never });
+    expect(entries.map(({ key, value }) => [key, value])).toEqual([["key", expected]]);
+  },
+);

@@ -12,7 +12,7 @@ testProperty([fc.noShrink(message)])(
   },
 );
 
-test("a message that is not the cache's own is told by its type, whatever that is", () => {
+test("describeCacheEvent names an unknown message by its type, even a type such as constructor", () => {
   expect(describeCacheEvent({ kind: "message", data: { type: "gossip" } })).toBe('a message "gossip"');
   expect(describeCacheEvent({ kind: "message", data: { type: "constructor" } })).toBe(
     'a message "constructor"',

@@ -9,7 +9,7 @@ import { emptyFolder } from "../../support/cli.ts";
 const OWN = "./examples/my-policy.ts";
 const conditions = [{ nodes: 3, hasJournal: false, clients: 6, readShare: 0.5, valueBytes: 200 }];
 
-test("a user's policy is measured on real servers, beside the reference", async () => {
+test("calibrateCpu measures a user's policy and the quorum policy on real servers", async () => {
   const folder = emptyFolder();
   const [system] = (await registryFor([OWN])).systems as [System];
   const { calibration, comparisons } = await calibrateCpu(system, [OWN], { folder, pace: 0.2, conditions });
@@ -30,7 +30,7 @@ test("a user's policy is measured on real servers, beside the reference", async 
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test("an interruption leaves no journal behind", async () => {
+test("an aborted calibration leaves no log files behind", async () => {
   const folder = emptyFolder();
   const controller = new AbortController();
   const [system] = (await registryFor([])).systems as [System];

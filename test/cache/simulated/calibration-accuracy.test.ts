@@ -16,7 +16,7 @@ const row = (
   high: real + spread,
 });
 
-test("a prediction that is wrong by one factor for all has no error of ratios", () => {
+test("predictions that are all off by the same factor have a ratio error of zero", () => {
   expect(accuracyOf([row(0, "a", 200, 100, 1), row(0, "b", 600, 300, 1)])).toEqual({
     mean: 0,
     p90: 0,
@@ -29,7 +29,7 @@ test("a prediction that is wrong by one factor for all has no error of ratios", 
   });
 });
 
-test("only pairs of one condition count, and their order only beyond the spread", () => {
+test("accuracyOf compares pairs within one condition, and their order only beyond the noise", () => {
   const rows = [
     row(0, "a", 110, 100, 1),
     row(0, "b", 100, 110, 1),

@@ -17,18 +17,18 @@ async function problemsOf(changes: (cache: Cache) => Cache["changeMembers"]): Pr
   return violations.map(({ summary }) => summary).join("; ");
 }
 
-test("a change that operators ask for is right", async () => {
+test("a membership change requested by the plan causes no violation", async () => {
   expect(await problemsOf((cache) => (change, options) => cache.changeMembers(change, options))).toBe("");
 });
 
-test("a change that no operator has asked for is noticed", async () => {
+test("a membership change that the plan did not request is a violation", async () => {
   const problems = await problemsOf(
     (cache) => (change, options) => cache.changeMembers({ ...change, add: ["s1"] }, options),
   );
   expect(problems).toContain("s1 when the run ends, and should be n1, n2 and n3");
 });
 
-test("a change that is reported before the drained machine knows is noticed", async () => {
+test("a membership change reported as complete before the drained machine knows is a violation", async () => {
   const problems = await problemsOf((cache) => async (change, options) => {
     void cache.changeMembers(change, options);
     return { ...cache.members(), epoch: 3 };

@@ -29,7 +29,7 @@ function reads(endsMs: readonly number[], faults: readonly Fault[], changes: Par
   });
 }
 
-describe("abd, told that clocks may be wrong by 100 ms, serves a value", () => {
+describe("abd with a clock skew bound of 100 ms serves a value", () => {
   const configured = { clockSkewMs: 100 };
 
   test.each([
@@ -54,7 +54,7 @@ describe("abd, told that clocks may be wrong by 100 ms, serves a value", () => {
     expect(outcome.violations).toEqual([]);
   });
 
-  test("never longer, when the clock jumps back between two reads", async () => {
+  test("never beyond its TTL, even if the clock jumps back between two reads", async () => {
     const jump: Fault = {
       kind: "clock-jump",
       startMs: 430,
@@ -77,7 +77,7 @@ describe("abd, told that clocks may be wrong by 100 ms, serves a value", () => {
   });
 });
 
-test("seed trusts clocks as they are", async () => {
+test("the naive policy ignores clockSkewMs and serves an expired value", async () => {
   const { outcome } = await replayCache(
     reads([450, 590], off(["n2", -100]), { policy: "naive", clockSkewMs: 100 }),
   );
@@ -85,7 +85,7 @@ test("seed trusts clocks as they are", async () => {
   expect(outcome.violations.map(({ invariant }) => invariant)).toContain("no-expired-hit");
 });
 
-describe("in a plan whose clocks are wrong by more than it says", () => {
+describe("a plan whose actual clock skew exceeds its clockSkewMs", () => {
   const plan = reads([560], off(["n2", -100]), { clockSkewMs: 20 });
   const why = (of: Plan, isStrict = false) => {
     const reason = reasonOf({ systems, invariants }, of, isStrict);
@@ -93,17 +93,17 @@ describe("in a plan whose clocks are wrong by more than it says", () => {
       (await replayCache(of)).outcome.violations.map((each) => [each.invariant, reason(each)]);
   };
 
-  test("what depends on clocks is not owed, and the verdict says why", async () => {
+  test("excuses a no-expired-hit violation and states the reason", async () => {
     expect(await why(plan)()).toEqual([
       ["no-expired-hit", "clocks are further apart than the plan says (a band of 100 ms, clockSkewMs 20)"],
     ]);
   });
 
-  test("--strict counts it", async () => {
+  test("does not excuse that violation with --strict", async () => {
     expect(await why(plan, true)()).toEqual([["no-expired-hit", null]]);
   });
 
-  test("everything else is owed as ever", () => {
+  test("still enforces all invariants that do not depend on clocks", () => {
     const reason = reasonOf({ systems, invariants }, plan, false);
     const owed = invariants.filter(({ name: invariant }) => {
       return reason({ invariant, key: null, summary: "", operations: [], notes: [] }) === null;

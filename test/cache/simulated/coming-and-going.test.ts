@@ -40,7 +40,7 @@ test("a node leaves a cluster of three and comes back, twice", async () => {
   expect(replay.outcome.violations).toEqual([]);
 });
 
-test("a node takes the place of one that is lost, and the others forget that one", async () => {
+test("a spare node replaces a lost node, which disappears from every member list", async () => {
   const machines = ["n1", "n2", "n3", "n4", "s1"];
   const changes = [
     { atMs: 2000, add: ["s1"] },
@@ -57,7 +57,7 @@ test("a node takes the place of one that is lost, and the others forget that one
   expect(replay.outcome.violations).toEqual([]);
 });
 
-test("a fault does not start a machine that is out of use", async () => {
+test("a crash fault does not boot a spare machine before it is added", async () => {
   const faults: Plan["faults"] = [{ kind: "crash", machine: "s1", startMs: 1000, endMs: 1500 }];
   const machines = ["n1", "n2", "n3", "s1"];
   const plan = planOf({ machines, spares: ["s1"] }, [{ atMs: 3000, add: ["s1"] }]);

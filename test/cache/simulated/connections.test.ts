@@ -26,7 +26,7 @@ describe("the cache over connections", () => {
   test.each([
     ["knows its members", connected],
     ["finds its members", finding],
-  ])("%s, answers, and does the same each time", async (_, cluster) => {
+  ])("serves requests deterministically when the cluster %s", async (_, cluster) => {
     const replay = await replayCache(cachePlan({ cluster, operations }));
     expect(endings(replay.outcome)).toEqual({ "c1#1": "ok", "c2#1": "one", "c3#1": "one" });
     expect(replay.outcome.violations).toEqual([]);
@@ -34,7 +34,7 @@ describe("the cache over connections", () => {
     expect(again.traceHash).toBe(replay.traceHash);
   });
 
-  test("shows each message as if it had travelled alone: who sent it, and when", async () => {
+  test("traces each delivered message to its own send event and sender", async () => {
     const { events, outcome } = await replayCache(cachePlan({ cluster: connected, operations }));
     const delivered = events.filter(({ kind }) => kind === "net.deliver");
     expect(delivered.length).toBe(outcome.statistics.network.delivered);
@@ -49,36 +49,45 @@ describe("the cache over connections", () => {
     }
   });
 
-  test("has a machine back that was gone without a word", async () => {
+  test("serves all clients after a half-open connection fault ends", async () => {
     const faults: Plan["faults"] = [{ kind: "half-open", machine: "n3", startMs: 1500, endMs: 2000 }];
     const { outcome } = await replayCache(cachePlan({ cluster: connected, operations, faults }));
     expect(endings(outcome)).toEqual({ "c1#1": "ok", "c2#1": "one", "c3#1": "one" });
     expect(outcome.violations).toEqual([]);
   });
 
-  test.each(["abd", "paxos"])("answers clients of Redis on their own machine (%s)", async (policy) => {
-    const more: Plan["operations"] = [
-      ...operations,
-      { id: "c1#2", client: "c1", atMs: 3100, f: "delete", key: "k" },
-      { id: "c2#2", client: "c2", atMs: 3200, f: "get", key: "k" },
-      { id: "c3#2", client: "c3", atMs: 3300, f: "set", key: "k", input: { value: "two", ttlMs: 100 } },
-      { id: "c3#3", client: "c3", atMs: 3350, f: "get", key: "k" },
-      { id: "c3#4", client: "c3", atMs: 3500, f: "get", key: "k" },
-    ];
-    const { outcome, events } = await replayCache(
-      cachePlan({ cluster: finding, policy, protocol: "redis", operations: more }),
-    );
-    const ended = endings(outcome);
-    expect(ended).toMatchObject({ "c1#1": "ok", "c2#1": "one", "c3#1": "one", "c1#2": "ok", "c2#2": "miss" });
-    expect(ended).toMatchObject({ "c3#2": "ok", "c3#3": "two", "c3#4": "miss" });
-    expect(outcome.violations).toEqual([]);
-    const served = events.filter(({ kind, machine, data }) => {
-      return kind === "socket.accept" && (data as { from: string }).from === machine;
-    });
-    expect(new Set(served.map(({ machine }) => machine)).size).toBe(3);
-  });
+  test.each(["abd", "paxos"])(
+    "serves Redis clients through the server on their own machine (%s)",
+    async (policy) => {
+      const more: Plan["operations"] = [
+        ...operations,
+        { id: "c1#2", client: "c1", atMs: 3100, f: "delete", key: "k" },
+        { id: "c2#2", client: "c2", atMs: 3200, f: "get", key: "k" },
+        { id: "c3#2", client: "c3", atMs: 3300, f: "set", key: "k", input: { value: "two", ttlMs: 100 } },
+        { id: "c3#3", client: "c3", atMs: 3350, f: "get", key: "k" },
+        { id: "c3#4", client: "c3", atMs: 3500, f: "get", key: "k" },
+      ];
+      const { outcome, events } = await replayCache(
+        cachePlan({ cluster: finding, policy, protocol: "redis", operations: more }),
+      );
+      const ended = endings(outcome);
+      expect(ended).toMatchObject({
+        "c1#1": "ok",
+        "c2#1": "one",
+        "c3#1": "one",
+        "c1#2": "ok",
+        "c2#2": "miss",
+      });
+      expect(ended).toMatchObject({ "c3#2": "ok", "c3#3": "two", "c3#4": "miss" });
+      expect(outcome.violations).toEqual([]);
+      const served = events.filter(({ kind, machine, data }) => {
+        return kind === "socket.accept" && (data as { from: string }).from === machine;
+      });
+      expect(new Set(served.map(({ machine }) => machine)).size).toBe(3);
+    },
+  );
 
-  test("believes nothing that was damaged on its way", async () => {
+  test("violates no invariant and loses no node when 10% of traffic is corrupted", async () => {
     const faults: Plan["faults"] = [{ kind: "corrupt", share: 0.1, startMs: 0, endMs: 3900 }];
     for (let seed = 1; seed <= amount(2, 10); seed++) {
       const { outcome } = await replayCache(cachePlan({ seed, cluster: finding, faults }));
@@ -87,7 +96,7 @@ describe("the cache over connections", () => {
     }
   });
 
-  test("begins one cluster with journals too, and joins it again with them", async () => {
+  test("forms exactly one cluster with write-ahead logs, which a crashed node rejoins", async () => {
     const cluster: Plan["cluster"] = { ...finding, durability: "journal" };
     const faults: Plan["faults"] = [
       { kind: "crash", machine: "n1", startMs: 1500, endMs: 2000, keepsDisk: true },

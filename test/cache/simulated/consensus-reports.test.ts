@@ -44,7 +44,7 @@ async function summariesOf(
   return violations.map(({ summary }) => summary);
 }
 
-test("groups, repeated reports and the order of properties cause no violation", async () => {
+test("commit reports do not conflict across groups, when repeated, or with reordered properties", async () => {
   const found = await summariesOf((hooksOf) => {
     for (const group of ["n1", "n2", "n1"]) {
       hooksOf(group).committed?.({ group, index: 1, entry: group });
@@ -56,7 +56,7 @@ test("groups, repeated reports and the order of properties cause no violation", 
   expect(found).toEqual([]);
 });
 
-test("reports are compared across restarts, and only the first conflict of a group is shown", async () => {
+test("commit and leader reports are compared across restarts, showing each group's first conflict", async () => {
   const found = await summariesOf(async (hooksOf, sim) => {
     for (const index of [1, 2]) hooksOf("n1").committed?.({ index, entry: "a" });
     hooksOf("n1").elected?.({ group: "g", term: 4 });
@@ -70,7 +70,7 @@ test("reports are compared across restarts, and only the first conflict of a gro
   ]);
 });
 
-test("data loss beyond the budget excuses only later conflicts", async () => {
+test("data loss beyond the fault budget excuses only later commit conflicts", async () => {
   const found = await summariesOf(async (hooksOf, sim) => {
     for (const node of sim.nodes) hooksOf(node).committed?.({ group: "before", index: 1, entry: node });
     await sim.sleep(10);
@@ -82,7 +82,7 @@ test("data loss beyond the budget excuses only later conflicts", async () => {
   expect(found).toEqual(['n1 and n2 committed different entries at index 1 of group "before"']);
 });
 
-test("a requested check does not pass until two nodes have reported the same index", async () => {
+test("a requested commits-agree check fails until two nodes have reported the same index", async () => {
   const reportedBy = (...nodes: string[]) =>
     summariesOf(
       (hooksOf) => nodes.forEach((node) => hooksOf(node).committed?.({ index: 1, entry: "a" })),
@@ -93,13 +93,13 @@ test("a requested check does not pass until two nodes have reported the same ind
   expect(await reportedBy("n1", "n2")).toEqual([]);
 });
 
-test("a report that cannot be compared is an error", () =>
+test("a commit report with a Map as entry, or an election with a NaN term, throws", () =>
   summariesOf((hooksOf) => {
     expect(() => hooksOf("n1").committed?.({ index: 1, entry: new Map() })).toThrow("plain data as `entry`");
     expect(() => hooksOf("n1").elected?.({ term: NaN })).toThrow("needs a number as term");
   }));
 
-test("evidence counts comparisons between nodes, and long entries are shown where they differ", () => {
+test("commits-agree counts comparisons between nodes, and shows where long entries differ", () => {
   const ledger = new ClaimLedger();
   for (const [atMs, machine] of ["n1", "n1", "n2", "n3", "n4"].entries()) {
     const value = JSON.stringify("x".repeat(1000) + machine);
@@ -116,18 +116,21 @@ test("evidence counts comparisons between nodes, and long entries are shown wher
 test.each([
   ["longest-log-wins", ["commits-agree"]],
   [undefined, []],
-])("a committed write is overwritten unread: VR with the bug %s violates %j", async (bug, expected) => {
-  const file = "../../bench/protocols/vr.mjs";
-  const { createPolicy } = (await import(file)) as { createPolicy: (bug?: string) => Policy };
-  const violations = await violationsOf({ policy: createPolicy(bug) }, async (sim) => {
-    await sim.node("n1").set("k", "old");
-    await sim.sleep(500);
-    sim.partition(["n1"]);
-    await Promise.allSettled(["a", "b", "c"].map((key) => sim.node("n1").set(key, "uncommitted")));
-    await sim.node("n2").set("k", "lost");
-    sim.crash("n2");
-    sim.heal();
-    await sim.node("n3").set("k", "new", 60_000, { deadlineMs: 5000 });
-  });
-  expect(violations.map(({ invariant }) => invariant)).toEqual(expected);
-});
+])(
+  "when an unread committed write is lost, Viewstamped Replication with the bug %s violates %j",
+  async (bug, expected) => {
+    const file = "../../bench/protocols/vr.mjs";
+    const { createPolicy } = (await import(file)) as { createPolicy: (bug?: string) => Policy };
+    const violations = await violationsOf({ policy: createPolicy(bug) }, async (sim) => {
+      await sim.node("n1").set("k", "old");
+      await sim.sleep(500);
+      sim.partition(["n1"]);
+      await Promise.allSettled(["a", "b", "c"].map((key) => sim.node("n1").set(key, "uncommitted")));
+      await sim.node("n2").set("k", "lost");
+      sim.crash("n2");
+      sim.heal();
+      await sim.node("n3").set("k", "new", 60_000, { deadlineMs: 5000 });
+    });
+    expect(violations.map(({ invariant }) => invariant)).toEqual(expected);
+  },
+);

@@ -17,8 +17,8 @@ function partOf(calls: Partial<Namespace>, after: Partial<NamespaceStatistics>):
   return countedCalls(CACHE, part as unknown as Namespace);
 }
 
-describe("a namespace counts", () => {
-  test("a read as what it has found", async () => {
+describe("the simulation's check of namespace statistics", () => {
+  test("rejects a miss that is counted as a hit or not at all", async () => {
     const get = async () => undefined as never;
     await expect(partOf({ get }, { misses: 1 }).get("k")).resolves.toBeUndefined();
     await expect(partOf({ get }, { hits: 1, hitRate: 1 }).get("k")).rejects.toThrow(
@@ -27,7 +27,7 @@ describe("a namespace counts", () => {
     await expect(partOf({ get }, {}).get("k")).rejects.toThrow(/^wrong answer: a get counts as/);
   });
 
-  test("an update of a value with tags twice, and other writes once", async () => {
+  test("allows an update to count as two writes, but not a set", async () => {
     const [set, update] = [async () => {}, async () => 1 as never];
     await expect(partOf({ update }, { writes: 2 }).update("k", () => 1)).resolves.toBe(1);
     await expect(partOf({ set }, { writes: 2 }).set("k", 1)).rejects.toThrow(
@@ -35,13 +35,13 @@ describe("a namespace counts", () => {
     );
   });
 
-  test("a failure as one", async () => {
+  test("rejects a failed set that is not counted as an error", async () => {
     const set = () => Promise.reject(new UnavailableError("too few answers"));
     await expect(partOf({ set }, { writeErrors: 1 }).set("k", 1)).rejects.toThrow("too few answers");
     await expect(partOf({ set }, {}).set("k", 1)).rejects.toThrow("a set that failed counts as 0 errors");
   });
 
-  test("hits as a share of all reads", async () => {
+  test("rejects a hit rate that does not match the hits and misses", async () => {
     const get = async () => 1 as never;
     await expect(partOf({ get }, { hits: 1 }).get("k")).rejects.toThrow(
       "of 1 hits and 0 misses, the rate is 0",

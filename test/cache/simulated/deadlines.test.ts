@@ -14,7 +14,7 @@ async function endOf(lastsMs: number, stepMs: number): Promise<string> {
   return ended;
 }
 
-test("a call must end in the time that it has, unless its machine stands still", async () => {
+test("a multi-key call that overruns its deadline is flagged, unless its machine was paused", async () => {
   expect(await endOf(100, 5)).toBe("in time");
   expect(await endOf(150, 5)).toBe("wrong answer: a call for several keys had 100 ms, and took 150 ms");
   expect(await endOf(150, 150)).toBe("in time");

@@ -23,7 +23,7 @@ test.each([
     { shortPercent: 0 },
     ["n1", "n2", "n3"].map((node) => `${node} had 2 deleted records at 6000.000 ms, 0 at most were expected`),
   ],
-])("deleted records %s", async (_, sizes, expected) => {
+])("tombstones %s", async (_, sizes, expected) => {
   const system = createCacheSystem(policies, {
     createCache: (options) => createCache({ ...options, hooks: { ...(options.hooks ?? NO_HOOKS), sizes } }),
     openCache,

@@ -15,14 +15,14 @@ const PLAN: Plan = cachePlan({
 });
 
 test.each(["messages", "connections"] as const)(
-  "a cache that is told to end does nothing more, over %s",
+  "a stopped cache leaves no activity behind, with the transport %s",
   async (transport) => {
     const { violations } = await outcomeOf({ ...PLAN, cluster: { ...PLAN.cluster, transport } }, () => ({}));
     expect(violations).toEqual([]);
   },
 );
 
-test("a cache that goes on after it has been stopped is noticed", async () => {
+test("a cache that keeps its timers after stop is reported as a violation", async () => {
   const { violations } = await outcomeOf(PLAN, (): Partial<Cache> => ({ stop: async () => {} }));
   const texts = violations.map(({ summary }) => summary).join("; ");
   expect(texts).toMatch(/had \d+ timers after it had been stopped/);

@@ -18,18 +18,18 @@ const plan = cachePlan({
 });
 
 describe("a plan with limits.stubsMax has nodes that evict", () => {
-  test("what they evicted may be missing", async () => {
+  test("a miss of an evicted key is not a violation", async () => {
     const { outcome } = await replayCache(plan);
     expect(endings(outcome)).toMatchObject({ "get a": "miss", "get b": "b", "get c": "c" });
     expect(outcome.violations).toEqual([]);
   });
 
-  test("without it a full node refuses the write", async () => {
+  test("without stubsMax, a full node rejects the write instead", async () => {
     const { outcome } = await replayCache({ ...plan, thresholds: { recordsMax: 2 } });
     expect(endings(outcome)).toMatchObject({ "set c": "fail", "get a": "a" });
   });
 
-  test("a node that evicts below its configured limit is found", async () => {
+  test("a node that evicts below its configured limit violates bounds", async () => {
     const small = (options: CacheOptions): CacheOptions => ({
       ...options,
       limits: { ...options.limits, recordsMax: 1 },

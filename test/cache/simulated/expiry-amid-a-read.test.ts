@@ -5,7 +5,7 @@ import { cachePlan, endings, replayCache } from "../../support/cache-plan.ts";
  * n2 reads "a", which lives until 200 ms, and stands still before the answers reach it; "b" replaces "a" meanwhile.
  * When n2 goes on, "a" has expired, but at no moment was there nothing: the read must find "b".
  */
-test("a value that expires while it is read, and was replaced before, is no miss", async () => {
+test("a paused read returns the newer value if the old value was replaced and then expired", async () => {
   const { outcome } = await replayCache(
     cachePlan({
       operations: [
@@ -20,7 +20,7 @@ test("a value that expires while it is read, and was replaced before, is no miss
   expect(outcome.violations).toEqual([]);
 });
 
-test("a value that expires while it is read, and was not replaced, is a miss", async () => {
+test("a paused read returns a miss if the value expired during the pause", async () => {
   const { outcome } = await replayCache(
     cachePlan({
       operations: [

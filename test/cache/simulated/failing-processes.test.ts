@@ -37,7 +37,7 @@ function pings({ events }: Replay): number[] {
 }
 
 describe("a background process that fails", () => {
-  test("is started again with growing waits, and goes on with its work", async () => {
+  test("is restarted with exponential backoff, and resumes its work", async () => {
     const calm = await replayCache(cachePlan({ phases: PHASES }));
     const replay = await replayCache(
       cachePlan({ phases: PHASES, faults: kill("health", 5000, 9000, 15_000) }),
@@ -62,19 +62,22 @@ describe("a background process that fails", () => {
     expect(replay.outcome.violations).toEqual([]);
   });
 
-  test.each(["expiry", "statistics", "repair"])("may be any: %s", async (process) => {
-    const { events } = await replayCache(cachePlan({ phases: PHASES, faults: kill(process, 5000) }));
-    const ofBackground = events.filter(({ data }) => String(typeOf(data)).startsWith("cache.background."));
-    expect(ofBackground.map(({ timeUs, data }) => [timeUs / 1000, data])).toMatchObject([
-      [
-        5000,
-        { type: "cache.background.failure", process, error: `the process "${process}" was made to fail` },
-      ],
-      [6000, { type: "cache.background.restarted", process }],
-    ]);
-  });
+  test.each(["expiry", "statistics", "repair"])(
+    "is logged and restarted after one second: %s",
+    async (process) => {
+      const { events } = await replayCache(cachePlan({ phases: PHASES, faults: kill(process, 5000) }));
+      const ofBackground = events.filter(({ data }) => String(typeOf(data)).startsWith("cache.background."));
+      expect(ofBackground.map(({ timeUs, data }) => [timeUs / 1000, data])).toMatchObject([
+        [
+          5000,
+          { type: "cache.background.failure", process, error: `the process "${process}" was made to fail` },
+        ],
+        [6000, { type: "cache.background.restarted", process }],
+      ]);
+    },
+  );
 
-  test("is chosen by the run when it may be any, and a plan can choose it", async () => {
+  test("is picked by the plan's recorded choice when the fault targets any process", async () => {
     const chosen = async (quantile: number) => {
       const choices = { "kill/n1 fault/kill-process/n1@5000/start 0": quantile };
       const plan = cachePlan({ phases: PHASES, faults: kill("any", 5000), choices });
@@ -85,24 +88,24 @@ describe("a background process that fails", () => {
     expect(await chosen(0.99)).toEqual({ process: "repair" });
   });
 
-  test("while it waits for its restart, fails again as soon as it is back", async () => {
+  test("fails again right after its restart if it was killed again during the backoff", async () => {
     const replay = await replayCache(cachePlan({ phases: PHASES, faults: kill("health", 5000, 5500) }));
     expect(entries(replay, "cache.background.failure")).toEqual([5000, 6000]);
     expect(entries(replay, "cache.background.restarted")).toEqual([6000, 8000]);
   });
 
-  test("of no known name is an error that says which there are", async () => {
+  test("cannot have an unknown name, and the error lists the valid names", async () => {
     await expect(replayCache(cachePlan({ faults: kill("reapir", 100) }))).rejects.toThrow(
       'n1 runs no process "reapir" that could fail; it runs expiry, health, statistics, repair',
     );
   });
 
-  test("is nothing under a policy that does without it", async () => {
+  test("is not killed if the policy does not run that process", async () => {
     const { events } = await replayCache(cachePlan({ policy: "abd", faults: kill("hints", 100) }));
     expect(events.filter(({ kind }) => kind === "process.kill")).toEqual([]);
   });
 
-  test("does not exist in a policy without any", async () => {
+  test("is not killed under the naive policy, which has no background processes", async () => {
     const { events } = await replayCache(cachePlan({ policy: "naive", faults: kill("repair", 100) }));
     expect(events.filter(({ kind }) => kind === "process.kill")).toEqual([]);
   });

@@ -7,7 +7,7 @@ const base = repeatedly("load", 1);
 const operations = base.operations.map((operation) => ({ ...operation, input: { value: "c2:13:988:573" } }));
 const plan = { ...base, operations, deadlineMs: 3000 };
 
-test("a source that is asked again at each stale read is a violation", async () => {
+test("retrying a failing loader on every stale read is a violation", async () => {
   const restless = inNamespaces((part) => ({
     lookupOrLoad: (key: string, loader: never, options: LoadOptions) =>
       part.lookupOrLoad(key, loader, key.startsWith("stale") ? { ...options, pauseMs: 1 } : options),

@@ -37,7 +37,7 @@ function reporting(change: (state: State) => Partial<State>): Change {
 const suspecting = (isSuspected: boolean): Change =>
   reporting(({ nodes }) => ({ nodes: nodes.map((node) => ({ ...node, isSuspected })) }));
 
-test("an isolated node that reports no suspicion must still call a loader at once", async () => {
+test("an isolated node that delays a loader is flagged, even if it reports no suspected peer", async () => {
   const plan = cachePlan({
     operations: [callAt(9500, "load", "c1#1")],
     faults: [
@@ -63,7 +63,7 @@ test("an isolated node that reports no suspicion must still call a loader at onc
   expect(await problemsOf(plan, waiting)).toContain("a loader was not called within");
 });
 
-test("a node that suspects its peers before any fault must still list all keys", async () => {
+test("a node that lists no keys is flagged, even if it falsely suspects its peers", async () => {
   const plan = cachePlan({
     operations: [callAt(100, "count", "c1#1")],
     faults: [{ kind: "pause", machine: "n3", startMs: 3800, endMs: 3900 }],
@@ -76,7 +76,7 @@ test("a node that suspects its peers before any fault must still list all keys",
   expect(await problemsOf(plan, empty)).toContain("[] were listed");
 });
 
-test("a node that uses one key cannot blame a missing near copy on a full near cache", async () => {
+test("a missing near-cache copy is flagged, even if the node falsely reports a full near cache", async () => {
   const operations = [callAt(100, "near", "c1#1"), callAt(1000, "remaining", "c1#3")];
   const plan = cachePlan({ operations, thresholds: { nearSlots: 1 } });
   const crowded: Change = (cache) => ({
@@ -90,7 +90,7 @@ test("a node that uses one key cannot blame a missing near copy on a full near c
   expect(await problemsOf(plan, crowded)).toContain("never kept a copy of it");
 });
 
-test("a node that nobody has declared dead does not count as starting over", async () => {
+test("a node that falsely reports new incarnations does not count as restarting", async () => {
   const nodes: SystemNode[] = [];
   let incarnation = 1;
   const restarted = reporting(({ catchUp, incarnations }) => ({
@@ -135,7 +135,7 @@ test("a node that never reports its recovery uses up the fault budget for only a
   expect([5000, 70_000].map(isExceededByCrashAt)).toEqual([true, false]);
 });
 
-test("a report of a full store counts only if the clients' keys can come near a limit of the plan", () => {
+test("a report of a full store excuses violations only if the workload can approach the plan's limit", () => {
   const broken = defineInvariant({
     name: "broken",
     summary: "Fails if it sees any operation.",
@@ -153,7 +153,7 @@ test("a report of a full store counts only if the clients' keys can come near a 
   ]);
 });
 
-test("a report of an unordered load counts only if the policy has no fill", async () => {
+test("a loaded-without-fill report counts only for a policy that has no fill operation", async () => {
   const system = createCacheSystem(policies, {
     openCache,
     createCache(options) {
@@ -169,7 +169,7 @@ test("a report of an unordered load counts only if the policy has no fill", asyn
   expect([await isCounted("naive"), await isCounted("abd")]).toEqual([true, false]);
 });
 
-test("a policy that reports a failover fails a script without faults", async () => {
+test("a policy that reports a failover in a script without faults fails the script", async () => {
   const policy: Policy = {
     ...asyncPrimary,
     name: "eager",

@@ -24,9 +24,9 @@ function foundings(events: readonly TraceEvent[]): { founder: string; running: s
   return found;
 }
 
-describe("nodes that start together, cut off, slow and restarted meanwhile", () => {
+describe("nodes that start together under partitions, delays and restarts", () => {
   const scenario = loadedScenario("first-start");
-  test.each(SEEDS)("begin a cluster, and none while there is one (seed %i)", async (seed) => {
+  test.each(SEEDS)("form a cluster, and never form another while it is running (seed %i)", async (seed) => {
     const policy = seed % 2 === 0 ? "abd" : "paxos";
     const plan = planOf({ systems: [cacheSystem], invariants }, { scenario, policy }, seed);
     const { events, outcome } = await replay(plan, { system: cacheSystem, invariants });

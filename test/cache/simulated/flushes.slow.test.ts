@@ -12,7 +12,7 @@ import { loadedScenario } from "../../support/scenario-files.ts";
 const JUDGED = ["regular", "no-resurrection", "acknowledged-writes-survive"];
 const SEEDS = 20;
 
-test("the scenario finds a node that stores after a flush what it had under way before", async () => {
+test("the flushes scenario catches a node that stores an earlier in-flight write after a flush", async () => {
   const { planted, sound } = plant(quorum, {
     parts: {
       createMembership: (options) => Object.assign(createMembership(options), { isFlushed: () => false }),
@@ -37,7 +37,7 @@ test("the scenario finds a node that stores after a flush what it had under way 
   expect(await isBroken(sound, seed)).toBe(false);
 });
 
-test("an event that hashes too many bytes breaks the bounds", async () => {
+test("an event that hashes more than bytesPerEvent violates the bounds invariant", async () => {
   const system = plant(abd, {}).sound;
   const plan = drawPlan(loadedScenario("large-store"), {
     seed: 1,

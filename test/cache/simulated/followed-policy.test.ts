@@ -31,7 +31,7 @@ async function contradictions(
   return violations.map(({ summary }) => summary);
 }
 
-test("so many replicas store a confirmed write as the policy says", async () => {
+test("an acknowledged write stored on fewer replicas than the policy declares is a violation", async () => {
   const asyncPrimary = named("async-primary");
   expect(await contradictions(asyncPrimary)).toEqual([]);
   expect(await contradictions({ ...asyncPrimary, acknowledgedBy: majorityOf }, [], "basic")).toEqual([
@@ -39,7 +39,7 @@ test("so many replicas store a confirmed write as the policy says", async () => 
   ]);
 });
 
-test("answers name all restarts that the node knows of", async () => {
+test("a response that omits a restart known to its sender is a violation", async () => {
   const crash = { kind: "crash", startMs: 500, endMs: 600, machine: "n3" } as const;
   const abd = named("abd");
   const forgetful: Policy = {

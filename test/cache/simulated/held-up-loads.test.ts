@@ -20,10 +20,10 @@ async function problemsOf(times: number): Promise<string[]> {
   return violations.map(({ summary }) => summary);
 }
 
-test("a load that is late once may have met a slow message", async () => {
+test("a load that is delayed only once is not a violation", async () => {
   expect(await problemsOf(1)).toEqual([]);
 });
 
-test("a load that waits for another key each time is a violation", async () => {
+test("a load that repeatedly waits for another key's load is a violation", async () => {
   expect(await problemsOf(2)).toEqual([expect.stringContaining("while another node loaded another one")]);
 });

@@ -24,12 +24,12 @@ function createMachine() {
 const textOf = async (folder: ReturnType<ReturnType<typeof createMachine>["open"]>): Promise<string> =>
   Buffer.from(await folder.disk.read(0, 10_000)).toString();
 
-describe("a journal in a folder of a simulated machine", () => {
-  test("is only there where the plan says how it is written", () => {
+describe("a write-ahead log folder on a simulated machine", () => {
+  test("is not created unless the plan configures it", () => {
     expect(openFolder(cachePlan(), {} as DiskPort)).toBeNull();
   });
 
-  test("is there for one incarnation after another, and for no second process", async () => {
+  test("keeps its contents and is exclusively owned across four incarnations", async () => {
     const machine = createMachine();
     for (let incarnation = 1; incarnation <= 4; incarnation++) {
       const folder = machine.open();
@@ -41,7 +41,7 @@ describe("a journal in a folder of a simulated machine", () => {
     }
   });
 
-  test("takes what a node needs to start, though the disk is full", async () => {
+  test("accepts the startup entry even when the disk is full", async () => {
     const { state, open } = createMachine();
     const { disk } = open();
     // As every node does at first.
@@ -53,14 +53,14 @@ describe("a journal in a folder of a simulated machine", () => {
     expect(Buffer.from(await disk.read(510, 10)).toString()).toBe("xxz");
   });
 
-  test("has few files open, however often it is written anew", async () => {
+  test("keeps few files open, however often the log is rewritten", async () => {
     const { disk, gauges } = createMachine().open();
     await disk.read(0, 1);
     for (let count = 0; count < 10; count++) await disk.replace([bytes("x")]);
     for (const { level, max } of gauges()) expect(level).toBeLessThanOrEqual(max);
   });
 
-  test("hears nothing more from an incarnation that is over", async () => {
+  test("ignores appends from an incarnation that has crashed", async () => {
     const machine = createMachine();
     const [first, second] = [machine.open(), machine.open()];
     await first.disk.append(bytes("x"));

@@ -31,7 +31,7 @@ function watched() {
   return { state, disk, write, isTooLong };
 }
 
-test("a journal that is never rewritten gets too long", async () => {
+test("a write-ahead log that is never compacted is flagged as too long", async () => {
   const { disk, write, isTooLong } = watched();
   await disk.replace([part(60), part(40)]);
   for (let count = 0; count < 4; count++) await write(50);
@@ -40,7 +40,7 @@ test("a journal that is never rewritten gets too long", async () => {
   expect(isTooLong()).toBe(true);
 });
 
-test("one that is rewritten in time does not, however often", async () => {
+test("a write-ahead log that is compacted in time is never flagged as too long", async () => {
   const { disk, write, isTooLong } = watched();
   for (let round = 0; round < 5; round++) {
     await disk.replace([part(100)]);
@@ -49,7 +49,7 @@ test("one that is rewritten in time does not, however often", async () => {
   expect(isTooLong()).toBe(false);
 });
 
-test("where there is no room for another one, it may double again", async () => {
+test("a write-ahead log may double again after a full disk prevented its compaction", async () => {
   const { state, disk, write, isTooLong } = watched();
   await disk.replace([part(100)]);
   await write(201);

@@ -43,7 +43,7 @@ function contradictionOf(
   return reported[0];
 }
 
-test("what a journal had to keep is found in it", () => {
+test("a log that lost an incarnation, promise or known restart, or is torn without a fault, is flagged", () => {
   expect(contradictionOf(whole)).toBeUndefined();
   expect(contradictionOf({ ...whole, life: { ...life, incarnation: 1 } })).toMatch(/life 2, and tells of 1/);
   expect(contradictionOf({ ...whole, life: { ...life, promised: 6 } })).toMatch(/a promise up to 7/);
@@ -54,6 +54,6 @@ test("what a journal had to keep is found in it", () => {
   expect(contradictionOf(damaged, { changes: { faults: [rot] } })).toBeUndefined();
 });
 
-test("a new disk has kept nothing", () => {
+test("an empty log on a replaced disk is not flagged", () => {
   expect(contradictionOf({ ...whole, status: "none", life: null }, { disks: 2 })).toBeUndefined();
 });

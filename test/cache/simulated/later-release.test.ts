@@ -4,7 +4,7 @@ import { createCodec, type Message, messageTypeOf } from "../../../src/index.ts"
 
 const later = createCodec({ frameBytesMax: 1000, formats: ALL_FORMATS });
 
-test("nodes of both releases read what the other one says in a version that both know", () => {
+test("two releases exchange messages in wire version 2, and the older one rejects version 3", () => {
   const present = createCodec({ frameBytesMax: 1000 });
   const ping: Message = { type: "ping", incarnation: 1, request: 7 };
   expect(later.decode(present.encode(ping))).toEqual(ping);
@@ -16,7 +16,7 @@ test("nodes of both releases read what the other one says in a version that both
   expect(() => present.decode(frame)).toThrow("wire version 3; this node speaks 2");
 });
 
-test("some machines have the later release, as the plan says", () => {
+test("the threshold laterMessages selects which machines run the later wire format", () => {
   const machines = ["n1", "n2", "n3", "n4"];
   const having = (thresholds: Record<string, number>) =>
     machines.filter((machine) => wireFormatsOf({ cluster: { machines } as never, thresholds }, machine));

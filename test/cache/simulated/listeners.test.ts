@@ -23,7 +23,7 @@ async function problemsOf(policy: string, heard: (change: KeyChange) => KeyChang
 }
 
 test.each(soundPolicies)(
-  "under %s, an older version is accepted only if the policy repeats writes",
+  "under %s, a change notification with an older version passes only if the policy repeats writes",
   async (policy) => {
     expect(await problemsOf(policy, (change) => [older(change), change])).toEqual(
       REPEATING.includes(policy) ? [] : [expect.stringContaining('"a" has the version')],
@@ -31,13 +31,16 @@ test.each(soundPolicies)(
   },
 );
 
-test.each(REPEATING)("under %s, a listener must hear the last attempt of a write too", async (policy) => {
-  expect(await problemsOf(policy, (change) => [older(change)])).toEqual([
-    expect.stringContaining("has not heard of the version"),
-  ]);
-});
+test.each(REPEATING)(
+  "under %s, a listener that misses the final version of a write is a violation",
+  async (policy) => {
+    expect(await problemsOf(policy, (change) => [older(change)])).toEqual([
+      expect.stringContaining("has not heard of the version"),
+    ]);
+  },
+);
 
-test("a write that was not confirmed need not be found, though a listener has heard of it", async () => {
+test("a notified write that later reads as missing is a violation only if it was acknowledged", async () => {
   const failing = (status: "failed" | "stored") =>
     inNamespaces((part) => ({
       async setMany(...given: Parameters<Cache["setMany"]>) {

@@ -103,7 +103,7 @@ test.each([
   expect((await greet({ fault: crashAfter(kind) })).restarted).toEqual(expected);
 });
 
-test("a crash that aims at results hits the node that has served the client", async () => {
+test("a crash aimed at results hits the node that served the client", async () => {
   expect((await greet(aimed("effect: crash, target: result"))).restarted).toEqual(["n1"]);
 });
 

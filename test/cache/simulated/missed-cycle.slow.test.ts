@@ -4,7 +4,7 @@ import type { Bug } from "../../../sim/cache/bugs/bug.ts";
 import { judge, planOfBug } from "../../../sim/cache/bugs/hunt.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
 
-test("a cache that misses a cycle of loaders fails the run, and does not fill the heap", async () => {
+test("a cache that misses a loader cycle fails the run instead of exhausting the heap", async () => {
   const bug = bugs.find(({ name }) => name === "every-caller-loads") as Bug;
   const options = { bug, scenario: loadedScenario("api-time"), invariants };
   const { broken } = await judge(planOfBug(options, 1001), bug.planted, options);

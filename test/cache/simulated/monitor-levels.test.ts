@@ -14,7 +14,7 @@ function seedsWithAll(settings: object, count: number) {
   return seeds.filter((seed) => drawPlan({ ...SCENARIO, ...settings }, { seed }).monitors === undefined);
 }
 
-test.each([{}, { worlds: "small" }])("by default, no seed has all monitors with %o", (settings) => {
+test.each([{}, { worlds: "small" }])("no seed runs all monitors by default, with settings %o", (settings) => {
   expect(seedsWithAll(settings, 20)).toEqual([]);
 });
 
@@ -22,11 +22,11 @@ test.each([
   [{}, false],
   [{ monitors: "all" as const }, true],
   [{ invariants: ["no-needless-messages"] }, true],
-])("with %o, a plan counts messages: %s", (settings, isCounted) => {
+])("with settings %o, a plan checks no-needless-messages: %s", (settings, isCounted) => {
   expect(drawPlan({ ...SCENARIO, ...settings }).invariants.includes("no-needless-messages")).toBe(isCounted);
 });
 
-test("timers are counted with all monitors and in plans that were saved with that check, but not by default", async () => {
+test("timer counts are checked with all monitors and in plans saved with that check, not by default", async () => {
   const withTimers: Policy = {
     ...abd,
     create(kit) {
@@ -58,7 +58,7 @@ test.each([{ monitors: "all" }, { monitors: "sampled", worlds: "small" }])(
 );
 
 test.each(["last-arrival-wins", "votes-at-once", "forgets-deletes-early"])(
-  "the basic monitors find %s, and nothing without it",
+  "the basic monitors find the planted bug %s, and nothing without it",
   async (name) => {
     const { scenario, base, planted, sound } = bugs.find((bug) => bug.name === name)!;
     const plan = { ...drawPlan(`scenarios/${scenario}.yaml`, { policy: base }), monitors: "basic" as const };
@@ -76,36 +76,39 @@ test.each([
   ["a request for each write", openRequest, false, ["requests"]],
   ["a timer for each key", startTimer, true, []],
   ["a request for each key", openRequest, true, []],
-])("the default leak check judges a policy file that keeps %s", async (_title, acquire, isPerKey, leaked) => {
-  const policy: Policy = {
-    ...abd,
-    name: "./own.ts",
-    create(kit) {
-      // Any fixed number of background timers is allowed.
-      for (let count = 0; count < 50; count++) startTimer(kit);
-      const node = abd.create(kit);
-      const keys = new Set<string>();
-      return {
-        ...node,
-        set(operation, value, ttlMs) {
-          if (!isPerKey || !keys.has(operation.key)) acquire(kit);
-          keys.add(operation.key);
-          return node.set(operation, value, ttlMs);
-        },
-      };
-    },
-  };
-  const workload = { clients: 1, operations: 50, keys: 20, mix: { set: 1 } };
-  const plan = drawPlan({ ...SCENARIO, workload }, { policy: "abd" });
-  const { violations } = await run(
-    { ...plan, policy: policy.name, progress: { limitMs: 1000 } },
-    { system: createCacheSystem([policy]) },
-  );
-  expect([...new Set(violations.map(({ summary }) => /had \d+ (\w+)/.exec(summary)?.[1]))]).toEqual(leaked);
-});
+])(
+  "the default leak check flags only unbounded growth, for a policy that keeps %s",
+  async (_title, acquire, isPerKey, leaked) => {
+    const policy: Policy = {
+      ...abd,
+      name: "./own.ts",
+      create(kit) {
+        // Any fixed number of background timers is allowed.
+        for (let count = 0; count < 50; count++) startTimer(kit);
+        const node = abd.create(kit);
+        const keys = new Set<string>();
+        return {
+          ...node,
+          set(operation, value, ttlMs) {
+            if (!isPerKey || !keys.has(operation.key)) acquire(kit);
+            keys.add(operation.key);
+            return node.set(operation, value, ttlMs);
+          },
+        };
+      },
+    };
+    const workload = { clients: 1, operations: 50, keys: 20, mix: { set: 1 } };
+    const plan = drawPlan({ ...SCENARIO, workload }, { policy: "abd" });
+    const { violations } = await run(
+      { ...plan, policy: policy.name, progress: { limitMs: 1000 } },
+      { system: createCacheSystem([policy]) },
+    );
+    expect([...new Set(violations.map(({ summary }) => /had \d+ (\w+)/.exec(summary)?.[1]))]).toEqual(leaked);
+  },
+);
 
 test.each(["no-needless-messages", "no-needless-waits"])(
-  "a request for %s does not pass if the policy declares no round trips",
+  "a requested check of %s reports missing evidence if the policy declares no roundTrips",
   async (name) => {
     const invariants = [name];
     const system = createCacheSystem([{ ...abd, roundTrips: undefined }]);

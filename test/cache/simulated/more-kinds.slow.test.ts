@@ -54,8 +54,8 @@ async function breaks(invariant: string, policy: Policy, scenario: string): Prom
 
 const named = (name: string): Policy => policyNamed(name) as Policy;
 
-describe("in a run", () => {
-  test("whoever orders the writes of a key compares and sets, and the others refuse", async () => {
+describe("simulated workloads with more operation kinds", () => {
+  test("compareAndSet works under async-primary, and is not supported under abd and quorum", async () => {
     const results = new Map<string, Set<string | undefined>>();
     for (const policy of presentSubjects(policies).filter(({ hasFixedOwners }) => hasFixedOwners)) {
       const { record } = await outcomeOf("compare-and-set.yaml", policy, 3);
@@ -71,7 +71,7 @@ describe("in a run", () => {
     for (const name of ["abd", "quorum"]) expect(results.get(name)).toEqual(new Set(["not-supported"]));
   });
 
-  test("loads are stored, shared, and found; touches touch, and find nothing", async () => {
+  test("a run covers stored, shared and cached loads, and touches that hit and miss", async () => {
     const { record, violations } = await outcomeOf("stampede-with-loader.yaml", named("abd"), 1);
     expect(violations).toEqual([]);
     const seen = new Set(record.history.map(({ kind, effect }) => `${kind} ${effect}`));
@@ -87,7 +87,7 @@ describe("in a run", () => {
   });
 
   test.runIf(isFull).each(presentSubjects(policies).filter(({ hasFixedOwners }) => hasFixedOwners))(
-    "hardly any two machines load a key at a time if they wait for each other, with $name",
+    "waitForOthersMs cuts overlapping loads across machines to under an eighth, with $name",
     async (policy) => {
       let apart = 0;
       let together = 0;
@@ -105,8 +105,8 @@ describe("in a run", () => {
   );
 });
 
-describe("planted", () => {
-  test("compare, then set", async () => {
+describe("planted bugs in compareAndSet, touch and loads", () => {
+  test("a compareAndSet implemented as get then set violates linearizable", async () => {
     const asyncPrimary = named("async-primary");
     const inTwoSteps: Policy = {
       ...asyncPrimary,
@@ -127,7 +127,7 @@ describe("planted", () => {
     expect(await breaks("linearizable", inTwoSteps, "compare-and-set.yaml")).toBe(true);
   });
 
-  test("touch by setting again what was read", async () => {
+  test("a touch implemented as get then set violates linearizable", async () => {
     const abd = named("abd");
     const setsAgain: Policy = {
       ...abd,
@@ -147,7 +147,7 @@ describe("planted", () => {
     expect(await breaks("linearizable", setsAgain, "stampede-with-loader.yaml")).toBe(true);
   });
 
-  test("every caller meets a version of its own, so nobody shares a load", async () => {
+  test("a policy whose callers never share a load violates single-flight", async () => {
     const abd = named("abd");
     let met = 0;
     const neverShares: Policy = {

@@ -74,7 +74,7 @@ const fullDisk: Plan = {
   phases: { healMs: 14_000, settleMs: 14_500, endMs: 15_000 },
 };
 
-describe("honest-readiness", () => {
+describe("the invariant honest-readiness", () => {
   test.each(["multi-paxos", "chain"])(
     "catches a node of %s that stays ready beyond the fault budget",
     async (policy) => {
@@ -110,7 +110,7 @@ describe("honest-readiness", () => {
   });
 });
 
-describe("no-silent-failure", () => {
+describe("the invariant no-silent-failure", () => {
   const invariants = ["no-silent-failure"];
   const withoutEvents = openedBy((options) => openCache({ ...options, onEvent() {} }));
   const withFrozenMetrics = openedBy(async (options) => {
@@ -128,13 +128,13 @@ describe("no-silent-failure", () => {
     await expectCaught({ ...plan, invariants }, system, summary);
   });
 
-  test("has checked nothing if no write met the full disk", async () => {
+  test("reports nothing as checked if no write hit the full disk", async () => {
     const plan = { ...fullDisk, policy: "abd", operations: [], invariants };
     expect((await judged(plan)).evidence).toEqual({ checked: 0, waived: 1 });
   });
 });
 
-describe("rejections-have-causes", () => {
+describe("the invariant rejections-have-causes", () => {
   const invariants = ["rejections-have-causes"];
   const expiring = regression("expired-keys-fill-the-cache");
 
@@ -166,7 +166,7 @@ describe("rejections-have-causes", () => {
   });
 });
 
-describe("no-outdated-hit", () => {
+describe("the invariant no-outdated-hit", () => {
   test("catches a single server that trusts its log up to the damaged entry", async () => {
     const trustsPrefix = withDisk((disk) => ({
       async read(offset, bytesMax) {
@@ -177,7 +177,7 @@ describe("no-outdated-hit", () => {
     await expectCaught(damagedLog, trustsPrefix, /found "c1:1" in "price"/);
   });
 
-  test("has checked nothing if no bit flipped", async () => {
+  test("reports nothing as checked if no bit was flipped", async () => {
     const faults = damagedLog.faults.map((fault) => ({ ...fault, file: "misspelled" }));
     expect((await judged({ ...damagedLog, faults })).evidence).toEqual({ checked: 0, waived: 2 });
   });
@@ -197,17 +197,17 @@ test("restart-after-full-disks catches a node that acknowledges writes which its
   await expectCaught({ ...plan, cluster, invariants: ["linearizable"] }, ignoresRejections, /found/);
 });
 
-describe("a foreign disk", () => {
+describe("the foreign-disk fault", () => {
   const plan = regression("leftover-volume-empties-the-cluster");
 
-  test("comes from another cluster, and replays", async () => {
+  test("installs a disk from another cluster, and replays deterministically", async () => {
     const options = { system: cacheSystem, invariants: [] };
     const [first, second] = [await replay(plan, options), await replay(plan, options)];
     expect(JSON.stringify(first.events)).toContain("other-cluster");
     expect(second.events).toEqual(first.events);
   });
 
-  test("counts as missed if the budget holds it back before the cluster is founded", async () => {
+  test("is recorded as missed if it is due before the cluster has formed", async () => {
     const faults = plan.faults.map((fault) => ({ ...fault, startMs: 10 }));
     const { record } = await run({ ...plan, faults }, { system: cacheSystem, invariants: [] });
     expect(record.missedFaults).toEqual(faults);

@@ -14,6 +14,9 @@ test.each([
   ["queueing", validateQueueing, 7],
   ["metastable", validateMetastable, 7],
   ["sampling", validateSampling, 9],
-])("every row of the validation table %s agrees", async (_table, validate, length) => {
-  expect(await validate(cacheSystem)).toMatchObject(Array.from({ length }, () => ({ verdict: "agrees" })));
-});
+])(
+  "the simulated origin agrees with theory in every row of the validation table %s",
+  async (_table, validate, length) => {
+    expect(await validate(cacheSystem)).toMatchObject(Array.from({ length }, () => ({ verdict: "agrees" })));
+  },
+);

@@ -10,7 +10,7 @@ import {
   UnavailableError,
 } from "../../../src/index.ts";
 
-test("errors of another release are recognized as what they are, also if it lacks some", () => {
+test("another release's errors pass instanceof checks for the matching error classes only", () => {
   class OtherError extends Error {}
   class OtherStoppedError extends OtherError {}
   const errors = { CacheError: OtherError, StoppedError: OtherStoppedError };

@@ -16,7 +16,7 @@ test("with near copies, a load may be found for staleMsMax after another node ha
   expect(await problemsOf(() => ({}))).toEqual([]);
 });
 
-test("with near copies, a load that outlasts a clear for good is a violation", async () => {
+test("with near copies, a loaded value that permanently survives a clear is a violation", async () => {
   const problems = await problemsOf(inNamespaces(() => ({ clear: async () => {} })));
   expect(problems).toContainEqual(expect.stringContaining("a caller got the value from before clear"));
 });

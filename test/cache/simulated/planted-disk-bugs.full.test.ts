@@ -73,7 +73,7 @@ describe(`within ${SEEDS_MAX} seeds the harness finds a node that`, () => {
     ["confirms before it has synced", "power-loss", confirmsBeforeSync],
     ["tries a failed sync again and believes it", "failed-sync", retriesSync],
     ["takes damage for the end of its journal", "bit-rot", vouchesForDamage],
-  ])("%s, in %s", async (_, file, lie) => {
+  ])("%s, in the scenario %s", async (_, file, lie) => {
     expect(await firstFinding(file, lyingSystem(lie))).not.toBeNull();
   });
 });

@@ -119,7 +119,7 @@ describe(`within ${SEEDS_MAX} seeds the harness finds a cluster that`, () => {
     ["asks only the new owners during a change", "add-node", createCacheSystem([asksNewReplicasOnly])],
     ["does not refuse an older epoch", "add-node", withNetwork(refusesNothing)],
     ["completes a change before the records have moved", "add-node", withNetwork(completesTooSoon)],
-  ])("%s, in %s", async (_, file, system) => {
+  ])("%s, in the scenario %s", async (_, file, system) => {
     const found = await firstFinding(file, system);
     expect(found?.broken).toContain("linearizable");
   });

@@ -79,7 +79,7 @@ describe(`within ${SEEDS_MAX} seeds the harness finds a primary that`, () => {
   test.each([
     ["acknowledges what is not on its disk yet", "power-loss", acknowledgesBeforeSync],
     ["carries out a request twice that came twice", "lossy-network", carriesOutTwice],
-  ])("%s, in %s", async (_, file, policy) => {
+  ])("%s, in the scenario %s", async (_, file, policy) => {
     expect(await firstFinding(file, policy)).toContain("linearizable");
   });
 

@@ -112,7 +112,7 @@ async function firstBroken(
   return null;
 }
 
-describe(`within ${SEEDS_MAX} seeds the harness finds a quorum that`, () => {
+describe(`within ${SEEDS_MAX} seeds the harness finds a quorum policy that`, () => {
   test.each([
     ["counts hints as confirmations", partitions, countsHints, "regular"],
     ["forgets deletes too early", partitions, collectsEarly, "regular"],
@@ -123,12 +123,15 @@ describe(`within ${SEEDS_MAX} seeds the harness finds a quorum that`, () => {
     expect(await firstBroken(scenario, policy, checked)).not.toBeNull();
   });
 
-  test.each([partitions, expiries])("and nothing in one without defects: %#", async (scenario) => {
-    expect(await firstBroken(scenario, quorum, promises, 6)).toBeNull();
-  });
+  test.each([partitions, expiries])(
+    "is defective, and reports nothing for the sound policy (scenario %#)",
+    async (scenario) => {
+      expect(await firstBroken(scenario, quorum, promises, 6)).toBeNull();
+    },
+  );
 });
 
-describe("a replica that forgot what it had confirmed, cut off from whoever else has it", () => {
+describe("a replica that lost an acknowledged write and is partitioned from its other holder", () => {
   // n3 misses the write; then n1, which confirmed it, restarts empty, and n2, which confirmed it too, is cut off.
   const plan = cachePlan({
     policy: "quorum",
@@ -143,13 +146,13 @@ describe("a replica that forgot what it had confirmed, cut off from whoever else
     ],
   });
 
-  test("has no vote", async () => {
+  test("does not vote, so the read fails", async () => {
     const outcome = await run(plan, { system: createCacheSystem([quorum]), invariants });
     expect(endings(outcome)).toEqual({ "c1:1": "ok", "c3:1": "fail" });
     expect(outcome.violations).toEqual([]);
   });
 
-  test("is found out if it votes", async () => {
+  test("causes a violation of regular if it votes anyway", async () => {
     const outcome = await run(plan, { system: createCacheSystem([votesAtOnce]), invariants });
     expect(endings(outcome)).toEqual({ "c1:1": "ok", "c3:1": "miss" });
     expect(outcome.violations.map(({ invariant }) => invariant)).toContain("regular");

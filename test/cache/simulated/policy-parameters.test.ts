@@ -10,13 +10,13 @@ function parameters(policy: string, thresholds: Readonly<Record<string, number>>
   );
 }
 
-test("with fewer replicas for a read, a write needs more", () => {
+test("a scenario that lowers the read quorum raises the write quorum", () => {
   expect(parameters("quorum", { read: 1 })).toEqual({ read: 1, write: 3 });
   expect(parameters("quorum", { read: 2 }, 5)).toEqual({ read: 2, write: 4 });
   expect(parameters("quorum", {})).toEqual({});
 });
 
-test("every read meets every write, and every write the one before", () => {
+test("derived quorum sizes satisfy R + W > N and 2W > N", () => {
   for (const replication of [1, 2, 3, 4, 5]) {
     for (const wanted of [1, 2, 3]) {
       const { read = 0, write = 0 } = parameters("quorum", { read: wanted }, replication);
@@ -27,7 +27,7 @@ test("every read meets every write, and every write the one before", () => {
   }
 });
 
-test("what the policy says itself counts more, and no policy is given what it does not know", () => {
+test("a policy's own parameters override the scenario's, and unknown parameters are left out", () => {
   expect(parameters("quorum(write=2)", { read: 1, hedge: 90 })).toEqual({ hedge: 90, write: 2 });
   expect(parameters("abd", { read: 1, hedge: 90 })).toEqual({ hedge: 90 });
   expect(parameters("paxos", { read: 1, hedge: 90 })).toEqual({});

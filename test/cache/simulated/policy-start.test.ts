@@ -48,6 +48,6 @@ test.each([
   },
 );
 
-test("the same run passes if create does not throw", async () => {
+test("a run with a restart passes if the policy's create does not throw", async () => {
   expect(await failuresWith({ durability: "journal" }, () => false)).toEqual([]);
 });

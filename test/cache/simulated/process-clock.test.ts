@@ -21,7 +21,7 @@ async function brokenWith(thresholds: Readonly<Record<string, number>>, change =
   return violations.map(({ invariant }) => invariant);
 }
 
-test("a node with the clock of a process lets others have their turn, and goes on", async () => {
+test("with workPerTurn, a node yields to the event loop and violates no invariant", async () => {
   let waits = 0;
   const counting = (clock: Clock): Clock => ({
     ...clock,
@@ -37,14 +37,14 @@ test("a node with the clock of a process lets others have their turn, and goes o
   expect(waits).toBeGreaterThan(0);
 });
 
-test("one whose work never gets its turn again is found", async () => {
+test("a node that never resumes after yielding violates operations-end", async () => {
   const giveWay = () => new Promise<void>(() => {});
   expect(await brokenWith({ workPerTurn: 1 }, (clock) => ({ ...clock, giveWay }))).toContain(
     "operations-end",
   );
 });
 
-test("one that keeps its process from ending is found", async () => {
+test("a node whose timers keep the process alive violates no-leftovers", async () => {
   const change = (clock: Clock): Clock => ({ ...clock, background: undefined });
   expect(await brokenWith({ workPerTurn: 1 }, change)).toContain("no-leftovers");
 });

@@ -193,7 +193,7 @@ beforeAll(async () => {
   }
 });
 
-test("scenarios use every operation of the cache, or there is a reason", async () => {
+test("scenarios use every cache operation, except those on the exemption list", async () => {
   const alone = createCache();
   const offered = new Set([...Object.keys(alone), ...Object.keys(alone.namespace("any"))]);
   await alone.stop();
@@ -201,7 +201,7 @@ test("scenarios use every operation of the cache, or there is a reason", async (
   expect(unused.toSorted()).toEqual(Object.keys(UNUSED).toSorted());
 });
 
-test("scenarios use every option of every operation and of the cache, or there is a reason", () => {
+test("scenarios use every cache and operation option, except those on the exemption list", () => {
   const offered = Object.entries({ ...OPTIONS, ...SETTINGS }).flatMap(([of, names]) =>
     Object.keys(names).map((name) => `${of}.${name}`),
   );

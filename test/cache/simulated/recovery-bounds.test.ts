@@ -21,7 +21,7 @@ async function outcomeOf(plan: Plan, policy: Policy) {
   };
 }
 
-test("each policy that gives guarantees states its bound on recovery", () => {
+test("each policy with guarantees declares a recoveryMs bound", () => {
   const silent = policies.filter(
     ({ promises, faultBudget }) => promises.length > 0 && !("recoveryMs" in faultBudget),
   );
@@ -44,7 +44,7 @@ const cut = cachePlan({
   progress: { limitMs: 20_000, keepMs: 100 },
 });
 
-test("a policy that can spare a replica makes progress without it, and one that only says so fails", async () => {
+test("a policy that claims to tolerate a lost replica is flagged if it makes no progress without it", async () => {
   const needsAll: Policy = {
     ...quorum,
     parameters: (quorum.parameters ?? []).map((each) =>
@@ -60,7 +60,7 @@ test("a policy that can spare a replica makes progress without it, and one that 
   ]);
 });
 
-test("a slow disk is no violation", async () => {
+test("operations that time out on a slow disk are not a progress violation", async () => {
   const cluster = { ...cut.cluster, durability: "journal" } as const;
   const slow: Plan = { ...cut, cluster, deadlineMs: 100, disk: { sync: { kind: "constant", ms: 300 } } };
   const { problems, failed } = await outcomeOf(slow, abd);

@@ -28,14 +28,14 @@ function relative(name: string): Scenario {
   };
 }
 
-describe.each(soundPolicies)("%s", (policy) => {
+describe.each(soundPolicies)("%s with relative TTLs", (policy) => {
   const guarantees = cacheSystem.policies.find(({ name }) => name === policy);
   const promised = invariants.filter(({ name }) => guarantees?.promises.includes(name));
 
   const turn = soundPolicies.indexOf(policy) % SCENARIOS.length;
 
   test.each(SCENARIOS.filter((_, index) => isFull || index === turn))(
-    "keeps its promises in %s",
+    "keeps its guarantees in the scenario %s",
     async (name) => {
       const plan = drawPlan(relative(name), { seed: 5, system: cacheSystem, policy, invariants: [] });
       const { record, violations } = await run(plan, { system: cacheSystem, invariants: promised });

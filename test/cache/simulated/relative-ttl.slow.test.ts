@@ -47,19 +47,16 @@ describe("abd, where values expire by monotonic clocks", () => {
   test.each([
     { name: "right", faults: [] },
     { name: "days apart", faults: walls },
-  ])(
-    "serves a value for its time, less what messages took, when wall clocks are $name",
-    async ({ faults }) => {
-      // From n1 to n2, and when n2 reads from n3 there and back: 5 ms each.
-      const { outcome } = await replayCache(reads([480, 490, 510, 520], faults));
-      expect(endings(outcome)).toEqual({ set: "ok", 480: "a", 490: "a", 510: "miss", 520: "miss" });
-      expect(outcome.violations).toEqual([]);
-      expect(outcome.record.expiryAllowanceUs).toBeGreaterThan(15_000);
-      expect(outcome.record.expiryAllowanceUs).toBeLessThan(45_000);
-    },
-  );
+  ])("serves a value for its TTL minus message delays, when wall clocks are $name", async ({ faults }) => {
+    // From n1 to n2, and when n2 reads from n3 there and back: 5 ms each.
+    const { outcome } = await replayCache(reads([480, 490, 510, 520], faults));
+    expect(endings(outcome)).toEqual({ set: "ok", 480: "a", 490: "a", 510: "miss", 520: "miss" });
+    expect(outcome.violations).toEqual([]);
+    expect(outcome.record.expiryAllowanceUs).toBeGreaterThan(15_000);
+    expect(outcome.record.expiryAllowanceUs).toBeLessThan(45_000);
+  });
 
-  test("serves nothing too late where the writer's clock is slow and the reader's too", async () => {
+  test("serves no expired value when both the writer's and the reader's clocks run slow", async () => {
     const ppm = 50_000;
     const faults = [drift("n1", -ppm), drift("n2", -ppm), drift("n3", ppm)];
     const plan = reads([400, 450, 509, 511, 520, 540], faults, { clockDriftPpm: ppm, clockSkewMs: 400 });
@@ -69,7 +66,7 @@ describe("abd, where values expire by monotonic clocks", () => {
     expect(outcome.violations).toEqual([]);
   });
 
-  test("owes nothing where a clock drifts more than was promised", async () => {
+  test("is excused for an expired hit when clocks drift more than clockDriftPpm", async () => {
     const plan = reads([560], [drift("n1", -200_000), drift("n2", -200_000), drift("n3", -200_000)], {
       clockSkewMs: 1000,
     });
@@ -82,7 +79,7 @@ describe("abd, where values expire by monotonic clocks", () => {
   });
 });
 
-describe("seeds of clock-jump-relative", () => {
+describe("runs of the scenario clock-jump-relative", () => {
   const scenario = loadedScenario("clock-jump-relative");
   const plans = Array.from({ length: 4 }, (_, seed) =>
     drawPlan(scenario, {
@@ -122,7 +119,7 @@ describe("seeds of clock-jump-relative", () => {
     return new Set(outcomes.flatMap(({ violations }) => violations.map(({ invariant }) => invariant)));
   }
 
-  test("wrong walls change nothing that a client can see, and nothing that is allowed", async () => {
+  test("have the same history and expiry allowance with and without wall clock faults", async () => {
     expect(plans.flatMap(({ faults }) => faults).filter(onWalls).length).toBeGreaterThan(4);
     const right = await runAll((plan) => ({
       ...plan,
@@ -135,25 +132,28 @@ describe("seeds of clock-jump-relative", () => {
     }
   });
 
-  test("a history for other checkers says how early values may end, as an error of clocks", () => {
+  test("export their early-expiry allowance as clockSkewMs for external checkers", () => {
     for (const { record } of wrong) {
       expect(recordedRun(record).clockSkewMs).toBe((record.expiryAllowanceUs ?? Number.NaN) / 2000);
     }
   });
 
-  test("a policy that knows wall clocks only is judged by them", async () => {
+  test("have no expiry allowance under the naive policy, which uses only wall clocks", async () => {
     const [plan] = plans as [Plan];
     const { record } = await run({ ...plan, policy: "naive" }, { system: cacheSystem, invariants: [] });
     expect(record).not.toHaveProperty("expiryAllowanceUs");
   });
 
-  test.runIf(isFull)("by wall clocks values are served too long, or hardly ever", async () => {
-    // Told nothing of how wrong clocks are, and so breaking its word.
-    const trusting = await runAll((plan) => underAbsolute(plan, 0));
-    expect(broken(trusting)).toContain("no-expired-hit");
-    // Told, it keeps it: what lives for two seconds is over before it was written.
-    const careful = await runAll((plan) => underAbsolute(plan, plan.clockSkewMs ?? 0));
-    expect(broken(careful)).toEqual(new Set());
-    expect(hitCount(careful)).toBeLessThan(hitCount(wrong) / 2);
-  });
+  test.runIf(isFull)(
+    "with absolute TTLs either serve expired values or lose more than half of their hits",
+    async () => {
+      // Told nothing of how wrong clocks are, and so breaking its word.
+      const trusting = await runAll((plan) => underAbsolute(plan, 0));
+      expect(broken(trusting)).toContain("no-expired-hit");
+      // Told, it keeps it: what lives for two seconds is over before it was written.
+      const careful = await runAll((plan) => underAbsolute(plan, plan.clockSkewMs ?? 0));
+      expect(broken(careful)).toEqual(new Set());
+      expect(hitCount(careful)).toBeLessThan(hitCount(wrong) / 2);
+    },
+  );
 });

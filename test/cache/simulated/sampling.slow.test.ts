@@ -42,7 +42,7 @@ async function measured(
   return { valueOf, waitsMs };
 }
 
-test("a sampled run gives real numbers, invents no queue, and has no evidence of peaks", async () => {
+test("a sampled run scales its measures to the full workload, shows no queueing, and omits peaks", async () => {
   const { valueOf, waitsMs } = await measured({
     thresholds: { recordsMax: 200_000, stubsMax: 1_000_000 },
     application: { warm: true },
@@ -54,7 +54,7 @@ test("a sampled run gives real numbers, invents no queue, and has no evidence of
   expect(["origin-load-peak", "read-p50", "messages"].map(valueOf)).toEqual([null, null, null]);
 });
 
-test("an origin at twice its capacity rejects half of the queries, and the others wait for its whole queue", async () => {
+test("an origin at twice its capacity rejects half of the queries, and the rest wait a full queue", async () => {
   const { valueOf, waitsMs } = await measured({
     origin: { queueMax: 500 },
     application: { reads: "direct" },
@@ -64,7 +64,7 @@ test("an origin at twice its capacity rejects half of the queries, and the other
   expect(Number(quantileOf(waitsMs, 0.5)) / 200).toBeCloseTo(1, 1);
 });
 
-test("each real hot key is loaded once for each TTL", async () => {
+test("in a sampled run, each hot key is loaded once per TTL", async () => {
   const { valueOf } = await measured({
     application: { reads: "getOrLoad", ttl: "30s" },
     workload: { rate: 5000, popularity: { kind: "hot", keys: 100, share: "100%" } },
@@ -72,7 +72,7 @@ test("each real hot key is loaded once for each TTL", async () => {
   expect(Number(valueOf("origin-load")) / (100 / 30)).toBeCloseTo(1, 1);
 });
 
-test("reads of a hot key miss while it is reloaded after each of its real writes", async () => {
+test("in a sampled run, reads of a hot key miss while it is reloaded after each write", async () => {
   const { valueOf } = await measured({
     origin: { concurrency: 1000, serviceTime: "400ms" },
     application: { warm: 2 },

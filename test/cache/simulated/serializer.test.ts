@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { serializerOf } from "../../../sim/cache/adapter/serializer.ts";
 
-test("texts of every length are read again, and damaged ones are not what was written", () => {
+test("the simulation's serializers round-trip values at three text lengths, and detect damage", () => {
   const found = [1, 2, 3].map((number) => {
     const serializer = serializerOf({ thresholds: { serializer: number } });
     const text = serializer?.stringify("a") ?? "";

@@ -32,7 +32,7 @@ function judged(invariant: Invariant, history: readonly Operation[], changes: Pa
   );
 }
 
-describe("pipeline-order", () => {
+describe("the invariant pipeline-order", () => {
   const sent = (...results: string[]) => call("pipeline", 10, { value: "p" }, results);
   const read = (callUs: number, ...found: number[]) =>
     call("readPipeline", callUs, {}, { of: "p", found: found.map(Boolean) });
@@ -54,12 +54,12 @@ describe("pipeline-order", () => {
       { thresholds: { pipelineOrder: 2 } },
       "--pipeline-order node",
     ],
-  ])("%s", (_, history, changes, verdict) => {
+  ])("gives the expected verdict when %s", (_, history, changes, verdict) => {
     expect(judged(pipelineOrder, history, changes)).toBe(verdict);
   });
 });
 
-describe("atomic-transactions", () => {
+describe("the invariant atomic-transactions", () => {
   beforeAll(loadTransactionChecker);
   const appends = {
     value: "t",
@@ -100,11 +100,11 @@ describe("atomic-transactions", () => {
     ["a command runs twice", [unknown, read(20, ["t/0", "t/0"], ["t/1"])], {}, "fails"],
     ["it reads what it has renamed", [renamed("OK", "OK", " t")], {}, "holds"],
     ["another one has renamed its key", [renamed("OK", "ERR no such key", " t")], {}, SPLIT],
-  ])("%s", (_, history, changes, verdict) => {
+  ])("gives the expected verdict for a transaction when %s", (_, history, changes, verdict) => {
     expect(judged(atomicTransactions, history, changes)).toBe(verdict);
   });
 
-  test("with eviction, a list may start again, but a torn transaction still fails", () => {
+  test("allows an evicted list to restart, but still fails a torn transaction", () => {
     const evicting = { policy: "multi-paxos", thresholds: { recordsMax: 4, stubsMax: 4 } };
     const second = call("transaction", 30, { ...appends, value: "u" }, []);
     const verdict = (...reads: Operation[]) =>
@@ -113,7 +113,7 @@ describe("atomic-transactions", () => {
     expect(verdict(read(31, ["t/0", "u/0"], ["t/1"]), read(40, [], ["t/1", "u/1"]))).toBe("fails");
   });
 
-  test("a policy promises them while all keys are in one group", () => {
+  test("applies only while all keys stay in one replica group", () => {
     const cluster = { machines: ["n1", "n2", "n3", "s1"], spares: ["s1"], replication: 3 };
     const promises = (changes: Partial<Plan>) =>
       promisesAtomicTransactions(cachePlan({ policy: "raft", cluster, ...changes }), ["multi-paxos"]);
@@ -128,7 +128,7 @@ describe("atomic-transactions", () => {
   });
 });
 
-describe("through the server", () => {
+describe("simulated pipelines and transactions through the Redis server", () => {
   async function outcomeOf(asked: readonly (readonly [number, string, Data])[], changes: Partial<Plan> = {}) {
     const operations = asked.map(([atMs, f, input], at) => ({
       id: `c${at + 1}#1`,
@@ -148,7 +148,7 @@ describe("through the server", () => {
     return { outputs: record.history.map(({ output }) => output), violations };
   }
 
-  test("a crash cuts a pipeline, and a client of another node finds its first writes", async () => {
+  test("after a crash interrupts a pipeline, a client of another node sees only its first writes", async () => {
     const { outputs, violations } = await outcomeOf(
       [
         [1000, "pipeline", { value: "p", commands: ["SET", "APPEND", "SET", "SET"] }],
@@ -160,7 +160,7 @@ describe("through the server", () => {
     expect(violations).toEqual([]);
   });
 
-  test("a cluster that replicates each key by itself splits transactions, and a single node does not", async () => {
+  test("a cluster with per-key replication splits transactions, and a single node does not", async () => {
     const asked = [
       [
         1000,

@@ -13,7 +13,7 @@ async function textIn(files: SnapshotFiles, path: string, bytesPerPart = 2): Pro
   return parts;
 }
 
-test("all machines of a run have the same files, and the next run has none", async () => {
+test("all machines of a run share the same snapshot files, and the next run starts with none", async () => {
   const plan = cachePlan();
   const [first, second] = ["n1", "n2"].map((id) => sharedFiles(plan, { id, incarnation: 1 }));
   await first?.write("a", "", partsOf("ab", "c"));
@@ -25,7 +25,7 @@ test("all machines of a run have the same files, and the next run has none", asy
   }
 });
 
-test("a file that could not be written whole stays as it was", async () => {
+test("a shared file keeps its old contents if a write fails halfway", async () => {
   const files = sharedFiles(cachePlan(), { id: "n1", incarnation: 1 });
   await files.write("a", ".new", partsOf("old"));
   const failing = (async function* () {

@@ -13,7 +13,7 @@ const plan = {} as Plan;
 test.each([
   { what: "from the first lives of its machines", first: 1 },
   { what: "from later lives, if the first ones had another release", first: 2 },
-])("a plan that runs again has nothing of the run before, $what", ({ first }) => {
+])("sharedInRun resets its state when a plan runs again, $what", ({ first }) => {
   const noted = sharedInRun((): string[] => []);
   const incarnations = [
     { id: "n1", incarnation: first },
@@ -39,7 +39,7 @@ async function machineOfRun(ran: Plan): Promise<WeakRef<object>> {
 }
 
 test.each(sampled(["journal", "memory"] as const, 2))(
-  "plans that are kept do not keep the machines of their runs, with durability %s",
+  "holding on to a plan does not keep its run's machines in memory, with durability %s",
   async (durability) => {
     const { cluster } = cachePlan();
     const plans = [1, 2, 3, 4].map((seed) => cachePlan({ seed, cluster: { ...cluster, durability } }));

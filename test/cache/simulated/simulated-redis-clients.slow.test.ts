@@ -21,13 +21,16 @@ async function talkToCache(
   };
 }
 
-test.runIf(isFull)("node-redis talks to the cache's own server", async () => {
-  const seen = await talkToCache("redis-client.mjs", async () => {});
-  expect(seen).toMatchObject({ text: "OK value 1\n", endings: [["app", 0]] });
-  expect(await talkToCache("redis-client.mjs", async () => {})).toEqual(seen);
-});
+test.runIf(isFull)(
+  "node-redis runs deterministically against the cache's server in the simulator",
+  async () => {
+    const seen = await talkToCache("redis-client.mjs", async () => {});
+    expect(seen).toMatchObject({ text: "OK value 1\n", endings: [["app", 0]] });
+    expect(await talkToCache("redis-client.mjs", async () => {})).toEqual(seen);
+  },
+);
 
-test("ioredis connects again when the cache's machine has restarted, empty", async () => {
+test("a simulated ioredis client reconnects after the cache's machine restarts empty", async () => {
   const restart = async ({ kernel, world }: ReturnType<typeof createMachines>): Promise<void> => {
     await kernel.run(SECOND_US);
     world.crash("cache");

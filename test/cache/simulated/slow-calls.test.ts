@@ -21,10 +21,10 @@ async function problemsOf(slowMs: number): Promise<string[]> {
   return violations.map(({ invariant }) => invariant);
 }
 
-test("without faults, an API operation may run out of time", async () => {
+test("an API operation that times out without faults is not a violation", async () => {
   expect(await problemsOf(2000)).toEqual([]);
 });
 
-test("but it may not fail while most of its time is left", async () => {
+test("an API operation that fails without faults long before its deadline is a violation", async () => {
   expect(await problemsOf(100)).toEqual(["no-unhandled-rejection"]);
 });

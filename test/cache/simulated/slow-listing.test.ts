@@ -26,11 +26,11 @@ async function listWith(given: Plan, change: (page: KeyPage, from: number) => Ke
   };
 }
 
-test("a listing that runs short of time is finished", async () => {
+test("a simulated key listing that is short of time still completes without a violation", async () => {
   expect(await listWithout(null)).toEqual({ problems: [], results: ["ok"] });
 });
 
-test("a listing that runs short of time still notices a missing key", async () => {
+test("a simulated key listing that is short of time still detects a missing key", async () => {
   const { problems } = await listWithout("listed k");
   expect(problems).toEqual([expect.stringContaining("is on no page of the keys")]);
 });
@@ -42,7 +42,7 @@ const tinyPages: Plan = {
   thresholds: { bytesPerKeyPage: 1 },
 };
 
-test("a listing need not be finished if the nodes' pages are too small for that", async () => {
+test("an unfinished key listing is not a violation if the nodes' pages are tiny", async () => {
   expect(await listWith(tinyPages, (page) => page)).toEqual({ problems: [], results: ["ok"] });
 });
 

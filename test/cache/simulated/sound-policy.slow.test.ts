@@ -14,7 +14,7 @@ const folder = fileURLToPath(new URL("../../../scenarios/", import.meta.url));
 const names = invariants.map(({ name }) => name);
 const files = readdirSync(folder).filter((file) => file.endsWith(".yaml"));
 
-test.each(sampled(files, 11))(`abd keeps all its promises under ${SEEDS} seeds of %s`, async (file) => {
+test.each(sampled(files, 11))(`abd keeps all its guarantees for ${SEEDS} seeds of %s`, async (file) => {
   const scenario = scenarioAt(folder + file);
   for (let seed = firstSeed; seed < firstSeed + SEEDS; seed++) {
     const plan = drawPlan(scenario, { seed, system: plainCache, policy: "abd", invariants: names });

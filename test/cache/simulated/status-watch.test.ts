@@ -8,7 +8,7 @@ test.each([
   { compaction: "succeeds", replace: async () => {}, rejectedWrites: 0 },
   { compaction: "fails", replace: reject, rejectedWrites: 1 },
 ])(
-  "an append to a full disk counts $rejectedWrites times if the compaction $compaction",
+  "an append to a full disk counts as $rejectedWrites rejected writes if compaction $compaction",
   async ({ replace, rejectedWrites }) => {
     const [watch, cache] = [createStatusWatch(), createCache()];
     onTestFinished(() => cache.stop());

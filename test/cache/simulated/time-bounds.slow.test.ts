@@ -25,25 +25,22 @@ async function outcomesOf(name: string, system: System): Promise<Outcome[]> {
   return outcomes;
 }
 
-test.runIf(isFull)(
-  "an election that takes half as long again crosses the bound of failover-time",
-  async () => {
-    const { sound, planted } = plant(multiPaxos, {
-      policy: withKit(multiPaxos, ({ timing }) => ({ timing: { ...timing, retryMs: 1.5 * timing.retryMs } })),
-    });
-    const { bound, measure } = defined(expectationsFor(loadedScenario("failover-time"), "multi-paxos")[0]);
-    const isMet = (outcome: Outcome): boolean => {
-      const figure = measure.figure(outcome);
-      return figure.kind === "value" && meets(bound, figure.value);
-    };
-    expect((await outcomesOf("failover-time", sound)).map(isMet)).not.toContain(false);
-    const slowed = await outcomesOf("failover-time", planted);
-    expect(slowed.map(isMet)).toContain(false);
-    expect(slowed.flatMap(({ violations }) => violations)).toEqual([]);
-  },
-);
+test.runIf(isFull)("a 50% slower election exceeds the time bound of the scenario failover-time", async () => {
+  const { sound, planted } = plant(multiPaxos, {
+    policy: withKit(multiPaxos, ({ timing }) => ({ timing: { ...timing, retryMs: 1.5 * timing.retryMs } })),
+  });
+  const { bound, measure } = defined(expectationsFor(loadedScenario("failover-time"), "multi-paxos")[0]);
+  const isMet = (outcome: Outcome): boolean => {
+    const figure = measure.figure(outcome);
+    return figure.kind === "value" && meets(bound, figure.value);
+  };
+  expect((await outcomesOf("failover-time", sound)).map(isMet)).not.toContain(false);
+  const slowed = await outcomesOf("failover-time", planted);
+  expect(slowed.map(isMet)).toContain(false);
+  expect(slowed.flatMap(({ violations }) => violations)).toEqual([]);
+});
 
-test("the bounds of a shipped scenario are not about a policy with other parameters", () => {
+test("the bounds of a shipped scenario do not apply to a policy with non-default parameters", () => {
   const scenario = loadedScenario("failover-time");
   expect(expectationsFor(scenario, "quorum(write=3)")).toHaveLength(2);
   expect(expectationsFor({ ...scenario, isShipped: true }, "quorum(write=3)")).toEqual([]);

@@ -4,13 +4,13 @@ import { validatePlacement } from "../../../sim/cache/validation/placement.ts";
 import { validateAvailability } from "../../../sim/cache/validation/quorum-availability.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 
-test("published numbers that take little come out", async () => {
+test("the availability and placement validations agree with the published numbers", async () => {
   const findings = [...(await validateAvailability(cacheSystem)), ...validatePlacement(cacheSystem)];
   expect(findings.filter(({ verdict }) => verdict !== "agrees")).toEqual([]);
   expect(findings).toHaveLength(9);
 });
 
-test("more is lost by each mechanism than by the one before, as published", async () => {
+test("abd and quorum lose no writes, async-primary some, and last-write-wins more, as published", async () => {
   const findings = await validateLostWrites(cacheSystem);
   expect(findings.map(({ verdict }) => verdict)).toEqual(findings.map(() => "agrees"));
   const [abd, quorum, primary, lastWins] = findings.map(({ ours }) => ours);

@@ -26,7 +26,7 @@ test.each([
   { name: "without what the others hold", held: null, emptiedUs: 20, isTooEarly: true },
   { name: "with it", held: RECORD, emptiedUs: 20, isTooEarly: false },
   { name: "without what was confirmed later", held: null, emptiedUs: 5, isTooEarly: false },
-])("a node that lost its memory votes $name", ({ held, emptiedUs, isTooEarly }) => {
+])("votesTooEarly judges a node that lost its memory and votes $name", ({ held, emptiedUs, isTooEarly }) => {
   const nodes = [replica("n1", RECORD), replica("n2", RECORD), replica("n3", held, emptiedUs)];
   const view = {
     ...createView(),
@@ -39,15 +39,18 @@ test.each([
 test.each([
   { name: "an old owner", old: [0, 1, 2], isTooEarly: true },
   { name: "a new owner", old: [0, 1, 3], isTooEarly: false },
-])("while members change, $name that lost its memory votes without a record", ({ old, isTooEarly }) => {
-  const owners = { nodes: ["n1", "n2", "n3", "n4"], groups: [old, [1, 2, 3]] };
-  const voteOn = () => ({ epoch: 2, owners, record: null, forgotten: 0 });
-  const emptied = { ...replica("n3", null, 20), insights: [{ voteOn }] };
-  const nodes = [replica("n1", RECORD), replica("n2", RECORD), emptied, replica("n4", null)];
-  const view = {
-    ...createView(),
-    nodes: new Map(nodes.map((node) => [node.id, node])),
-    confirmed: new Map([["k", { record: RECORD, atUs: 10 }]]),
-  };
-  expect(votesTooEarly(view, "k") !== null).toBe(isTooEarly);
-});
+])(
+  "during a membership change, a vote without a record is too early only for an old replica: $name",
+  ({ old, isTooEarly }) => {
+    const owners = { nodes: ["n1", "n2", "n3", "n4"], groups: [old, [1, 2, 3]] };
+    const voteOn = () => ({ epoch: 2, owners, record: null, forgotten: 0 });
+    const emptied = { ...replica("n3", null, 20), insights: [{ voteOn }] };
+    const nodes = [replica("n1", RECORD), replica("n2", RECORD), emptied, replica("n4", null)];
+    const view = {
+      ...createView(),
+      nodes: new Map(nodes.map((node) => [node.id, node])),
+      confirmed: new Map([["k", { record: RECORD, atUs: 10 }]]),
+    };
+    expect(votesTooEarly(view, "k") !== null).toBe(isTooEarly);
+  },
+);

@@ -24,7 +24,7 @@ test.each<[string, (cache: Cache) => Partial<Cache>, boolean]>([
     (cache) => ({ getAuditLog: (filters) => cache.getAuditLog({ ...filters, operation: undefined }) }),
     true,
   ],
-])("a program that watches events %s", async (_what, change, isWrong) => {
+])("a simulated event subscriber %s", async (_what, change, isWrong) => {
   const { violations } = await outcomeOf(plan, change);
   expect(new Set(violations.map(({ invariant }) => invariant))).toEqual(
     new Set(isWrong ? ["no-unhandled-rejection"] : []),

@@ -20,7 +20,7 @@ async function violatedBy(faults: object[], declarations: Partial<Policy> = {}) 
   return violations.map(({ invariant }) => invariant);
 }
 
-test("a policy without repair is not expected to catch up", async () => {
+test("a policy without repair does not violate no-leftovers by never catching up", async () => {
   expect(await violatedBy([])).not.toContain("no-leftovers");
 });
 

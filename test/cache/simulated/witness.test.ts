@@ -44,7 +44,7 @@ function viewOf(nodes: readonly SeenNode[], newest?: CacheRecord, atUs = 0): Clu
   };
 }
 
-describe("a read can miss what was confirmed", () => {
+describe("the monitor for acknowledged writes that a read could miss", () => {
   const [old, present] = [record(1), record(2)];
   const silent = node("n2", { voteOn: () => null });
 
@@ -75,7 +75,7 @@ describe("a read can miss what was confirmed", () => {
     expect(missedWrite(view, KEY, 2) !== null).toBe(isMissed);
   });
 
-  test("also one that no write has confirmed, once another read has returned it", () => {
+  test("also covers an unacknowledged write once a read has returned it", () => {
     const judge = (n2: CacheRecord) =>
       missedRead(
         viewOf([replica("n1", present), replica("n2", n2), replica("n3", old)], old),
@@ -87,7 +87,7 @@ describe("a read can miss what was confirmed", () => {
     expect(judge(old)).toMatch(/^a read has returned 2\.n1@1 of "k", and the next one can miss it: n2 has /);
   });
 
-  test("while members change, only if it can miss it in both groups of replicas", () => {
+  test("reports during a membership change only if both replica groups could miss the write", () => {
     const among = (groups: readonly (readonly number[])[]) => {
       const owners = { nodes: ["n1", "n2", "n3", "n4"], groups };
       const held = [present, old, old, present];
@@ -119,7 +119,7 @@ describe("a read can miss what was confirmed", () => {
   });
 });
 
-describe("a write", () => {
+describe("the write order monitor", () => {
   const times = { isRelative: false, nowMs: () => 0 };
 
   function begin(view: ClusterView, ...records: readonly CacheRecord[]) {
@@ -128,14 +128,14 @@ describe("a write", () => {
     return order;
   }
 
-  test("has a version of its own", () => {
+  test("reports two different writes with the same version", () => {
     const [one, other] = [record(3), record(3, { operation: 4, expireAtMs: 2000 })];
     const order = begin(viewOf([]), one, other);
     expect([order.confirmed(one), order.confirmed(one)]).toEqual([null, null]);
     expect(order.confirmed(other)).toBe('two writes of "k" have the version 3.n1@1');
   });
 
-  test("comes after what had been confirmed before it began", () => {
+  test("reports a write whose version is below one acknowledged before it began", () => {
     const late = record(3);
     const order = begin(viewOf([], record(5)), late);
     order.confirmed(late);
@@ -144,7 +144,7 @@ describe("a write", () => {
     );
   });
 
-  test("is not replaced by a load that began when there was nothing", () => {
+  test("reports a write that is replaced by a load that had found no value", () => {
     const written = record(3);
     const view = viewOf([]);
     const order = begin(view, written);
@@ -159,7 +159,7 @@ describe("a write", () => {
   test.each([
     [1, null],
     [1002, 'a load that had found nothing replaced 3.n1@1 of "k"'],
-  ])("of epoch %d may be replaced by a load only if a flush came after it", (epoch, problem) => {
+  ])("lets a load replace a write of epoch %d only if a flush came after the write", (epoch, problem) => {
     const [view, written] = [{ ...viewOf([]), flushedIn: 1001 }, record(3)];
     const order = createWriteOrder(view, times, () => epoch);
     order.began("n1@1#3", KEY);
@@ -173,17 +173,20 @@ describe("a write", () => {
   test.each([
     [1000, null],
     [315_360_000_000, 'a load that had found nothing replaced 3.n1@1 of "k"'],
-  ])("that ends at %d ms of another machine's monotonic clock is judged by that", (expireAtMs, problem) => {
-    const [view, written] = [viewOf([]), record(3, { expireAtMs })];
-    const order = createWriteOrder(view, { ...times, isRelative: true });
-    view.acknowledged.set(KEY, written);
-    const revision = { number: 1, node: "n2", incarnation: 1 };
-    const loaded = record(4, { version: { counter: 4, node: "", incarnation: 1, revision } });
-    view.confirmed.set(KEY, { record: loaded, atUs: 0 });
-    expect(order.confirmed(loaded)).toBe(problem);
-  });
+  ])(
+    "lets a load replace a write whose relative TTL ends at %d ms only if it may have expired",
+    (expireAtMs, problem) => {
+      const [view, written] = [viewOf([]), record(3, { expireAtMs })];
+      const order = createWriteOrder(view, { ...times, isRelative: true });
+      view.acknowledged.set(KEY, written);
+      const revision = { number: 1, node: "n2", incarnation: 1 };
+      const loaded = record(4, { version: { counter: 4, node: "", incarnation: 1, revision } });
+      view.confirmed.set(KEY, { record: loaded, atUs: 0 });
+      expect(order.confirmed(loaded)).toBe(problem);
+    },
+  );
 
-  test("may be replaced by a load when a later deletion, which its client has given up, has taken effect", () => {
+  test("lets a load replace a write after a timed-out delete has taken effect", () => {
     const [written, deleted] = [record(3), record(4, { value: null })];
     const view = viewOf([]);
     const order = begin(view, written, deleted);
@@ -196,7 +199,7 @@ describe("a write", () => {
     expect(order.confirmed(loaded)).toBeNull();
   });
 
-  test("may be the touch of a value that was loaded where there was nothing", () => {
+  test("accepts a touch of a value that was loaded for a missing key", () => {
     const view = viewOf([]);
     const touch = { number: 3, node: "n1", incarnation: 1 };
     const revision = { number: 1, node: "n2", incarnation: 1, touch };
@@ -207,7 +210,7 @@ describe("a write", () => {
   });
 });
 
-describe("a write is refused for want of room", () => {
+describe("the monitor for unjustified store-full errors", () => {
   const REFUSED = /^a write of "k" was refused because there was no room/;
   const deleted = record(2, { value: null });
   const others = (count: number) =>
@@ -252,7 +255,7 @@ describe("a write is refused for want of room", () => {
     expect(watch.ended("o", KEY, true) ?? "").toMatch(expected);
   });
 
-  test("nor if a replica was full for a moment", () => {
+  test("accepts the error if a replica was full for a moment", () => {
     let records = Records([[KEY, deleted]]);
     const self = node("n1", {
       voteOn: () => ({ epoch: 1, owners: REPLICAS, record: deleted, forgotten: 0 }),
@@ -268,7 +271,7 @@ describe("a write is refused for want of room", () => {
   });
 });
 
-test("a replica forgets a key only when no other one has anything older", () => {
+test("forgottenTooEarly reports a dropped record while another replica holds an older version", () => {
   const self = replica("n1", null);
   const forgets = (held: CacheRecord | null) =>
     forgottenTooEarly(viewOf([self, replica("n2", held)]), self, record(2));
@@ -276,7 +279,7 @@ test("a replica forgets a key only when no other one has anything older", () => 
   expect([forgets(record(2)), forgets(null)]).toEqual([null, null]);
 });
 
-test("what a replica has forgotten does not make way for anything older that was held before", () => {
+test("a replica that stores an older version after dropping a newer record is reported", () => {
   let incarnation = 1;
   const self = replica("n1", null);
   self.insights.push({ standing: () => ({ incarnation }) as Standing });
@@ -297,7 +300,7 @@ test("what a replica has forgotten does not make way for anything older that was
   expect(former.holds(record(2))).toBeNull();
 });
 
-test("a load that has found nothing comes after what most replicas have forgotten, and no further", () => {
+test("tooFarAhead reports a load whose version is too far above what a majority has dropped", () => {
   const revision = { number: 1, node: "n1", incarnation: 1 };
   const loaded = record(4, { version: { counter: 4, node: "", incarnation: 1, revision } });
   const among = (...forgotten: readonly number[]) =>
@@ -309,7 +312,7 @@ test("a load that has found nothing comes after what most replicas have forgotte
   );
 });
 
-describe("a node that compares what it holds with another", () => {
+describe("the anti-entropy monitor", () => {
   const standing: Standing = {
     incarnation: 1,
     epoch: 1,
@@ -330,7 +333,7 @@ describe("a node that compares what it holds with another", () => {
     return done(isNamed);
   }
 
-  test("has all that the other one held", () => {
+  test("reports a node that lacks a peer's newer record after comparing with it", () => {
     const other = holder("n2", record(2));
     expect(compare(record(2), other)).toBeNull();
     expect(compare(record(3), other)).toBeNull();
@@ -340,13 +343,13 @@ describe("a node that compares what it holds with another", () => {
     expect(compare(undefined, other, false)).toMatch('has nothing of "k"');
   });
 
-  test("may lack what it has dropped meanwhile, and what others own since members have changed", () => {
+  test("accepts a missing record that was dropped meanwhile, or after a membership change", () => {
     expect(compare(undefined, holder("n2", record(2)), true, KEY)).toBeNull();
     expect(compare(record(1), holder("n2", record(2), { epoch: 2 }))).toBeNull();
     expect(compare(record(1), holder("n2", record(2), { isChanging: true }))).toBeNull();
   });
 
-  test("has all of it after it has taken over everything, also while members change", () => {
+  test("reports a missing record after a full state transfer, even during a membership change", () => {
     const [self, other] = [undefined, record(2)].map((held, place) =>
       holder(`n${place + 1}`, held, { isChanging: true }),
     ) as [SeenNode, SeenNode];
@@ -357,7 +360,7 @@ describe("a node that compares what it holds with another", () => {
     expect(second()).toBeNull();
   });
 
-  test("has to begin again when members have changed", () => {
+  test("reports a node that relies on a state transfer begun before a membership change", () => {
     const own = { ...standing };
     const self = node("n1", { standing: () => own });
     const watch = createComparisonWatch(viewOf([self, holder("n2", record(2))]), self);

@@ -23,10 +23,10 @@ async function violationsWith(recordsPerStep: number) {
   return violations.map(({ summary }) => summary);
 }
 
-test("what a monitor reads of a journal is not the node's work", async () => {
+test("a monitor's reads of the write-ahead log do not count as the node's work per event", async () => {
   expect(await violationsWith(32)).toEqual([]);
 });
 
-test("a node that goes through its store in one step is still found", async () => {
+test("a node that scans its whole store in one event is reported", async () => {
   expect(await violationsWith(1000)).toContainEqual(expect.stringContaining("records touched in one event"));
 });

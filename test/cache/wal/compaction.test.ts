@@ -28,7 +28,7 @@ async function compacting() {
   };
 }
 
-test("writes are synced during a compaction, and follow its parts", async () => {
+test("writes are synced during a compaction, and come after the compacted data in the new file", async () => {
   const { disk, reported, ended, text } = await compacting();
   expect(text()).toBe("old during");
   reported.end = "finish";
@@ -37,14 +37,14 @@ test("writes are synced during a compaction, and follow its parts", async () => 
   expect(text()).toMatch(/^\.+ during after$/);
 });
 
-test("a compaction without room leaves the old file", async () => {
+test("a compaction that runs out of disk space leaves only the old file", async () => {
   const { reported, ended, text, hasLeftover } = await compacting();
   reported.end = "fail";
   expect(await ended).toMatchObject({ code: "disk-full" });
   expect([text(), hasLeftover()]).toEqual(["old during", false]);
 });
 
-test("closing ends a compaction, and leaves the old file", async () => {
+test("closing the disk aborts a compaction, and leaves only the old file", async () => {
   const { disk, text, hasLeftover } = await compacting();
   await disk.close();
   expect([text(), hasLeftover()]).toEqual(["old during", false]);
