@@ -1,4 +1,4 @@
-/** Runs of clients that do API operations, on caches that make a mistake. */
+/** Helpers that run the workload's API operations against a cache with a planted bug. */
 import { createCacheSystem } from "../../sim/cache/cache.ts";
 import { invariants } from "../../sim/cache/invariants/index.ts";
 import { API_NAMES } from "../../sim/cache/workload/api-names.ts";
@@ -8,7 +8,7 @@ import { run } from "../../sim/engine/run/run.ts";
 import { type Cache, createCache, openCache, policies } from "../../src/index.ts";
 import { cachePlan } from "./cache-plan.ts";
 
-/** Runs the plan on caches that are changed in this way. */
+/** Runs the plan with caches whose methods are replaced by those that `change` returns. */
 export async function outcomeOf(plan: Plan, change: (cache: Cache) => Partial<Cache>): Promise<Outcome> {
   const system = createCacheSystem(policies, {
     createCache(options) {
@@ -20,21 +20,21 @@ export async function outcomeOf(plan: Plan, change: (cache: Cache) => Partial<Ca
   return run(plan, { system, invariants });
 }
 
-/** The others do not use the cache of the run, and have tests of their own. */
+/** Leaves out `model` and `edge`, which start their own caches and have their own tests. */
 export const SHORT_OPERATIONS = API_NAMES.filter((name) => name !== "model" && name !== "edge");
 
-/** One after the other, they change lives and load in every way. */
+/** Repeats `load` and `lives` (which tests TTLs), so that every variant of these two operations is drawn. */
 const IN_EVERY_WAY = [
   ...Array.from({ length: 15 }, () => "load"),
   ...Array.from({ length: 15 }, () => "lives"),
 ];
 
-/** Each client asks for each thing once, and all write and read a key. */
+/** A plan in which each of three clients performs every API operation on one shared key. */
 export function everyApiOperation(policy: string): Plan {
   const operations = ["c1", "c2", "c3"].flatMap((client, place) =>
     ["set", ...SHORT_OPERATIONS, "near", ...IN_EVERY_WAY].map((f, index) => {
       const id = `${client}#${index + 1}`;
-      // A node saves and reads all of its values, so this comes while there are few.
+      // A backup saves and reads all of a node's values, so it runs first, while there are few.
       const turn = f === "backup" ? 0 : index + 1;
       return { id, client, atMs: turn * 100 + place * 3, f, key: "k", input: { value: id } };
     }),
@@ -44,7 +44,7 @@ export function everyApiOperation(policy: string): Plan {
   return cachePlan({ policy, operations, phases });
 }
 
-/** Changes the namespaces of a cache. */
+/** Replaces methods of every namespace that a cache returns. */
 export function inNamespaces(change: (part: ReturnType<Cache["namespace"]>) => object) {
   return (cache: Cache): Partial<Cache> => ({
     namespace(name) {
@@ -54,7 +54,7 @@ export function inNamespaces(change: (part: ReturnType<Cache["namespace"]>) => o
   });
 }
 
-/** One client does the API operation again and again, so each time in another way. */
+/** A plan in which one client repeats an API operation. Each repetition draws a different variant of it. */
 export function repeatedly(f: string, times: number): Plan {
   const operations = Array.from({ length: times }, (_, index) => {
     const id = `c1#${index + 1}`;

@@ -7,7 +7,7 @@ import { namesOf } from "../../sim/engine/registry/registry.ts";
 
 const folder = fileURLToPath(new URL("../../scenarios/", import.meta.url));
 
-/** The scenario of a defect of the bank. */
+/** Loads the scenario that is meant to expose a planted bug. */
 export function loadedBugScenario({ scenario, sound }: Bug): Scenario {
   const loaded = readScenario(`${folder}${scenario}.yaml`, namesOf({ systems: [sound], invariants }));
   if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));

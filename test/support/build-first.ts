@@ -1,4 +1,4 @@
-/** Vitest's global setup. Tests import built code, so a stale build is renewed before each run, in watch mode too. */
+/** Vitest's global setup. Tests import built code, so this rebuilds a stale build before each run, in watch mode too. */
 import { execFileSync } from "node:child_process";
 import type { TestProject } from "vitest/node";
 import { isFull } from "./depth.ts";

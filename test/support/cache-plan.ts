@@ -29,12 +29,12 @@ export function cachePlan(changes: Partial<Plan> = {}): Plan {
   };
 }
 
-/** Replays it with every check. */
+/** Replays the plan and checks every invariant. */
 export function replayCache(plan: Plan): Promise<Replay> {
   return replay(plan, { system: cacheSystem, invariants });
 }
 
-/** What became of each operation: the value of a get, "miss", or how else it ended. */
+/** Maps each operation's id to the value that it read, to "miss", or to its result if it is not a successful get. */
 export function endings({ record }: Outcome): Record<string, string> {
   return Object.fromEntries(
     record.history.map(({ id, kind, result, value }) => [

@@ -13,7 +13,7 @@ const FREE_SYSTEM: SystemCosts = {
   clientUs: 0,
 };
 
-/** A calibration in which all other work is free. */
+/** Builds a CPU calibration in which every cost that is not given is zero. */
 export function calibrationWith(
   {
     getUs = 0,

@@ -17,9 +17,9 @@ export type { Ended };
 export interface CliOptions {
   readonly cwd?: string;
   readonly env?: NodeJS.ProcessEnv;
-  /** Keeps the lines of progress in `stderr`. How many there are depends on the speed of the machine. */
+  /** Keeps the progress lines in `stderr`. They are removed by default, because their number depends on the machine's speed. */
   readonly hasProgress?: boolean;
-  /** Called with the process once it has printed something. */
+  /** Called each time the command writes to stdout, with all of its output so far. */
   readonly onOutput?: (child: ChildProcess, stdout: string) => void;
 }
 
@@ -27,8 +27,8 @@ const PROGRESS =
   /^(?:shrinking:|explaining:|.* \(\d+ s\)$|replaying [\d,]+|[\d,]+ of [\d,]+ runs\b|.* failed: npx cache-sim replay).*\n/gm;
 
 /**
- * Runs a command in a process that earlier commands have warmed up. It gets a new process if it is watched or has an
- * environment of its own, and in a run with many seeds.
+ * Runs a command in a process that earlier commands have warmed up. The command gets a new process if it has `onOutput` or its
+ * own environment variables, or if the tests run with extra seeds.
  */
 export async function cli(args: readonly string[], options: CliOptions = {}): Promise<Ended> {
   const hasOwnEnv = Object.keys(options.env ?? {}).some((name) => !DISPLAY_VARIABLES.includes(name));
@@ -49,7 +49,7 @@ export function spawnCli(args: readonly string[], options: CliOptions = {}): Pro
 
 function envOf(options: CliOptions): NodeJS.ProcessEnv {
   const env = { ...process.env, ...options.env };
-  // The test runner asks for colours, which its children would inherit.
+  // Vitest sets variables for colour and terminal width, which the command must not inherit.
   if (options.env?.["FORCE_COLOR"] === undefined) delete env["FORCE_COLOR"];
   if (options.env?.["COLUMNS"] === undefined) delete env["COLUMNS"];
   return env;
@@ -81,14 +81,14 @@ export function execute(command: string, args: readonly string[], options: CliOp
   });
 }
 
-/** An empty folder that is gone after the test. */
+/** Creates an empty folder that is removed after the test. */
 export function emptyFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-e2e-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   return folder;
 }
 
-/** The same with the scenarios in it, and without the regressions, which take a while to replay. */
+/** Creates a temporary folder with the shipped scenarios. It leaves out the regressions, which are slow to replay. */
 export function scenarioFolder(): string {
   const folder = emptyFolder();
   cpSync(join(root, "scenarios"), join(folder, "scenarios"), {

@@ -1,4 +1,4 @@
-/** Machines on which nodes of a cluster run, in virtual time: they can be killed, cut off and started again. */
+/** Runs the nodes of a cluster in virtual time, on in-memory machines that a test can kill, partition and restart. */
 import { type Clock, type ControlledClock, createControlledClock, type Millis } from "@phyxius/clock";
 import seedrandom from "seedrandom";
 import {
@@ -14,14 +14,14 @@ export const PORT = 7400;
 
 export interface Machine {
   readonly address: string;
-  /** Null while it starts, and when it is down. */
+  /** Null while the node is starting or down. */
   cache: ClusterCache | null;
-  /** Whether it belongs to a cluster. */
+  /** Whether the node has joined a cluster. */
   hasJoined: boolean;
-  /** Why it could not be started. */
+  /** The error that prevented the node from starting. */
   error: unknown;
   readonly problems: Problem[];
-  /** Of this life. */
+  /** The events that the node has emitted since its last start. */
   readonly events: CacheEvent[];
   kill(): void;
 }
@@ -29,17 +29,17 @@ export interface Machine {
 export interface Machines {
   readonly clock: ControlledClock;
   readonly internet: MemoryInternet;
-  /** Those that are up. */
+  /** The machines that are running, by address. */
   readonly all: Map<string, Machine>;
   start(number: number, options?: Partial<ClusterOptions>): Machine;
   pass(durationMs: number): Promise<void>;
-  /** Lets time pass until it holds. */
+  /** Advances time until `isMet` returns true or `limitMs` has passed, and returns whether the condition was met. */
   until(isMet: () => boolean, limitMs: number): Promise<boolean>;
 }
 
 const STEP_MS = 5;
 
-/** @param onJoined a machine, which is up, has joined a cluster or begun one */
+/** @param onJoined called when a running machine has joined or founded a cluster */
 export function createMachines(
   seed: string,
   onJoined: (machine: Machine, event: CacheEvent & { type: "cache.cluster.joined" }) => void = () => {},

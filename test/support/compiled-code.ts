@@ -8,7 +8,7 @@ import type { Plugin } from "vitest/config";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
-/** What Vitest must leave to Node.js. */
+/** Matches the built files, which Node.js must load without Vitest's transformation. */
 export const COMPILED_FILES = /\/dist\/.*\.js$/;
 
 export function compiledOf(source: string): string | null {

@@ -1,21 +1,21 @@
-/** Reads the files of `examples/deploy` as the programs do that run them: what is each node told? */
+/** Reads the files in `examples/deploy` as Compose, Kubernetes and systemd would, to find the settings that each node gets. */
 import { readFileSync } from "node:fs";
 import { parse, parseAllDocuments } from "yaml";
 
 export interface Deployment {
   readonly nodes: readonly DeployedNode[];
-  /** Names that stand for all nodes, or for one of them. */
+  /** The nodes to which each DNS name resolves. */
   readonly names: Readonly<Record<string, readonly DeployedNode[]>>;
 }
 
 export interface DeployedNode {
   readonly hostname: string;
   readonly env: Readonly<Record<string, string>>;
-  /** Folders that outlive the process. */
+  /** The persistent folders, which survive a restart of the process. */
   readonly folders: readonly string[];
 }
 
-/** What the user fills in. */
+/** The secrets that a user would fill in. */
 export const SECRETS = { secret: "a long random text", password: "another one" };
 
 const NODES = 3;
@@ -73,7 +73,7 @@ export function kubernetesDeployment(): Deployment {
   const pod = set.spec.template.spec;
   const [container] = pod.containers;
   const env: Record<string, string> = {};
-  // Kubernetes adds these, whatever the file says.
+  // Kubernetes adds a NAME_PORT variable for each service with a cluster IP, whatever the manifest says.
   for (const { metadata, spec } of services) {
     const name = metadata.name.toUpperCase().replaceAll("-", "_");
     if (spec.clusterIP !== "None") env[`${name}_PORT`] = "tcp://10.0.0.1:6379";
@@ -84,14 +84,14 @@ export function kubernetesDeployment(): Deployment {
     const isThere = secret?.stringData[asked?.key] !== undefined;
     env[name] = value ?? (isThere ? SECRETS[asked.key as keyof typeof SECRETS] : "");
   }
-  // In order, the second pod is started when the first is ready.
+  // By default, a StatefulSet starts its second pod only when the first is ready.
   const together = set.spec.podManagementPolicy === "Parallel" ? set.spec.replicas : 1;
   const nodes = Array.from({ length: together }, (_, index) => ({
     hostname: `${set.metadata.name}-${index}`,
     env,
     folders: container.volumeMounts.map(({ mountPath }: { mountPath: string }) => mountPath),
   }));
-  // Before they are ready, or they would never be.
+  // A DNS name must list the pods before they are ready, because they need to find each other to become ready.
   const listing = services.filter(
     ({ spec }) =>
       spec.clusterIP === "None" &&
@@ -101,7 +101,7 @@ export function kubernetesDeployment(): Deployment {
   return { nodes, names: Object.fromEntries(listing.map(({ metadata }) => [metadata.name, nodes])) };
 }
 
-/** On three machines, under the names that the settings list. */
+/** The systemd unit, running on three machines with the host names that its settings list. */
 export function systemdDeployment(): Deployment {
   const lines = (text: string, pattern: RegExp): [string, string][] =>
     [...text.matchAll(pattern)].map(([, name = "", value = ""]) => [name, value]);

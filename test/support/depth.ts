@@ -14,7 +14,7 @@ export function amount(usual: number, full: number): number {
   return isFull ? Math.max(usual, Math.ceil((full * percent) / 100)) : usual;
 }
 
-/** All cases in a full run, otherwise one in so many. */
+/** Returns all cases in a full run. Otherwise returns one case in `every`. */
 export function sampled<Case>(cases: readonly Case[], every: number): readonly Case[] {
   return isFull ? cases : cases.filter((_, index) => index % every === 0);
 }

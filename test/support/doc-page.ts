@@ -2,22 +2,22 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** A page of the documentation, as its reader goes through it. */
+/** Parses a page of the manual into the steps that its reader would take. */
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
 export type Step =
-  /** Something to paste into a shell: a line of a block, or a command in the text. */
+  /** A command to paste into a shell, from a code block or from a sentence. */
   | { readonly kind: "command"; readonly text: string }
-  /** What the last command prints, perhaps in part: `...` stands for what is left out. */
+  /** The output of the previous command. `...` marks omitted text. */
   | { readonly kind: "output"; readonly lines: readonly string[] }
   | { readonly kind: "program"; readonly text: string }
   | { readonly kind: "yaml"; readonly text: string }
-  /** A block to save under the name that a comment in its first line gives. */
+  /** A code block that the reader saves as a file. A comment in its first line gives the file's name. */
   | { readonly kind: "file"; readonly name: string; readonly text: string }
-  /** A change of such a file: a `diff` block with one run of removed and added lines. */
+  /** An edit of a saved file, from a `diff` block with one run of removed and added lines. */
   | { readonly kind: "edit"; readonly name: string; readonly before: string; readonly after: string }
-  /** A recorded history, an operation a line. */
+  /** A recorded history, with one operation on each line. */
   | { readonly kind: "history"; readonly text: string };
 
 const BLOCK = /^( *)```(\w*)\n([\s\S]*?)^\1```$/gm;
@@ -56,7 +56,7 @@ function editOf([header = "", ...lines]: readonly string[]): Step {
   return { kind: "edit", name: header.replace("--- ", ""), before: marked("-"), after: marked("+") };
 }
 
-/** Commands within sentences. One with a placeholder, as in `--policy NAME`, is none to paste. */
+/** Finds the commands inside sentences. Skips a command with a placeholder, such as `--policy NAME`, which cannot be pasted. */
 function commandsIn(text: string): Step[] {
   return [...text.matchAll(/`(npx cache-sim [^`]*)`/g)]
     .map(([, command = ""]) => command.replaceAll(/\s+/g, " "))
@@ -80,7 +80,7 @@ function linesIn(lines: readonly string[]): Step[] {
   return shown.length > 0 ? [...steps, { kind: "output", lines: shown }] : steps;
 }
 
-/** Spaces, how fast it went, where the package is, and the disk cache differ from machine to machine. */
+/** Removes what differs between machines from a line of output: spacing, durations, the package's path and the disk cache's size. */
 export function comparable(line: string): string {
   return line
     .replace(/\S+\/(?=scenarios\/)/, "")

@@ -1,4 +1,4 @@
-/** What `SystemEffects` promises for every kind of store. */
+/** Conformance tests for `SystemEffects`, which every kind of data store must pass. */
 import { beforeAll, describe, expect, test } from "vitest";
 import type { Effect } from "../../sim/services/stores/effect.ts";
 import { type Observed, observeEffects, type StoreUnderTest } from "./observe-effects.ts";

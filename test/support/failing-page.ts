@@ -54,8 +54,8 @@ export interface ExplainedPage {
 }
 
 /**
- * The same with why its key is not linearizable. The odds are made up, since nothing in this plan is left to chance:
- * they jump at the two writes.
+ * Builds the page of `splitPlan` with an explanation of its linearizability violation. The plan has no randomness, so the failure
+ * probabilities are invented: they jump at the two concurrent writes.
  */
 export async function explainedSplitPage(): Promise<ExplainedPage> {
   const plan = splitPlan({ invariants: ["linearizable"] });

@@ -103,7 +103,7 @@ function pageText(file: string): string {
   return JSON.stringify({ violations, facts });
 }
 
-/** A project that has the combination's bug, and the means to run commands in it. */
+/** Creates a project that has the combination's bug, and returns functions that run commands in it. */
 export function projectOf(combination: Combination) {
   const { system, failure } = combination;
   let cwd = join(root, "test/fixtures/failure-path");

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
 
-/** A folder with these files, by their paths, which goes when the test is over. */
+/** Creates a temporary folder with the given files, keyed by path. The folder is removed after the test. */
 export function folderOf(files: Readonly<Record<string, string | Uint8Array>>): string {
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-test-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));

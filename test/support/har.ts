@@ -1,4 +1,4 @@
-/** Entries of HAR files, for recordings that tests make up. */
+/** Builds HAR entries, for tests that write their own recordings. */
 export const pairs = (fields: object) =>
   Object.entries(fields).map(([name, value]: [string, unknown]) => ({ name, value }));
 

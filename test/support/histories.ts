@@ -1,4 +1,4 @@
-/** The two ways in which `checkRecording` reads a history, for tests of one of them. */
+/** Exposes the two ways in which `checkRecording` reads a history, so that a test can call either one directly. */
 import type { Bytes } from "@phyxius/text";
 import type { Loaded } from "../../sim/engine/plan/load/load-problem.ts";
 import type { CheckBytesOptions, CheckedHistory } from "../../sim/engine/check/check-bytes.ts";
@@ -14,12 +14,12 @@ import { textChunks } from "../../sim/engine/check/formats/text-chunks.ts";
 import { checkLargeOpened } from "../../sim/engine/check/large-history.ts";
 
 /**
- * Checks a history that is too large to be held, with the same verdict. Linearizability is local (Herlihy and Wing
- * 1990), so the operations are dealt out by their keys in one pass, and each part is checked by itself.
+ * Checks a history that is too large for memory. Linearizability is local (Herlihy and Wing 1990), so one pass splits the
+ * operations by key, and each part is checked separately.
  *
- * The operations of each process must come in the order of their calls, and those of one key must fit.
+ * The operations of each process must be in call order, and the operations of any one key must fit in memory.
  *
- * @param file its name, for the problems
+ * @param file the file's name, for error messages
  */
 export async function checkLarge(
   bytes: AsyncIterable<Uint8Array>,
@@ -36,9 +36,9 @@ export async function checkLarge(
 }
 
 /**
- * Reads a history piece by piece; what is kept is its operations.
+ * Reads a history chunk by chunk, and keeps only its operations in memory.
  *
- * @param file its name, for the problems
+ * @param file the file's name, for error messages
  */
 export async function readHistory(
   bytes: Bytes,

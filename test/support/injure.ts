@@ -2,7 +2,7 @@ import { faultKind } from "../../sim/engine/world/faults/index.ts";
 import type { FaultWindow } from "../../sim/engine/world/faults/fault-kind.ts";
 import type { WorldHarness } from "./world-harness.ts";
 
-/** Applies a fault of a plan to the world, with its steps, as a run does. */
+/** Schedules the start, the steps and the end of a fault in the simulated world, as a run does. */
 export function injure(
   registry: WorldHarness,
   kind: string,

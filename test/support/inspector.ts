@@ -1,4 +1,4 @@
-/** Talks to the command line tool as a debugger does. */
+/** Connects to the command line tool through the inspector protocol, as a debugger does. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { EventEmitter, on, once } from "node:events";
 import type { Debugger, Runtime } from "node:inspector";
@@ -14,7 +14,7 @@ export interface Inspected {
   readonly printed: readonly string[];
   readonly stdout: Promise<string>;
   send<Result>(method: string, params?: object): Promise<Result>;
-  /** The innermost frame of the next pause. */
+  /** Waits for the next pause, and returns its innermost stack frame. */
   paused(): Promise<Debugger.CallFrame>;
   evaluate(frame: Debugger.CallFrame, expression: string): Promise<unknown>;
 }

@@ -11,14 +11,17 @@ import { type Durability, policies, type Policy } from "../../src/index.ts";
 import { plainCache } from "./plain-cache.ts";
 import { loadedScenario, scenarioNames } from "./scenario-files.ts";
 
-/** A policy, and where its nodes keep what they hold. */
+/** A policy together with one of the durability modes that it supports. */
 export interface Way {
   readonly name: string;
   readonly policy: Policy;
   readonly durability: Durability;
 }
 
-/** The example must pass the same suite. Loaded as a file, it would throw the bundle's error classes, which tests do not load. */
+/**
+ * The example policy must pass the same suite. It is imported directly: loaded as a file, it would throw the bundle's error
+ * classes, which differ from those that tests import.
+ */
 const EXAMPLE = "./examples/read-one-write-all.ts";
 const system = createCacheSystem([...policies, { ...readOneWriteAll, name: EXAMPLE }]);
 
@@ -27,12 +30,14 @@ export const ways: readonly Way[] = [...presentSubjects(policies), readOneWriteA
 );
 
 const scenarios = scenarioNames.map((name) => ({ name, loaded: loadedScenario(name) }));
-/** What carries messages does not depend on what they say, so these need not all carry those of every policy. */
+/** The transport does not depend on the content of messages, so scenarios with connections run only with these policies. */
 const ON_CONNECTIONS = new Set(["abd", "paxos", "multi-paxos"]);
 
 /**
- * @param isMeant by the places of the way and the scenario among all
- * @param scenariosMax for each way
+ * Declares tests that each policy keeps its guarantees in the shipped scenarios.
+ *
+ * @param isMeant selects a pair by its indexes in `ways` and in the list of scenarios
+ * @param scenariosMax the most scenarios to run for each entry of `ways`
  */
 export function testKeptPromises(
   seeds: readonly number[],
@@ -59,7 +64,7 @@ export function testKeptPromises(
     );
     test.each(meant.slice(0, scenariosMax))("$name", async ({ name, loaded }) => {
       const { cluster } = loaded;
-      // What needs disks has them; all else must hold with and without. A journal knows wall clocks only.
+      // Each scenario also runs with a write-ahead log, which supports only absolute (wall-clock) TTLs.
       const onDisk = { ...cluster, durability: "journal" as const, ttlMode: "absolute" as const };
       // If a majority of owners loses its journals, the others wait for an operator: see "Membership" in `docs/cache/operating.md`.
       const forgetting = Math.min(loaded.budget.forgetting, Math.max(1, minorityOf(cluster.replication)));

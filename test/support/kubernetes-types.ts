@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 
 const modules = fileURLToPath(new URL("../../node_modules/", import.meta.url));
 
-/** What the types of Kubernetes, which know every field, have against manifests. */
+/** Type-checks manifests against the Kubernetes type definitions, and returns the compiler's errors. */
 export async function kubernetesProblems(manifests: readonly object[]): Promise<string[]> {
   const source = (manifests as { apiVersion: string; kind: string }[]).map((manifest, index) => {
     const { apiVersion, kind } = manifest;

@@ -1,15 +1,15 @@
-/** Databases of any size, for the machine files of `test/clients/programs/effects` that run what they are sent. */
+/** Generates databases of any size, for the machine files in `test/clients/programs/effects` that execute any query sent to them. */
 import type { Data } from "../../sim/engine/contract/history.ts";
 
 export const storeFile = (name: string): string => `./test/clients/programs/effects/${name}.sim.mjs`;
 
-/** The numbers from 1, as `n`. */
+/** A SQL table expression whose column `n` has the numbers from 1 to `count`. */
 export const numbersSql = (
   count: number,
 ): string => `(with recursive d (n) as (select 0 union all select n + 1 from d where n < 499)
   select 500 * a.n + b.n + 1 as n from d a, d b where a.n <= ${count} / 500 and 500 * a.n + b.n < ${count} order by 1) numbers`;
 
-/** Each user has four orders, which go when the user does. */
+/** Each user has four orders, which are deleted together with the user. */
 export const ordersSql = (count: number, noteBytes: number): string => `
   create table users (id int primary key, name varchar(20));
   create table orders (id int auto_increment primary key, user int, amount int, note text,

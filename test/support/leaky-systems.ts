@@ -3,16 +3,16 @@ import type { MachineEnv } from "../../sim/engine/world/machines/machine-env.ts"
 import { toySystem } from "./toy-system.ts";
 
 /**
- * The toy system with a leak that no tripwire sees, planted in one place: the message by which n2 asks for what
- * client c2 wants in its seventh operation.
+ * The toy system with a source of nondeterminism that the runtime guards cannot detect. It affects one message: the one that n2
+ * sends for the seventh operation of client c2.
  */
 export const PLANTED = { operation: "c2#7", machine: "n2", value: "c2:7" } as const;
 
-/** Taken before any harness is there. */
+/** These references are taken at import, before the simulator can replace the functions. */
 const { random } = Math;
 const realNanos = process.hrtime.bigint.bind(process.hrtime);
 
-/** What chance gives, but never the same twice in a row, so that tests need no luck. */
+/** Wraps a random function so that it never returns the same value twice in a row, which keeps the tests from passing by luck. */
 function changing<T>(draw: () => T): () => T {
   let last = "";
   return () => {
@@ -26,15 +26,15 @@ function changing<T>(draw: () => T): () => T {
   };
 }
 
-/** These survive from run to run. */
+/** This state deliberately survives from one run to the next. */
 let counter = 0;
 const recentlyUsed = new Set(["red", "green", "blue"]);
 
 export interface Leak {
   readonly what: string;
-  /** Something that gets into the message. */
+  /** Returns a nondeterministic value that is added to the message. */
   readonly payload?: () => unknown;
-  /** Something that makes it later. */
+  /** Returns a nondeterministic delay for the message. */
   readonly delayMs?: () => number;
 }
 

@@ -13,11 +13,11 @@ export interface LongCall {
   readonly seconds?: number;
   readonly seed?: number;
   readonly faults?: readonly object[];
-  /** A rule that the plan lacks, as one from before it does. */
+  /** A simulation rule to remove from the plan, to imitate a plan that was saved before the rule existed. */
   readonly without?: Rule;
 }
 
-/** The operation begins at 100 ms. */
+/** Runs a plan with one operation twice. The operation begins at 100 ms. */
 export async function callTwice(
   file: string,
   { f, input = null, seconds = 10, seed = 1, faults = [], without }: LongCall,
@@ -30,7 +30,7 @@ export async function callTwice(
     clients: [{ id: "c1", machine: drawn.cluster.machines[0] as string }],
     operations: [{ f, input, id: "c1#1", client: "c1", atMs: 100, key: "k1" }],
     faults: faults.map((fault, index) => ({ id: `f${index}`, ...fault })) as unknown as Plan["faults"],
-    // The operation keeps its own time, and would look like a slow start.
+    // Without `await-startup`, because the long operation has a fixed start time and would be mistaken for a slow startup.
     rules: drawn.rules?.filter((rule) => rule !== "await-startup" && rule !== without),
     deadlineMs: ms,
     phases: { healMs: ms, settleMs: ms + 200, endMs: ms + 400 },
@@ -38,7 +38,7 @@ export async function callTwice(
   return runTwice(plan, optionsFor(registry, plan));
 }
 
-/** What the operation returns. Two runs have to be the same, and without violations. */
+/** Returns the operation's output, after checking that two runs are identical and violate no invariant. */
 export async function outputOf(file: string, call: LongCall): Promise<unknown> {
   const { first, mismatch } = await callTwice(file, call);
   if (first.error !== null) throw first.error;

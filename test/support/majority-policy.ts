@@ -1,4 +1,7 @@
-/** A correct quorum register on the public kit. It has its own messages, asks for no repair, and so never consults `kit.catchUp`. */
+/**
+ * A correct quorum register that uses only the public policy kit. It has its own messages, needs no repair, and so never reads
+ * `kit.catchUp`.
+ */
 import { compareVersions, formatVersion } from "../../src/index.ts";
 import type { CacheRecord, Operation, Policy, PolicyKit, PolicyNode } from "../../src/index.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Connections between machines that are there in thought only, by any clock: for tests of what talks over `Sockets`. What is sent
- * arrives whole and in order, a little later. A cut holds it up until it is mended, as retransmission does.
+ * An in-memory network that runs on any clock, for testing code that uses `Sockets`. Data arrives whole and in order, after a
+ * short delay. A partition holds data back until it heals, as TCP retransmission does.
  */
 import { type Clock, ms } from "@phyxius/clock";
 import {
@@ -12,14 +12,14 @@ import {
 } from "../../src/cluster/sockets.ts";
 
 export interface MemoryInternet {
-  /** The machine with that address; `names` are known to everybody. */
+  /** Returns the sockets of the machine with this address. Every machine can resolve `names`. */
   machine(address: string): Sockets;
-  /** Its connections are reset, and nobody listens there any more. */
+  /** Resets the machine's connections and closes its listeners. */
   crash(address: string): void;
-  /** Nothing gets through between the two, in either direction, and nobody is told. */
+  /** Silently blocks all traffic between two machines, in both directions. */
   cut(one: string, other: string): void;
   heal(): void;
-  /** For which addresses a name stands. */
+  /** The addresses to which each host name resolves. */
   readonly names: Map<string, readonly string[]>;
 }
 
@@ -36,7 +36,7 @@ export function createMemoryInternet(clock: Clock, latencyMs: () => number = () 
 
   const isCut = (one: string, other: string): boolean => cuts.has(`${one} ${other}`);
 
-  /** Calls back when there is a way, after the time that it takes. */
+  /** Resolves after the network's latency, and once no partition separates the two machines. */
   async function travel(from: string, to: string): Promise<void> {
     await clock.sleep(ms(Math.max(1, latencyMs())));
     while (isCut(from, to)) await new Promise<void>((resolve) => mended.push(resolve));

@@ -1,4 +1,7 @@
-/** A service that migrates its database at its first start, and makes a key that it keeps both there and on its disk. */
+/**
+ * A service that migrates its database at its first start, and generates a key that it stores both in the database and on its
+ * disk.
+ */
 import type { ServiceFiles } from "./service-files.ts";
 
 const SERVER = `import { randomUUID } from "node:crypto";
@@ -38,7 +41,11 @@ await client.query("create table greetings as select '" + readFileSync("greeting
 await client.end();
 `;
 
-/** @param settings those of the service's `program()` @returns the machine file */
+/**
+ * Writes the service's files, and returns the path of its machine file.
+ *
+ * @param settings the options of the service's `program()`, as source text
+ */
 export function migratingService({ fileOf }: ServiceFiles, name: string, settings: string): string {
   fileOf("server.mjs", SERVER);
   fileOf("seed.mjs", SEED);

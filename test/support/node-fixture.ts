@@ -3,7 +3,7 @@ import { loadProgram, type Program } from "../../sim/services/nodejs/program/pro
 
 const programs = new Map<string, Promise<Program>>();
 
-/** A program beside the tests, loaded once. */
+/** Loads a program from `test/fixtures/node`. Each program is loaded only once. */
 export function fixture(name: string): Promise<Program> {
   let program = programs.get(name);
   if (program === undefined) {

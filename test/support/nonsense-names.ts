@@ -1,10 +1,10 @@
-/** Copies a fixture, and gives its tables, columns, routes, fields and statuses names that mean nothing or that mislead. */
+/** Copies a fixture, and renames its tables, columns, routes, fields and statuses with meaningless or misleading words. */
 import { createHash } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 
-/** Where a fixture declares its names. */
+/** Patterns that find the names that a fixture declares. */
 const DECLARATIONS = [
   /create table (?:if not exists )?(\w+)/g,
   /[(,] ?(\w+) (?=serial|uuid|int|text|bool|jsonb|timestamptz)/g,
@@ -13,7 +13,7 @@ const DECLARATIONS = [
   /'([a-z]+)'/g,
 ];
 
-/** A plural stays one, since requests are linked by the nouns of their paths. */
+/** Keeps the plural "s", because the race search links requests by the nouns in their paths. */
 function nonsenseOf(word: string): string {
   const stem = word.replace(/s$/, "");
   const bytes = [...createHash("sha256").update(stem).digest().subarray(0, 5)];
@@ -21,15 +21,15 @@ function nonsenseOf(word: string): string {
 }
 
 export interface Words {
-  /** Names that no pattern finds, such as keys of Redis. */
+  /** Additional names to replace that the patterns do not find, such as Redis keys. */
   readonly also?: readonly string[];
-  /** Names that Node.js, a library or the login needs too. `id` always stays. */
+  /** Names to keep because Node.js, a library or the login also uses them. `id` is always kept. */
   readonly except?: readonly string[];
-  /** The new names of some words, in place of nonsense. */
+  /** Misleading replacements for some names, used instead of meaningless ones. */
   readonly misleading?: Readonly<Record<string, string>>;
 }
 
-/** @returns the copy, which lies beside the fixture so that it finds the same packages, and the names that it has lost */
+/** @returns the copy's folder, which is next to the fixture so that it resolves the same packages, and the replaced names */
 export function withNonsenseNames(folder: string, { also = [], except = [], misleading = {} }: Words = {}) {
   const files = readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), "utf8")] as const);
   const declared = files.flatMap(([, text]) =>
@@ -41,7 +41,7 @@ export function withNonsenseNames(folder: string, { also = [], except = [], misl
   function rename(text: string): string {
     return (
       text
-        // In `text text`, the second is a type.
+        // In the column definition `text text`, the second word is a SQL type and must not be renamed.
         .replaceAll(/(?<=[(,] ?\w+ )text\b/g, "TEXT")
         .replaceAll(
           new RegExp(`(?<![\\w-])(?:${names.join("|")})(?![\\w-])(?!\\.(?:mjs|sim))`, "g"),

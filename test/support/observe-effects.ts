@@ -1,4 +1,7 @@
-/** Puts one store through all of `SystemEffects` in one run. Its machine file is made with `test/fixtures/effects/system.mjs`. */
+/**
+ * Calls every method of `SystemEffects` on one data store, in one run. The store's machine file uses
+ * `test/fixtures/effects/system.mjs`.
+ */
 import type { Data } from "../../sim/engine/contract/history.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
 import type { SystemNode } from "../../sim/engine/contract/system-node.ts";
@@ -12,18 +15,21 @@ import type { ServiceHost } from "../../sim/services/machine-file/service-host.t
 import { loadedScenario } from "./scenario-files.ts";
 
 export interface StoreUnderTest {
-  /** A machine file, perhaps with `#variant`. */
+  /** The path of a machine file, optionally followed by `#variant`. */
   readonly subject: string;
-  /** It has no `update` and `remove`. */
+  /** Whether the store's fixture lacks the operations `update` and `remove`. */
   readonly isAppendOnly?: boolean;
-  /** It has `hold`. */
+  /**
+   * Set if the fixture has the operation `hold`, which leaves a transaction open. The value says whether that transaction holds a
+   * lock.
+   */
   readonly holds?: "lock" | "no lock";
   readonly hasSequence?: boolean;
 }
 
 export type Observed = Awaited<ReturnType<typeof exercise>>;
 
-/** @returns what two runs have shown */
+/** @returns the observations of two separate runs */
 export async function observeEffects(store: StoreUnderTest): Promise<Observed[]> {
   const observe = () => withRunningStore(store.subject, (running) => exercise(store, running));
   return [await observe(), await observe()];

@@ -4,7 +4,10 @@ import { OPERATIONS_MAX } from "../../sim/experiments/orders/scope.ts";
 import { createTransitions } from "../../sim/experiments/orders/transitions.ts";
 import type { Registry } from "../../sim/engine/registry/registry.ts";
 
-/** Searches one row of `cache-sim orders` to its end, or until an invariant breaks. */
+/**
+ * Searches all interleavings for one row of the table that `cache-sim orders` prints, or stops when the invariant `until` is
+ * violated.
+ */
 export async function searchRow(registry: Registry, policy: string, name: string, until = ""): Promise<Row> {
   const found = casesOf(registry, policy, name.split(",").length).find((each) => each.name === name);
   if (found === undefined) throw new Error(`no row is called "${name}"`);

@@ -5,10 +5,10 @@ import { onTestFinished } from "vitest";
 import { createMachines } from "../../sim/services/nodejs/machines.ts";
 import type { Program } from "../../sim/services/nodejs/program/program.ts";
 
-/** By their paths. A text that begins with `->` makes a link. */
+/** File contents by path. A content that begins with `->` creates a symbolic link to the path that follows. */
 export type Files = Readonly<Record<string, string>>;
 
-/** @returns a temporary folder that lasts for the test */
+/** @returns a temporary folder with these files, which is removed after the test */
 export function writeProject(files: Files): string {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), "project-")));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -21,7 +21,7 @@ export function writeProject(files: Files): string {
   return folder;
 }
 
-/** All that programs print in their first second. */
+/** Runs the programs for one second of virtual time, and returns everything that they print. */
 export async function printedBy(
   programs: Readonly<Record<string, Program>>,
   env: Readonly<Record<string, string>> = {},

@@ -1,4 +1,7 @@
-/** Takes the place of `@fast-check/vitest`, whose import builds every permutation of Vitest's modifiers, for seconds in each thread. */
+/**
+ * Replaces `@fast-check/vitest`, which takes seconds to import in each thread because it builds every permutation of Vitest's
+ * modifiers.
+ */
 import fc from "fast-check";
 import { test } from "vitest";
 import { firstSeed } from "./depth.ts";

@@ -14,7 +14,7 @@ const CACHES: readonly SimulateOptions["cache"][] = [
   { ttlJitter: 1 },
 ];
 
-/** The periods of the choices have no common divisor, so the seeds go through all combinations. */
+/** The lengths of the lists and the moduli below are coprime, so consecutive seeds go through all combinations of options. */
 export function randomOptions(seed: number): SimulateOptions {
   return {
     seed,
@@ -34,7 +34,7 @@ const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(Math.rando
 export async function randomScript(sim: Sim): Promise<void> {
   const keys = pick([["a"], ["a", "b"], ["a", "b", "c", "d"]]);
   const namespaces = pick([[null], [null], ["users"], [null, "users"]]);
-  // Each script leaves out some methods, so that the others meet more often.
+  // Each script leaves out some methods, so that the remaining ones race with each other more often.
   const methods = Object.keys(callsOf(sim, keys, null)).filter(
     (name) => name === "get" || Math.random() < 0.6,
   );
@@ -121,7 +121,7 @@ function callsOf(
         .then(() => node.importFrom("/snapshot")),
     async lock() {
       const lock = await slowly(await node.lock(key, { ttlMs: pick([100, 2000]), waitMs: pick([0, 300]) }));
-      // The release of a node that has crashed never returns.
+      // Releasing a lock on a crashed node never returns, so limit the wait.
       await Promise.race([lock?.release(), sim.sleep(1500)]);
     },
   };

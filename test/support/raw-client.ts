@@ -1,11 +1,11 @@
 import { createConnection, type Socket } from "node:net";
 
-/** Says words to a server, and gets what it answers as it is on the wire, each byte as one character. */
+/** A Redis client that returns replies exactly as they are on the wire, with each byte as one character. */
 export interface RawClient {
   ask(...words: readonly (string | Buffer)[]): Promise<string>;
   /** Sends bytes as they are. */
   write(bytes: string | Buffer): void;
-  /** The next reply that comes. */
+  /** Waits for the next reply. */
   next(): Promise<string>;
   /** Resolves when the server has ended the connection. */
   readonly closed: Promise<void>;
@@ -64,7 +64,7 @@ export function requestOf(words: readonly (string | Buffer)[]): Buffer {
   return Buffer.concat([Buffer.from(`*${words.length}\r\n`), ...parts]);
 }
 
-/** Where the reply ends that begins there; -1 if it is not whole. */
+/** Returns the end offset of the reply that begins at `start`, or -1 if the reply is incomplete. */
 function endOfReply(text: string, start: number): number {
   const lineEnd = text.indexOf("\r\n", start);
   if (lineEnd < 0) return -1;

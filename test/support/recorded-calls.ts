@@ -6,7 +6,7 @@ import { run } from "../../sim/engine/run/run.ts";
 import type { Replay } from "../../sim/engine/trace/replay.ts";
 import { createTraceHash } from "../../sim/engine/trace/trace-hash.ts";
 
-/** The text of the line that made a call. */
+/** Returns the source line that made a call. */
 export function sourceText({ source }: Pick<Call, "source">): string {
   return source === null ? "" : (readFileSync(source.file, "utf8").split("\n")[source.line - 1] ?? "").trim();
 }

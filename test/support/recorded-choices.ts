@@ -4,17 +4,17 @@ import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { run } from "../../sim/engine/run/run.ts";
 import type { System } from "../../sim/engine/contract/system.ts";
 
-/** One choice of a run, and what it was about. */
+/** One random choice that a run made. */
 export interface RecordedChoice {
   readonly quantile: number;
-  /** When and where the message was sent that it is about; null when it is about none. */
+  /** The sender and send time of the message that the choice affects, or null if it affects no message. */
   readonly sent: string | null;
 }
 
 /**
- * Every choice of a run, by its identity.
+ * Runs the plan, and returns all of its random choices by identity.
  *
- * @throws when two choices have one identity: then one of them could not be addressed
+ * @throws if two choices have the same identity, because one of them could then not be overridden separately
  */
 export async function recordedChoices(plan: Plan, system: System): Promise<Map<string, RecordedChoice>> {
   const choices = new Map<string, RecordedChoice>();
@@ -23,7 +23,7 @@ export async function recordedChoices(plan: Plan, system: System): Promise<Map<s
     system,
     invariants: [],
     trace: {
-      // A message takes its choices when it is sent, right after that was recorded.
+      // The choices about a message are drawn right after its `net.send` event, so they belong to the latest such event.
       event({ kind, machine, timeUs }: TraceEvent) {
         if (kind === "net.send") sent = `by ${machine} at ${timeUs} us`;
       },

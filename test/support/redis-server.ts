@@ -4,7 +4,7 @@ import { freePorts } from "./free-ports.ts";
 
 const version = spawnSync("redis-server", ["--version"], { encoding: "utf8" });
 
-/** Debian: `apt-get install redis-server`. */
+/** Whether `redis-server` is installed. On Debian, run `apt-get install redis-server`. */
 export const hasRedis = version.status === 0;
 
 export interface RedisServer {
@@ -12,7 +12,7 @@ export interface RedisServer {
   stop(): Promise<void>;
 }
 
-/** Resolves when it can be asked. It keeps nothing on the disk. */
+/** Starts Redis without persistence, and resolves when it accepts connections. */
 export async function startRedis(): Promise<RedisServer> {
   const [port] = (await freePorts(1)) as [number];
   const redis = spawn("redis-server", ["--port", String(port), "--bind", "127.0.0.1", "--save", ""], {

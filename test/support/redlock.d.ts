@@ -1,4 +1,4 @@
-/** The package has types, and does not say where. */
+/** The `redlock` package ships types, but its manifest does not point to them. */
 declare module "redlock" {
   import type { Redis } from "ioredis";
   interface Lock {

@@ -2,11 +2,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readDocument } from "../../sim/campaign/search/document/load-document.ts";
 
-/** A statement may have two lines. */
+/** A finding may point this many lines away from the repair, because a statement can span several lines. */
 const LINES_AROUND = 2;
 
 /**
- * The findings of a JSON report whose line is neither a part of a repair nor next to one, each with that line.
+ * Returns the findings of a JSON report that point to a source line far from every repaired line.
  *
  * @param repair matches the lines that the repairs change
  */

@@ -30,7 +30,7 @@ export function scenarioAt(file: string): Scenario {
   return loaded.value;
 }
 
-/** A scenario under a policy: what a campaign runs one after the other. */
+/** A scenario together with a policy, which is the unit that a campaign runs. */
 export interface Pair {
   readonly scenario: string;
   readonly policy: string;
@@ -46,7 +46,7 @@ const pairsUnder = (count: number): readonly Pair[] =>
     })),
   );
 
-/** Every scenario under every policy in a full run. Otherwise every so many scenarios, each under another policy. */
+/** A full run gets every scenario with every policy. Other runs get one scenario in `every`, each with a different policy. */
 export function sampledPairs(every: number): readonly Pair[] {
   return sampled(pairsUnder(Math.min(amount(1, policyNames.length), policyNames.length)), every);
 }

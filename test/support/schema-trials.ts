@@ -1,6 +1,6 @@
 /**
- * Documents to try a JSON Schema with: for each of its parts those that have there a value that the part names (an
- * example, its default, a limit), one that is just beyond a limit, the same as text, and values of other types.
+ * Generates test documents for a JSON Schema. For each subschema, it tries the values that the schema names (examples, the
+ * default, limits), values just beyond each limit, the same values as strings, and values of other types.
  */
 
 export interface JsonSchema {
@@ -29,15 +29,15 @@ export interface JsonSchema {
 }
 
 export interface Trial {
-  /** Of the part, such as `workload.keys`. */
+  /** The path of the field under test, such as `workload.keys`. */
   readonly path: string;
   readonly value: unknown;
-  /** The smallest one that has the value at the path. */
+  /** The smallest document that has the value at that path. */
   readonly document: unknown;
 }
 
 export function trials(root: JsonSchema): Generator<Trial> {
-  /** Parts that are the same as one before are tried as wholes, with few values. */
+  /** A subschema that equals an earlier one gets only a few values, and its children are skipped. */
   const seen = new Set<string>();
   return of(root, "", (value) => value);
 
@@ -74,7 +74,7 @@ export function trials(root: JsonSchema): Generator<Trial> {
   }
 }
 
-/** What may differ between parts that take the same values. */
+/** Keywords that are ignored when subschemas are compared, because they do not affect which values are valid. */
 const NOTES = new Set(["description", "default"]);
 
 const OTHERS = [null, true, -1, 0, 1, 1.5, "", "1", "1.5", "-1", "x", [], ["n1"], {}];
@@ -84,7 +84,7 @@ function namedBy({ examples = [], enum: choices = [], ...schema }: JsonSchema): 
   return named.filter((value) => value !== undefined);
 }
 
-/** What is at the limits of a schema, and next to them; numbers and short texts as people may write them, too. */
+/** Returns values at and next to a schema's limits, and the strings that people might type for them. */
 function limitsOf(schema: JsonSchema): unknown[] {
   const around = (limit: number | undefined): number[] =>
     limit === undefined ? [] : [limit - 1, limit, limit + 1];
@@ -108,12 +108,12 @@ function choicesOf({ anyOf = [], oneOf = [] }: JsonSchema): readonly JsonSchema[
   return [...anyOf, ...oneOf];
 }
 
-/** The schemas of single items, or that of all. */
+/** Returns the schema of each position in a tuple, or the one schema of an array's items. */
 function itemsOf({ items = [] }: JsonSchema): readonly JsonSchema[] {
   return [items].flat();
 }
 
-/** Something small that a schema allows; of lists, with so many items at least. */
+/** Returns a small value that is valid for the schema. An array gets at least `itemsMin` items. */
 function sampleOf(schema: JsonSchema, itemsMin = 0): unknown {
   const [named] = namedBy({ ...schema, default: undefined });
   if (named !== undefined) return named;

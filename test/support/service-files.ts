@@ -1,4 +1,4 @@
-/** Files of systems of services, as a user writes them, in a folder of their own that goes when the tests are over. */
+/** Writes services and their machine files, as a user would, into a folder that is removed after the tests. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -15,12 +15,12 @@ import { loadedScenario } from "./scenario-files.ts";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
 export interface ServiceFiles {
-  /** Writes a file and gives its path as a command would name it. */
+  /** Writes a file, and returns its path in the form that a command takes. */
   readonly fileOf: (name: string, text: string) => string;
   readonly load: (policy: string) => Promise<Registry>;
 }
 
-/** To be called where tests are described. */
+/** Call this outside of a test, because it registers an `afterAll` hook. */
 export function createServiceFiles(): ServiceFiles {
   mkdirSync(join(root, "reports"), { recursive: true });
   const folder = mkdtempSync(join(root, "reports", "services-"));
@@ -34,7 +34,7 @@ export function createServiceFiles(): ServiceFiles {
   };
 }
 
-/** One run in which a single client asks for these, one after the other, and nothing else goes on. */
+/** Runs a plan without faults in which a single client performs these calls in order. */
 export async function runCalls(
   registry: Registry,
   policy: string,
@@ -56,7 +56,7 @@ export async function runCalls(
   return replay(plan, optionsFor(registry, plan));
 }
 
-/** The plan of a seed, and what runs it. */
+/** Draws the plan for a scenario and a seed, and returns it with the registry and the options needed to run it. */
 export async function drawn(policy: string, scenario: string, seed = 1) {
   const registry = await withSubjectFiles({ systems, invariants, loaders }, [policy]);
   const plan = planOf(registry, { scenario: loadedScenario(scenario), policy }, seed);

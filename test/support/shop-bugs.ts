@@ -17,7 +17,10 @@ export const SHOP_INVARIANTS = Object.keys(FUNCTIONS);
 
 const linesOf = (name: string): string[] => readFileSync(`examples/shop/${name}.ts`, "utf8").split("\n");
 
-/** Matches the lines of the function with that bug which its repair changes, as `hasty.ts:18`. */
+/**
+ * Returns a pattern for source locations such as `hasty.ts:18`. It matches the lines that the repair of this invariant's bug
+ * changes.
+ */
 export function repairedLines(invariant: string): RegExp {
   const [hasty, careful] = [linesOf("hasty"), linesOf("careful")];
   const start = hasty.findIndex((line) => line.includes(`function ${FUNCTIONS[invariant]}(`));
@@ -28,7 +31,10 @@ export function repairedLines(invariant: string): RegExp {
   return new RegExp(`hasty\\.ts:(?:${changed.join("|")})(?!\\d)`);
 }
 
-/** For each bug, the first run that shows it. A saved plan would lose its races whenever the timing of a backend changes. */
+/**
+ * Finds the first run that shows each bug. Saved plans would not do, because their races disappear whenever a backend's timing
+ * changes.
+ */
 export async function runsWithShopBugs(load: ServiceFiles["load"]) {
   const policy = "./examples/shop/shop.sim.ts#hasty";
   const registry = await load(policy);

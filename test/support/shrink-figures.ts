@@ -16,16 +16,19 @@ export interface FailingPlan {
 }
 
 export interface ShrinkFigures extends FailingPlan {
-  /** Operations and faults. */
+  /** The number of operations and faults before shrinking. */
   readonly sizeBefore: number;
   readonly sizeAfter: number;
   readonly candidates: number;
   readonly cpuSeconds: number;
-  /** Whether no step makes it any smaller. */
+  /** Whether shrinking ended because no step could make the plan smaller. */
   readonly isMinimal: boolean;
 }
 
-/** The first failing seed of every scenario; of what it breaks one after the other is taken. */
+/**
+ * Finds the first failing seed of each scenario. If a run violates several invariants, the choice among them rotates from
+ * scenario to scenario.
+ */
 export async function firstFailures(scenarios: readonly Scenario[]): Promise<FailingPlan[]> {
   const found: FailingPlan[] = [];
   for (const [place, scenario] of scenarios.entries()) {
@@ -67,7 +70,7 @@ async function firstFailure(scenario: Scenario, place: number): Promise<FailingP
 const OPERATIONS = 300;
 const FAULTS = 20;
 
-/** With 300 operations and some 20 faults. */
+/** Scales a scenario up to 300 operations and about 20 faults. */
 export function enlarged(from: Scenario): Scenario {
   const { workload, faults } = from;
   const each = Math.ceil(FAULTS / Math.max(1, faults.length));

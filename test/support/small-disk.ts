@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 
-/** Whether a process may have a disk of its own here, which no other process sees. */
+/** Whether this machine lets a process mount a private tmpfs, which tests use as a small disk. */
 export function canMount(): boolean {
   return spawnSync("unshare", ["-rm", "sh", "-c", "mount -t tmpfs tmpfs /mnt"]).status === 0;
 }

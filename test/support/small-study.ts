@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { emptyFolder } from "./cli.ts";
 
-/** Fourteen runs of a second or so of virtual time. */
+/** A study of fourteen runs, each a few seconds of virtual time long. */
 export const SMALL_STUDY = `name: small
 story: What does a majority cost?
 scenario:
@@ -15,7 +15,7 @@ measures: [read-p50, availability, messages]
 seeds: 7
 `;
 
-/** A folder with a study as small.yaml, which is gone after the test. */
+/** Creates a folder that contains the study as small.yaml. The folder is removed after the test. */
 export function folderWith(study: string): string {
   const cwd = emptyFolder();
   writeFileSync(join(cwd, "small.yaml"), study);

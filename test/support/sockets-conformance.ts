@@ -1,6 +1,6 @@
 /**
- * What every `Sockets` owes its callers, whatever machines they are on. Nothing here waits for time: only for what one side
- * does after the other, so the same conversations run over the operating system and in virtual time.
+ * Conformance tests for every implementation of `Sockets`. The tests wait only for events and never for a duration, so they run
+ * both on real sockets and in virtual time.
  */
 import { describe, expect, it } from "vitest";
 import {
@@ -11,22 +11,22 @@ import {
   type Sockets,
 } from "../../src/cluster/sockets.ts";
 
-/** Two machines, which may be one. */
+/** The sockets of a server and of a client, which may be on the same machine. */
 export interface SocketsHarness {
   readonly server: Sockets;
-  /** Where the client reaches the server, and the server may listen. */
+  /** The address on which the server listens and to which the client connects. */
   readonly host: string;
   readonly client: Sockets;
 }
 
 export interface SocketsConformance {
-  /** Runs a conversation to its end, with fresh machines or those of before. Time passes while it waits. */
+  /** Runs one test to its end, on new or reused machines. Time must advance while the test waits. */
   readonly run: (converse: (registry: SocketsHarness) => Promise<void>) => Promise<void>;
-  /** Whether the other side learns that a connection was destroyed, not ended. True by default. */
+  /** Whether the peer sees a reset when a connection is destroyed, rather than an orderly end. True by default. */
   readonly tellsResets?: boolean;
 }
 
-/** One side of a connection that keeps all that it is told. */
+/** One side of a connection, which records every event that it receives. */
 class Side {
   readonly connection: Connection;
   readonly told: string[] = [];
@@ -35,7 +35,7 @@ class Side {
   private text = "";
   private readonly waiting: { readonly isMet: () => boolean; readonly resolve: () => void }[] = [];
 
-  /** @param endsItself the other side's end is answered at once, as where nobody cares */
+  /** @param endsItself whether this side closes as soon as the peer ends, which is the default without an `onEnd` handler */
   constructor(connection: Connection, endsItself = true) {
     this.connection = connection;
     connection.open({
@@ -87,7 +87,7 @@ async function accepting(sockets: Sockets, host: string) {
   const accepted = new Promise<Connection>((resolve) => {
     accept = resolve;
   });
-  // Whoever accepts must take the connection at once; what it hears is kept until somebody asks.
+  // The accept callback must take the connection at once. Incoming data is buffered until the connection is opened.
   const listener = await sockets.listen({ host, port: 0 }, (connection) => accept(connection));
   return { listener, accepted };
 }

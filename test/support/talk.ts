@@ -1,14 +1,14 @@
 import type { Socket, SocketProblem } from "../../sim/engine/world/sockets/port.ts";
 import type { WorldHarness } from "./world-harness.ts";
 
-/** What one side of a connection was told. */
+/** Records what one side of a simulated connection has received. */
 export interface MessageTap {
   readonly socket: Socket;
   text: string;
-  /** The pieces that the text came in. */
+  /** The chunks in which the text arrived. */
   readonly pieces: { readonly atMs: number; readonly text: string }[];
   hasEnded: boolean;
-  /** Undefined while the connection is there. */
+  /** Undefined while the connection is open. */
   closed: { readonly atMs: number; readonly problem: SocketProblem | null } | undefined;
 }
 
@@ -34,7 +34,7 @@ export function listenTo(registry: WorldHarness, socket: Socket): MessageTap {
   return ear;
 }
 
-/** Lets a machine listen; what it accepts is added to the list. */
+/** Makes a machine listen on `PORT`, and adds each connection that it accepts to the returned list. */
 export function serve(registry: WorldHarness, machine: string, accepted: MessageTap[] = []): MessageTap[] {
   const listening = registry
     .env(machine)
@@ -45,7 +45,7 @@ export function serve(registry: WorldHarness, machine: string, accepted: Message
   return accepted;
 }
 
-/** Connects to a machine by its name; what comes of it is told later. */
+/** Connects to a machine by its name, and later calls `told` with the connection or the error. */
 export function call(
   registry: WorldHarness,
   from: string,

@@ -6,7 +6,7 @@ import { toySystem } from "./toy-system.ts";
 const PORT = 1;
 const LINE_END = 10;
 
-/** Cuts what comes into lines. */
+/** Splits the incoming bytes into lines. */
 function reader(take: (line: Uint8Array) => void): SocketReader {
   let rest: number[] = [];
   return {
@@ -25,7 +25,10 @@ function reader(take: (line: Uint8Array) => void): SocketReader {
   };
 }
 
-/** The toy system over connections: each machine calls those before it by name, and says its own name first. */
+/**
+ * The toy system over connections. Each machine connects to the machines whose names sort before its own, and first sends its
+ * name.
+ */
 export const connectedToySystem: System = {
   ...toySystem,
   connect({ network: { self, peers }, sockets }): NetworkPort {

@@ -3,7 +3,7 @@ import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { emptyFolder, root } from "./cli.ts";
 
-/** @param packages the folder of this repository whose `node_modules` it gets */
+/** @param packages a folder of this repository, whose `node_modules` is linked into the project */
 export function projectOf(files: Readonly<Record<string, string | object>>, packages?: string): string {
   const folder = realpathSync(emptyFolder());
   for (const [name, content] of Object.entries(files)) {

@@ -7,7 +7,7 @@ import type { MachineEnv } from "../../sim/engine/world/machines/machine-env.ts"
 import type { NetworkOptions } from "../../sim/engine/world/network/network.ts";
 import { type BuiltWorld, createWorld } from "../../sim/engine/world/world.ts";
 
-/** Something that reached a machine. */
+/** A message or a connection reset that reached a machine. */
 export interface Arrival {
   readonly atUs: number;
   readonly at: string;
@@ -16,19 +16,19 @@ export interface Arrival {
   readonly text: string;
 }
 
-/** A world of machines that only note what reaches them. */
+/** A simulated world whose machines only record what they receive. */
 export interface WorldHarness {
   readonly kernel: Kernel;
   readonly world: BuiltWorld;
   readonly arrivals: Arrival[];
   readonly errors: string[];
-  /** Every life so far, oldest first. */
+  /** The environment of every boot of a machine so far, oldest first. */
   readonly lives: MachineEnv[];
-  /** When each machine's lives began, in milliseconds. */
+  /** Returns the times at which a machine booted, in milliseconds. */
   readonly bootsOf: (machine: string) => number[];
   at(ms: number, action: () => void): void;
   send(from: string, to: string, text: string): void;
-  /** The newest life of a machine. */
+  /** Returns the environment of a machine's latest boot. */
   env(machine: string): MachineEnv;
 }
 

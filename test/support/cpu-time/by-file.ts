@@ -1,15 +1,15 @@
 /** The CPU time that the test runner and its descendants have used since the last sample. */
 export interface Sample<File> {
-  /** Those that were running. */
+  /** The test files that were running during the sample. */
   readonly files: readonly File[];
   readonly totalMs: number;
-  /** Of each thread, with the processes that it has started and that still run. */
+  /** The CPU time of each thread, including its child processes that are still running. */
   readonly msByThread: ReadonlyMap<number, number>;
 }
 
 /**
- * A file gets the time of its thread. Linux does not say for whom the rest was used, such as that of V8's compilers or of a
- * process that has ended, so the files that ran meanwhile share it. With one worker, the times are exact.
+ * Attributes CPU time to test files. A file is charged for its own thread. Linux does not attribute the rest, such as the time of
+ * V8's compilers or of ended processes, so the files that ran meanwhile share it. With one worker, the times are exact.
  */
 export function cpuMsByFile<File>(
   samples: readonly Sample<File>[],

@@ -1,4 +1,4 @@
-// Runs before each test file, and tells the reporter which thread of the system runs it.
+// Runs before each test file, and tells the reporter which operating system thread runs the file.
 import { readlinkSync } from "node:fs";
 import { basename } from "node:path";
 import { beforeAll } from "vitest";

@@ -1,7 +1,7 @@
 /** Reads CPU times from Linux's /proc. See proc_pid_stat(5). A process or thread may end at any moment, and then counts as 0. */
 import { readdirSync, readFileSync } from "node:fs";
 
-/** The unit of these times is the same on all common processors. */
+/** The times in /proc are clock ticks, which last 10 ms on all common processors. */
 const TICK_MS = 10;
 
 function attempt<Value>(read: () => Value): Value | undefined {
@@ -12,7 +12,10 @@ function attempt<Value>(read: () => Value): Value | undefined {
   }
 }
 
-/** Sums the first of utime, stime, cutime and cstime. The name of the program comes before them, and may have spaces. */
+/**
+ * Sums the first `fieldCount` of the fields utime, stime, cutime and cstime. The program's name precedes them and may contain
+ * spaces.
+ */
 function cpuMsIn(folder: string, fieldCount: 2 | 4): number {
   const stat = attempt(() => readFileSync(`${folder}/stat`, "utf8")) ?? "";
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
@@ -29,10 +32,10 @@ export const childrenOf = (pid: number, thread: number): number[] =>
 export const cpuMsOfThread = (pid: number, thread: number): number =>
   cpuMsIn(`/proc/${pid}/task/${thread}`, 2);
 
-/** Of a process, and of the children that have ended. */
+/** The CPU time of a process and of its children that have ended. */
 export const cpuMsOfProcess = (pid: number): number => cpuMsIn(`/proc/${pid}`, 4);
 
-/** Of a process and all its descendants. */
+/** The CPU time of a process and all its descendants. */
 export function cpuMsOfTree(pid: number): number {
   const ownMs = cpuMsOfProcess(pid);
   const children = threadsOf(pid).flatMap((thread) => childrenOf(pid, thread));

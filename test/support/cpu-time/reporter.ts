@@ -6,19 +6,19 @@ import { cpuMsByFile, type Sample } from "./by-file.ts";
 import { childrenOf, cpuMsOfProcess, cpuMsOfThread, cpuMsOfTree, threadsOf } from "./process-tree.ts";
 
 const SAMPLE_MS = 1000;
-/** An interrupted run keeps the times that it has measured. */
+/** The times are written at this interval, so that an interrupted run keeps what it has measured. */
 const WRITE_MS = 30_000;
 
 export function cpuTimeReporter(output: string): Reporter {
   const samples: Sample<string>[] = [];
-  /** By their paths: Vitest has another object for a file once it has collected its tests. */
+  /** The paths of the running files. Vitest replaces a file's object after collecting its tests, so the object cannot be the key. */
   const running = new Set<string>();
   const threads = new Map<string, number | undefined>();
-  /** By thread or child. */
+  /** The highest CPU time seen so far, by the id of a thread or child process. */
   const highestMs = new Map<number, number>();
   let lastTotalMs = 0;
 
-  /** The time of a tree falls when a process in it loses its parent, as those of Chromium do. */
+  /** Never returns less than zero: the total of a process tree drops when a process loses its parent, as Chromium's processes do. */
   function growthOf(id: number, nowMs: number): number {
     const beforeMs = highestMs.get(id) ?? 0;
     highestMs.set(id, Math.max(beforeMs, nowMs));

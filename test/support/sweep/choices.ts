@@ -1,11 +1,17 @@
-/** The quantities and names of drawn scenarios. A field that is not here gets its default or its example. */
+/**
+ * The values that randomly drawn scenarios choose from. A field that is not listed here gets the default or the example from its
+ * schema.
+ */
 import { knownNames } from "../../../sim/cli/known.ts";
 import { ANY_STEP } from "../../../sim/engine/world/faults/when.ts";
 import type { Choices } from "./draw-value.ts";
 
 const { protocols = [], crashpoints = [], processes = [], messages = [] } = knownNames;
 
-/** What names files, what is for Node.js programs, and what would change the verdict or the length of a campaign. */
+/**
+ * Fields that are never drawn: they name files, apply only to Node.js programs, or would change the verdict or the length of a
+ * campaign.
+ */
 export const LEFT_OUT: readonly string[] = [
   "release",
   "calibration",
@@ -51,7 +57,7 @@ const LATENCIES: Choices = {
   ]),
 };
 
-/** A disk of which 2 % of the syncs are slow. */
+/** Latency models for a disk on which 2% of the syncs are slow. */
 export const SLOW_SYNCS: readonly unknown[] = ["50ms", "300ms", "1500ms"].map((delay) => ({
   kind: "mixture",
   parts: [

@@ -1,6 +1,7 @@
 /**
- * Draws a small scenario from the whole schema. It begins with a calm cluster, proposes one field, fault or change after the other,
- * and keeps those that the loader accepts. So new fields and kinds are drawn without a change here.
+ * Draws a small scenario from the whole schema. It starts with a cluster without faults, proposes one field, fault or membership
+ * change at a time, and keeps each proposal that the loader accepts. New fields and kinds of faults are therefore drawn without a
+ * change here.
  */
 import { z } from "zod";
 import { knownNames } from "../../../sim/cli/known.ts";
@@ -12,15 +13,18 @@ import { faultKinds } from "../../../sim/engine/world/faults/index.ts";
 import { choicesFor, SLOW_SYNCS } from "./choices.ts";
 import { drawValue, fieldsOf, type Schema } from "./draw-value.ts";
 
-/** A scenario as a file contains it. */
+/** A scenario in the form that its YAML file has, before it is parsed. */
 export type DrawnScenario = Readonly<Record<string, unknown>>;
 
 const SCHEMA = z.toJSONSchema(scenarioSchema, { io: "input" }) as Schema;
 const FIELDS = new Map(fieldsOf(SCHEMA));
 
-/** Their fields are proposed one by one. */
+/** The sections whose fields are proposed one by one, rather than as a whole object. */
 const SECTIONS = new Set(["cluster", "network", "disk", "workload", "budget", "phases"]);
-/** In how many scenarios a field is proposed. Most faults need one of those that are named. */
+/**
+ * The probability that a field is proposed. These fields are proposed more often than others, because most faults need one of
+ * them.
+ */
 const SHARES: Readonly<Record<string, number>> = {
   durability: 0.9,
   transport: 0.8,
@@ -56,7 +60,7 @@ export function drawScenario(seed: number): DrawnScenario {
       propose(path, drawValue(schema, path, choices, own));
   }
 
-  /** @param schemaOf the schema of the item with these draws */
+  /** @param schemaOf returns the schema of an item, given the item's source of randomness */
   function proposeItems(list: string, count: number, schemaOf: (draw: Draw) => Schema): void {
     for (let at = 0; at < count; at++) {
       const own = draw.at(list).at(at);
@@ -77,7 +81,7 @@ export function drawScenario(seed: number): DrawnScenario {
       propose(["workload", "mix", kind], draw.at("weight").int(kind, 1, 4));
     for (const kind of ["get", "set"]) propose(["workload", "mix", kind], draw.at("usual").int(kind, 1, 4));
   }
-  // By themselves, the protocol and its operations would seldom meet.
+  // Independent draws would seldom combine the Redis protocol with the operations that need it.
   if (draw.uniform("pipelines") < PIPELINES_SHARE && propose(["workload", "protocol"], "redis")) {
     for (const kind of ["pipeline", "transaction"]) propose(["workload", "mix", kind], 8);
     if (draw.uniform("batched") < 0.3) propose(["thresholds", "pipelineOrder"], 1);
@@ -96,7 +100,7 @@ export function drawScenario(seed: number): DrawnScenario {
   return scenario;
 }
 
-/** The sizes, which keep a run cheap. */
+/** Draws a scenario without faults, with sizes small enough to keep a run cheap. */
 function calmScenario(seed: number, machines: number, draw: Draw): DrawnScenario {
   const deadlineMs = draw.pick("deadline", [500, 1000, 1000, 3000]);
   const scenario = {

@@ -1,12 +1,12 @@
-/** Draws a value of a JSON Schema. The schema gives the fields and the kinds; the caller gives the quantities. */
+/** Draws a value that matches a JSON Schema. The schema supplies the structure, and the caller supplies the values to choose from. */
 import type { z } from "zod";
 import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 
 export type Schema = z.core.JSONSchema.JSONSchema;
 
 /**
- * The values to choose from, by the end of a path: `lasts`, or `ttl.lasts`. The longest end that matches wins. In a path, the `kind`
- * of an object comes before its fields: `faults.loss.share`. A field with an empty list is left out.
+ * The values to choose from, keyed by the suffix of a field's path, such as `lasts` or `ttl.lasts`. The longest matching suffix
+ * wins. In a path, the `kind` of an object comes before its fields: `faults.loss.share`. A field with an empty list is left out.
  */
 export type Choices = Readonly<Record<string, readonly unknown[]>>;
 
@@ -16,7 +16,7 @@ export function fieldsOf({ properties = {} }: Schema): [string, Schema][] {
   return Object.entries(properties as Record<string, Schema>);
 }
 
-/** Undefined if nothing says what the value could be. */
+/** Returns undefined if neither `choices` nor the schema supplies a value. */
 export function drawValue(schema: Schema, path: readonly string[], choices: Choices, draw: Draw): unknown {
   const given = path.map((_, at) => choices[path.slice(at).join(".")]).find((list) => list !== undefined);
   const listed = given ?? schema.enum ?? (schema.const === undefined ? undefined : [schema.const]);

@@ -1,6 +1,6 @@
 /**
- * Runs one command after the other in a process that stays. A new process and its worker threads need two seconds of CPU
- * time to load and compile the bundle, and most commands of the tests then need a tenth of that.
+ * Runs commands one after another in a long-lived process. A new process and its worker threads need two seconds of CPU time to
+ * load and compile the bundle, and most commands in the tests need only a tenth of that.
  */
 import { fork } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
@@ -24,19 +24,22 @@ export interface Command {
   readonly testFile: string | undefined;
 }
 
-/** The variables that may differ between the commands of a process. Its threads keep the environment of their start. */
+/**
+ * The only environment variables that may differ between the commands of one process. Its worker threads keep the environment
+ * that they started with.
+ */
 export const DISPLAY_VARIABLES = ["COLUMNS", "FORCE_COLOR", "NO_COLOR"];
 
-/** What `process.js` writes to both streams after a command, with its exit code, and what it knows. */
+/** The marker that `process.js` writes to both streams after a command. It contains the exit code and the process's `Knowledge`. */
 const END = /\0end (\d+) (\w+)\n$/;
 
-/** A command that hangs is killed. */
+/** A command that runs longer than this is killed. */
 export const LIMIT_MS = isFull ? 3_000_000 : 600_000;
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url)).replace(/\/$/, "");
 
 interface WarmProcess {
-  /** Whether the command gets what a new process would give it. */
+  /** Whether the command would behave in this process as it would in a new one. */
   suits(command: Command): boolean;
   run(command: Command): Promise<Ended>;
   end(): void;
@@ -52,7 +55,7 @@ export function runWarm(command: Command): Promise<Ended> {
       current = startProcess(command.env);
     }
     const ended = await current.run(command);
-    // A process prints each warning only once.
+    // A process prints each warning only once, so replace it after a warning.
     if (/^warning: /m.test(ended.stderr)) current.end();
     return ended;
   });
@@ -67,7 +70,7 @@ function startProcess(env: NodeJS.ProcessEnv): WarmProcess {
     stdio: ["ignore", "pipe", "pipe", "ipc"],
   });
   const printed = { stdout: "", stderr: "" };
-  /** The text of each file that it may have loaded. */
+  /** The content of each file that the process may have loaded, to detect later edits. */
   const loaded = new Map<string, string | null>();
   const projects = new Projects();
   let finish: ((code: number | null) => void) | undefined;
@@ -118,10 +121,10 @@ function fixedPartOf(env: NodeJS.ProcessEnv): string {
   return JSON.stringify(Object.entries(env).filter(([name]) => !DISPLAY_VARIABLES.includes(name)));
 }
 
-/** Files of a user's project that a process reads only once. */
+/** Matches the files of a user's project that a process reads only once. */
 const SOURCE = /(?:\.[cm]?[jt]sx?|\.sql|\.env|\.ya?ml|package\.json|tsconfig.*\.json)$/;
 
-/** The folder of a command, and those of the sources that it names. */
+/** Returns the command's working folder, and the folders of the source files in its arguments. */
 function foldersOf({ args, cwd }: Command): string[] {
   const named = args
     .map((word) => resolve(cwd, word.replace(/#.*/, "")))

@@ -1,15 +1,16 @@
-/** What a process knows after a command: nothing of any project, the names of services, or their secrets too. */
+/** What a process has learnt about a user's project after a command: nothing, the names of its services, or its secrets too. */
 export type Knowledge = "nothing" | "services" | "secrets";
 
 /**
- * Decides which commands a process that stays may run. What it has learnt of services changes what later commands hide.
- * So it forgets all that when a command has another project or comes from another test file, and then cannot go back.
+ * Decides which commands the long-lived process may run. What it has learnt about a project changes which text later commands
+ * redact. So it forgets a project when a command uses another one or comes from another test file, and cannot return to that
+ * project afterwards.
  */
 export class Projects {
   private knowledge: Knowledge = "nothing";
   private current = 0;
   private testFile: string | undefined;
-  /** The number of the project to which each folder with services belongs. */
+  /** The project number of each folder that contains services. */
   private readonly numbers = new Map<string, number>();
 
   admits(folders: readonly string[], testFile: string | undefined): boolean {
@@ -17,7 +18,7 @@ export class Projects {
     const isCurrent = folders
       .flatMap((folder) => this.numbersNear(folder))
       .every((each) => each === this.current);
-    // Each command must find its secrets by itself.
+    // A process that already knows secrets is not reused, because each command must prove that it finds them itself.
     return isCurrent && testFile === this.testFile && this.knowledge !== "secrets";
   }
 
@@ -33,13 +34,16 @@ export class Projects {
     if (knowledge !== "nothing") for (const folder of folders) this.numbers.set(folder, this.current);
   }
 
-  /** A command without a folder may replay a plan of the command before it. */
+  /**
+   * Whether the command starts a new project. A command without a folder does not, because it may replay a plan of the previous
+   * command.
+   */
   private isAnother(folders: readonly string[], testFile: string | undefined): boolean {
     const areNew = folders.every((folder) => this.numbersNear(folder).length === 0);
     return areNew && (folders.length > 0 || testFile !== this.testFile);
   }
 
-  /** Of the folder itself, and of those above and below it. */
+  /** Returns the project numbers of the folder, its ancestors and its descendants. */
   private numbersNear(folder: string): number[] {
     const isIn = (inner: string, outer: string): boolean => `${inner}/`.startsWith(`${outer}/`);
     return [...this.numbers].flatMap(([known, number]) =>
