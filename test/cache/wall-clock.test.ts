@@ -27,13 +27,13 @@ describe.each([
   ["async-primary", 3],
   ["paxos", 3],
   ["multi-paxos", 3],
-])("under %s, with %i nodes", (name, count) => {
+])("wall clock steps under %s, with %i nodes", (name, count) => {
   function start(options: Partial<CacheOptions> = {}): Cache {
     cluster = createCluster(count, { policy: policyNamed(name), ...options });
     return cluster.node("n1");
   }
 
-  test("nothing is served that expired while the machine slept", async () => {
+  test("a value that expired while the machine slept is not served", async () => {
     const cache = start();
     await cluster.await(cache.set("short", 1, MINUTE_MS));
     await cluster.await(cache.set("long", 1, 2 * HOUR_MS));
@@ -44,7 +44,7 @@ describe.each([
     expect(await get(cache, "short")).toBe(2);
   });
 
-  test("a wall clock that is set back lets nothing live longer, and new values live as long as they should", async () => {
+  test("a step back extends no TTL, and new values get their full TTL", async () => {
     const cache = start();
     await cluster.await(cache.set("old", 1, MINUTE_MS));
     await cluster.await(cache.set("touched", 1, MINUTE_MS));
@@ -71,7 +71,7 @@ describe.each([
     expect(await get(cache, "loaded")).toBe(2);
   });
 
-  test("a step back keeps no node from writing, also if its replicas have not looked at their clocks yet", async () => {
+  test("a step back does not block writes, even before the replicas have noticed it", async () => {
     const cache = start({ replication: 1 });
     const keys = ["a", "b", "c", "d", "e", "f"];
     await cluster.await(cache.set("first", 1, MINUTE_MS));
@@ -80,7 +80,7 @@ describe.each([
     expect(await Promise.all(keys.map((key) => get(cache, key)))).toEqual(keys);
   });
 
-  test("one that was wrong for a while does no harm when it is put right", async () => {
+  test("TTLs stay correct across repeated forward and backward steps", async () => {
     const cache = start();
     for (const byMs of [HOUR_MS, -HOUR_MS, -2 * HOUR_MS, 2 * HOUR_MS, 300, -300]) {
       await cluster.await(cache.set("before", byMs, MINUTE_MS));
@@ -94,7 +94,7 @@ describe.each([
   });
 });
 
-test("what has ended is not listed after the wall clock was set back", async () => {
+test("countKeys omits an expired key after the wall clock was set back", async () => {
   cluster = createCluster(1);
   const cache = cluster.node("n1");
   await cache.set("old", 1, MINUTE_MS);
@@ -103,7 +103,7 @@ test("what has ended is not listed after the wall clock was set back", async () 
   expect(await cache.countKeys()).toBe(0);
 });
 
-test("a program that is held up between its looks at two clocks takes that for no step of the wall", () => {
+test("WallWatch does not mistake a pause between its two clock reads for a wall clock step", () => {
   let trueMs = 0;
   let heldUpMs = 0;
   const clock = {
@@ -123,7 +123,7 @@ test("a program that is held up between its looks at two clocks takes that for n
   expect(steps).toEqual([0, 0, 0, 0, 0, 0, 0]);
 });
 
-test("near copies from before a sleep are not served, whatever is left of their time", async () => {
+test("near-cache copies from before the machine slept are not served, whatever their TTL", async () => {
   cluster = createCluster(4, { nearCopies: { staleMsMax: 10_000 } });
   const [writer, reader] = [cluster.node("n1"), cluster.node("n4")];
   await cluster.await(writer.set("short", 1, MINUTE_MS));

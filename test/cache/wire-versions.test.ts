@@ -68,8 +68,8 @@ function start(releases: Record<string, keyof typeof RELEASES>) {
 const write = (name: string, value: string) => cluster.await(cluster.node(name).set("k", value));
 const read = (name: string) => cluster.await(cluster.node(name).get("k"));
 
-describe("two releases", () => {
-  test("begin with the oldest version that both know, and go up to the latest at the first answer", async () => {
+describe("nodes of different releases", () => {
+  test("start with the oldest wire version, and switch to the newest after the first response", async () => {
     const { versions, rejected } = start({ n1: "second", n2: "second", n3: "second" });
     await write("n1", "a");
     expect(versions("n1>n2")).toEqual([2, 3]);
@@ -79,7 +79,7 @@ describe("two releases", () => {
     expect(rejected()).toEqual([{}, {}, {}]);
   });
 
-  test("stay with what the older one knows, each pair by itself", async () => {
+  test("use the newest wire version that each pair supports", async () => {
     const { versions, rejected } = start({ n1: "second", n2: "first", n3: "second" });
     await write("n1", "a");
     await write("n3", "b");
@@ -89,7 +89,7 @@ describe("two releases", () => {
     expect(rejected()).toEqual([{}, {}, {}]);
   });
 
-  test("get along through an upgrade to the release after next, and back", async () => {
+  test("keep working through two rolling upgrades and two rolling downgrades", async () => {
     const releases: Parameters<typeof start>[0] = { n1: "first", n2: "first", n3: "first" };
     const { rejected } = start(releases);
     await write("n1", "0");
@@ -108,7 +108,7 @@ describe("two releases", () => {
     expect(rejected()).toEqual([{}, {}, {}]);
   });
 
-  test("that have none in common count what they do not know, and say so once", async () => {
+  test("with no common wire version count the rejected frames, and log it once per peer", async () => {
     start({ n1: "third", n2: "first", n3: "first" });
     await write("n2", "a");
     await cluster.pass(10_000);
@@ -125,7 +125,7 @@ describe("two releases", () => {
   });
 });
 
-test("a node that is spoken to in a version of before its time says what it knows", async () => {
+test("agree on a newer wire version after one rejects a version that is too old", async () => {
   const { versions, rejected } = start({ n1: "second", n2: "third" });
   await write("n1", "a");
   expect(versions("n1>n2")).toEqual([2, 3]);
@@ -133,7 +133,7 @@ test("a node that is spoken to in a version of before its time says what it know
   expect(cluster.node("n2").getAuditLog({ type: "cache.node.incompatible" })).toEqual([]);
 });
 
-test("a release that knows nothing of later versions reads the same epoch", async () => {
+test("a release that knows only wire version 2 reads the same epoch from newer releases' frames", async () => {
   cluster = createCluster(1);
   const ping: Message = { type: "ping", incarnation: 1, request: 1 };
   for (const formats of [[two], [two, three], [two, three, four]]) {

@@ -4,7 +4,7 @@ import type { PolicyKit } from "../../src/replication/policy-kit.ts";
 import { counterAt } from "../../src/policies/primary/epochs.ts";
 import { createWriteStream } from "../../src/policies/primary/stream.ts";
 
-test("what a primary writes since it leads again stays on its way when it hears of a leader before", async () => {
+test("a primary keeps resending a write when told to drop an earlier epoch, but not its own epoch", async () => {
   const clock = createControlledClock(0);
   const sent: string[] = [];
   const kit = {

@@ -69,7 +69,7 @@ test("a torn tail loses only the unfinished write", async () => {
     });
 });
 
-test("each damaged file is kept, and the next start is an ordinary one", async () => {
+test("each damaged log is kept under a numbered name, and the next start reports no damage", async () => {
   const folder = await mkdtemp(join(tmpdir(), "damaged-log-"));
   onTestFinished(() => rm(folder, { recursive: true }));
   const start = () => {
@@ -89,7 +89,7 @@ test("each damaged file is kept, and the next start is an ordinary one", async (
 });
 
 test.each(["abd", "quorum", "paxos", "multi-paxos", "chain", "async-primary"])(
-  "under %s, a member gets the current values from its peers",
+  "under %s, a member with a damaged log gets the current values from its peers",
   async (policy) => {
     const cluster = createDurableCluster(3, { policy: policyNamed(policy) });
     await cluster.openAll();

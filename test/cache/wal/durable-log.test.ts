@@ -137,7 +137,7 @@ test("an append writes only its own entries, and compaction frees a dropped pref
   expect((await open(disk.afterCrash(1))).log).toMatchObject({ firstIndex: 196, lastIndex: 200 });
 });
 
-test("damage that hides a truncation does not bring the entries back", async () => {
+test("a corrupted truncation entry does not bring the truncated entries back", async () => {
   const disk = new FakeDisk();
   const { log } = await open(disk);
   log.append(["a", "b"], ignore);
@@ -159,7 +159,7 @@ test("only removals may use the reserve of a full disk", async () => {
   expect(append.mock.calls.map(([, purposeOf]) => purposeOf?.())).toEqual([null, "deletion"]);
 });
 
-test("without a disk, changes are kept at once, and invalid ones change nothing", () => {
+test("a PolicyLog without a disk confirms changes at once, and invalid changes have no effect", () => {
   const log = new PolicyLog(null);
   const done = vi.fn<(end: string) => void>();
   log.append(["a", "b", null], done);

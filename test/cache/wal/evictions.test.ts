@@ -45,14 +45,14 @@ test.each(["multi-paxos", "paxos"])(
   },
 );
 
-test("an evicted key that a listing has left out stays absent after a crash", async () => {
+test("an evicted key that listKeys has omitted stays absent after a crash", async () => {
   await evictOld(3, "multi-paxos");
   expect((await cluster.await(cluster.node("n1").listKeys())).keys).toEqual([]);
   expect(await hasOldAfterCrash()).toBe(false);
 });
 
 test.each([1, 3])(
-  "an evicted value whose stub was forgotten stays absent after a crash of %i nodes",
+  "an evicted value stays absent after its record is dropped and %i nodes crash",
   async (nodes) => {
     await evictOld(nodes, "multi-paxos", 1);
     await cluster.pass(1000);
@@ -86,7 +86,7 @@ async function oldAtRestartedNode(): Promise<unknown> {
 }
 
 test.each(["quorum", "async-primary"])(
-  "under %s, a miss removes the value from a replica that was stopped",
+  "under %s, a miss of an evicted value also removes it from a replica that was stopped",
   async (policy) => {
     await evictWhileStopped(policy);
     expect(await cluster.await(cluster.node("n1").get("old"))).not.toBe(1);

@@ -41,7 +41,7 @@ test.each(["multi-paxos", "paxos", "abd", "quorum", "async-primary"])(
   },
 );
 
-test("an absent node is not fenced while stubs have capacity", async () => {
+test("an absent node is not fenced while there is still capacity for eviction records", async () => {
   await writeWithoutThird("multi-paxos", 5);
   expect(cluster.node("n1").members().epoch).toBe(1);
 });

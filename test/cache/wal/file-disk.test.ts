@@ -41,9 +41,9 @@ async function failure(promise: Promise<unknown>): Promise<DiskError> {
   );
 }
 
-describe("a disk that is a file", () => {
+describe("the file-backed disk", () => {
   test.skipIf(process.platform === "win32")(
-    "makes new and existing data files private, and no others",
+    "restricts the permissions of new and existing data files, and of no other files",
     async () => {
       const folder = newFolder();
       const modesOf = (...names: string[]): number[] =>
@@ -66,7 +66,7 @@ describe("a disk that is a file", () => {
     },
   );
 
-  test("has nothing at first, and makes neither a file nor a folder by being read", async () => {
+  test("reads as empty at first, without creating a file or folder", async () => {
     const folder = newFolder();
     const disk = createFileDisk(folder);
     expect(await text(disk)).toBe("");
@@ -74,7 +74,7 @@ describe("a disk that is a file", () => {
     await disk.close();
   });
 
-  test("gives back what was appended, to the next process as well", async () => {
+  test("returns appended data, also after it is reopened", async () => {
     const folder = join(newFolder(), "deep", "down");
     const disk = createFileDisk(folder);
     await disk.append(bytes("one "));
@@ -94,7 +94,7 @@ describe("a disk that is a file", () => {
     expect(readFileSync(join(folder, "log"), "utf8")).toBe("one two three");
   });
 
-  test("keeps the order of what it is asked for, without anybody waiting", async () => {
+  test("performs concurrent operations in call order", async () => {
     const disk = createFileDisk(newFolder());
     const done: string[] = [];
     const note = (name: string) => () => done.push(name);
@@ -112,7 +112,7 @@ describe("a disk that is a file", () => {
     await disk.close();
   });
 
-  test("takes a thousand appends and syncs at once", async () => {
+  test("keeps a thousand concurrent appends and syncs in order", async () => {
     const disk = createFileDisk(newFolder());
     const calls = Array.from({ length: 1000 }, (_, index) =>
       Promise.all([disk.append(bytes(`${index},`)), disk.sync()]),
@@ -122,7 +122,7 @@ describe("a disk that is a file", () => {
     await disk.close();
   });
 
-  test("is replaced as a whole, whatever a process before had begun", async () => {
+  test("replaces its whole contents, even with a leftover log.new from an earlier process", async () => {
     const folder = newFolder();
     mkdirSync(folder);
     writeFileSync(join(folder, "log.new"), "half of what somebody wanted to wr");
@@ -139,7 +139,7 @@ describe("a disk that is a file", () => {
     expect(existsSync(join(folder, "log.new"))).toBe(false);
   });
 
-  test("keeps the old file when the new one cannot be made", async () => {
+  test("keeps the old file when writing the replacement fails", async () => {
     const folder = newFolder();
     const disk = createFileDisk(folder);
     await disk.append(bytes("old"));
@@ -155,7 +155,7 @@ describe("a disk that is a file", () => {
     await disk.close();
   });
 
-  test("says what is wrong when the folder cannot be used", async () => {
+  test("fails with disk-failed and the path when its folder cannot be created", async () => {
     const folder = newFolder();
     writeFileSync(folder, "a file");
     const disk = createFileDisk(join(folder, "data"));
@@ -165,7 +165,7 @@ describe("a disk that is a file", () => {
     await disk.close();
   });
 
-  test.skipIf(!existsSync("/dev/full"))("says when there is no room", async () => {
+  test.skipIf(!existsSync("/dev/full"))("reports ENOSPC as a full disk", async () => {
     const folder = newFolder();
     mkdirSync(folder);
     symlinkSync("/dev/full", join(folder, "log"));
@@ -176,7 +176,7 @@ describe("a disk that is a file", () => {
     await disk.close();
   });
 
-  test("does not pass for a new one when something has emptied it", async () => {
+  test("reports an error if a log that had data is now empty", async () => {
     const folder = newFolder();
     const disk = createFileDisk(folder);
     await disk.append(bytes("one"));
@@ -189,7 +189,7 @@ describe("a disk that is a file", () => {
     await emptied.close();
   });
 
-  test("is not damaged while another process has the folder", async () => {
+  test("reports a folder locked by another process as in use, not as a damaged log", async () => {
     const folder = newFolder();
     const disk = createFileDisk(folder);
     await disk.append(bytes("x"));
@@ -206,7 +206,7 @@ describe("a disk that is a file", () => {
     await refused.close();
   });
 
-  test("keeps what it has when its length was not to be had at first", async () => {
+  test("keeps existing data when reading the file's size fails at first", async () => {
     const folder = newFolder();
     mkdirSync(folder);
     writeFileSync(join(folder, "log"), "what was there");
@@ -229,7 +229,7 @@ describe("a disk that is a file", () => {
     await disk.close();
   });
 
-  test("writes nothing behind a failed sync that was asked for meanwhile", async () => {
+  test("rejects an append that was queued during a sync that failed", async () => {
     let meanwhile: Promise<DiskError> | undefined;
     const open: typeof COMPUTER.open = async (path, flags) =>
       Object.assign(await COMPUTER.open(path, flags), {
@@ -246,7 +246,7 @@ describe("a disk that is a file", () => {
     await disk.close();
   });
 
-  test("belongs to whoever opens it last in a process, however often", async () => {
+  test("is owned by the last instance opened in a process, and earlier instances cannot write", async () => {
     const folder = newFolder();
     const disks: FileDisk[] = [];
     const starts = Array.from({ length: 12 }, (_, start) => `${start} `);
@@ -261,7 +261,7 @@ describe("a disk that is a file", () => {
     for (const disk of disks) await disk.close();
   });
 
-  test("closes once, and is of no use then", async () => {
+  test("may be closed twice, and rejects appends and syncs afterwards", async () => {
     const disk = createFileDisk(newFolder());
     const appended = disk.append(bytes("x"));
     await Promise.all([disk.close(), disk.close()]);
@@ -271,7 +271,7 @@ describe("a disk that is a file", () => {
   });
 });
 
-test("a log cut off at any byte of the file gives back every entry before", async () => {
+test("a log file truncated at any byte yields every complete entry", async () => {
   const format = createLogFormat();
   const incarnationState = {
     node: "n1",

@@ -12,7 +12,7 @@ function newFolder(): (own?: Partial<Computer>) => Promise<FolderLock> {
   return (own) => lockFolder({ ...COMPUTER, holders: new Map(), ...own }, folder, async () => {});
 }
 
-test("a process whose link came too late, and was cleared away, keeps others out when its turn comes", async () => {
+test("a folder lock stays exclusive when its symlink was created late and removed by another process", async () => {
   const lock = newFolder();
   const visit = async (): Promise<void> => (await lock()).release();
   const late = { symlink: true, rm: true };
@@ -33,7 +33,7 @@ test("a process whose link came too late, and was cleared away, keeps others out
   await slow.release();
 });
 
-test("a process that cannot clear away an old link keeps others out", async () => {
+test("a folder lock stays exclusive when removing an old symlink fails", async () => {
   const lock = newFolder();
   await (await lock()).release();
   const held = await lock({ rm: () => Promise.reject(new Error("EPERM")) });

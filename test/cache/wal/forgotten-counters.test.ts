@@ -12,7 +12,7 @@ const [LOADED, DELETED] = Array.from({ length: 20 }, (_, index) => `k${index}`).
 ) as [string, string];
 
 test.each(soundPolicies)(
-  "under %s, a load does not replace a later write when the replica restarts, who had forgotten a deletion",
+  "under %s, a slow load does not overwrite a later write after a tombstone is dropped and a restart",
   async (name) => {
     cluster = createDurableCluster(2, {
       policy: policyNamed(name),

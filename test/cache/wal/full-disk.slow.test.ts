@@ -114,7 +114,7 @@ describe("a log that filled its disk without a reserve, as in earlier releases",
   });
 });
 
-test("multi-paxos serves reads while no disk takes a single byte, also of a key whose write failed", async () => {
+test("multi-paxos serves reads while all disks are full, even of a key whose write failed", async () => {
   const cluster = createDurableCluster(3, { policy: policyNamed("multi-paxos") });
   await cluster.openAll();
   await cluster.await(cluster.node("n1").set("k", "old", HOUR_MS));
@@ -133,7 +133,7 @@ test("multi-paxos serves reads while no disk takes a single byte, also of a key 
   expect(await cluster.await(cluster.node("n3").get("k"))).toBe("newer");
 });
 
-test("writes that arrive during a background compaction do not use up its reserve", async () => {
+test("writes during a background compaction do not use up the compaction's reserved disk space", async () => {
   const keys = 100;
   const disk = createSmallVolume(3.6 * keys * VALUE_BYTES).open();
   const cluster = createManualCluster(1, { limits: { logSlackBytes: 1000 } });

@@ -92,7 +92,7 @@ const MOMENTS: Record<string, (disk: FakeDisk, step: Step) => Promise<unknown>> 
 
 describe.each(Object.entries(WRITES))("kit.%s", (_name, { write, read, expected }) => {
   test.each(Object.entries(MOMENTS))(
-    "called %s survives a power loss once it is kept",
+    "called %s survives a power loss once its callback reports it as kept",
     async (_when, run) => {
       const first = new FakeDisk();
       const { kit: earlier } = await open(first);
@@ -114,7 +114,7 @@ describe.each(Object.entries(WRITES))("kit.%s", (_name, { write, read, expected 
 });
 
 test.each(["done", "disk-failed"] as const)(
-  "saving the durable value again is not kept before it has replaced a save in between (%s)",
+  "durable.save of a, b, then a again confirms the last only after b is overwritten (%s)",
   async (outcome) => {
     const disk = new FakeDisk();
     const { kit } = await open(disk);
@@ -132,7 +132,7 @@ test.each(["done", "disk-failed"] as const)(
   },
 );
 
-test("keeping an older record does not replace a newer one after a restart", async () => {
+test("kit.keep of an older record does not replace a newer record after a restart", async () => {
   const disk = new FakeDisk();
   const { kit } = await open(disk);
   for (const record of [recordOf("new", 2), recordOf("old", 1)])
@@ -140,7 +140,7 @@ test("keeping an older record does not replace a newer one after a restart", asy
   expect(valueOf(await afterPowerLoss(disk))).toBe("new");
 });
 
-test("a promise that was taken over from a peer survives a restart, and is no dropped tombstone", async () => {
+test("a promised counter learned from a peer survives a restart, and is not counted as forgotten", async () => {
   const disk = new FakeDisk();
   const { kit } = await open(disk);
   kit.store.notePromised(500);

@@ -31,8 +31,8 @@ function rotten(disk: FakeDisk, at: number): FakeDisk {
   return new FakeDisk(bytes);
 }
 
-describe("a node with a journal", () => {
-  test("confirms nothing before it is synced", async () => {
+describe("a node with a write-ahead log", () => {
+  test("acknowledges a write only after a majority has synced it", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     for (const name of cluster.names) cluster.disk(name).isPrompt = false;
@@ -58,7 +58,7 @@ describe("a node with a journal", () => {
     expect(cluster.node("n1").getStateSnapshot().records.size).toBe(0);
   });
 
-  test("reads what it has without waiting for the disk", async () => {
+  test("serves reads without waiting for a pending disk write", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     await cluster.await(cluster.node("n1").set("k", "old"));
@@ -71,7 +71,7 @@ describe("a node with a journal", () => {
     expect(await cluster.node("n2").get("k")).toBe("old");
   });
 
-  test("shares the sync of all that waits, and asks once for what is sent again and again", async () => {
+  test("appends and syncs only once for a write that the coordinator retries", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     const disk = cluster.disk("n2");
@@ -85,7 +85,7 @@ describe("a node with a journal", () => {
     await cluster.await(set);
   });
 
-  test("loses nothing it confirmed when all lose power at once, and votes at once", async () => {
+  test("loses no acknowledged write when all nodes lose power, and needs no catch-up", async () => {
     cluster = createDurableCluster(5);
     await cluster.openAll();
     const keys = Array.from({ length: 40 }, (_, index) => `k${index}`);
@@ -102,7 +102,7 @@ describe("a node with a journal", () => {
     }
   });
 
-  test("begins an incarnation of its own each time, and so never issues a version twice", async () => {
+  test("uses a new incarnation number at each start, so that versions are never reused", async () => {
     cluster = createDurableCluster(1);
     const versions: (string | null)[] = [];
     for (let incarnation = 1; incarnation <= 3; incarnation++) {
@@ -117,7 +117,7 @@ describe("a node with a journal", () => {
     expect(await cluster.await(cache.get("k1"))).toBe(1);
   });
 
-  test("goes by the clock on the wall for what expired while it was down", async () => {
+  test("uses the wall clock to expire values whose TTL passed while it was down", async () => {
     cluster = createDurableCluster(1);
     await cluster.open("n1");
     await cluster.await(cluster.node("n1").set("short", "v", 1000));
@@ -140,7 +140,7 @@ describe("a node with a journal", () => {
     expect(cluster.node("n1").getStateSnapshot().records.size).toBe(1);
   });
 
-  test("keeps its log within bounds, whatever is written over and over", async () => {
+  test("compacts its log so that repeated overwrites keep it small", async () => {
     cluster = createDurableCluster(1, { limits: { logSlackBytes: 500 } });
     await cluster.open("n1");
     let longest = 0;
@@ -170,7 +170,7 @@ describe("a node with a journal", () => {
     expect(cluster.clock.getPendingTimerCount()).toBe(0);
   });
 
-  test("tells what it found in its audit log", async () => {
+  test("records the replayed records and dropped bytes in the audit log at startup", async () => {
     cluster = createDurableCluster(1);
     await cluster.open("n1");
     await cluster.await(cluster.node("n1").set("k", "v"));
@@ -183,8 +183,8 @@ describe("a node with a journal", () => {
   });
 });
 
-describe("a journal that cannot be vouched for", () => {
-  test("is damaged: the node catches up before it votes", async () => {
+describe("a node whose write-ahead log cannot be trusted", () => {
+  test("catches up before it votes if the log is damaged", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     for (const key of ["a", "b", "c"]) await cluster.await(cluster.node("n1").set(key, key));
@@ -214,7 +214,7 @@ describe("a journal that cannot be vouched for", () => {
     expect(cluster.node("n2").getStateSnapshot().records.size).toBe(3);
   });
 
-  test("is gone: the node must be told, and catches up", async () => {
+  test("catches up if the log is missing and it starts with rejoin", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     await cluster.await(cluster.node("n1").set("k", "v"));
@@ -227,7 +227,7 @@ describe("a journal that cannot be vouched for", () => {
     expect(cluster.node("n2").getStateSnapshot().records.size).toBe(1);
   });
 
-  test("is that of an incarnation which had not caught up: the next one must, again", async () => {
+  test("still has to catch up if it crashed before its previous catch-up finished", async () => {
     cluster = createDurableCluster(3, { limits: { logSlackBytes: 100 } });
     await cluster.openAll();
     await cluster.await(cluster.node("n1").set("k", "v"));
@@ -248,7 +248,7 @@ describe("a journal that cannot be vouched for", () => {
     expect(isCaughtUp("n2")).toBe(true);
   });
 
-  test("has lost even its number: the node takes one above every incarnation before, or is given one", async () => {
+  test("takes a higher or the configured incarnation number if the log's header is damaged", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     cluster.crash("n2");
@@ -264,7 +264,7 @@ describe("a journal that cannot be vouched for", () => {
     expect(cluster.node("n2").getStateSnapshot().incarnations.get("n2")).toBe(taken + 9);
   });
 
-  test("belongs to another node, or to a later incarnation: it is refused and left alone", async () => {
+  test("rejects a log of another node or a later incarnation, and leaves it unchanged", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     for (const name of cluster.names) cluster.crash(name);
@@ -280,8 +280,8 @@ describe("a journal that cannot be vouched for", () => {
   });
 });
 
-describe("a disk that is full", () => {
-  test("refuses stores, counts them, and goes on reading", async () => {
+describe("a full disk", () => {
+  test("makes the node reject and count writes while it keeps serving reads", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     await cluster.await(cluster.node("n1").set("k", "old"));
@@ -307,7 +307,7 @@ describe("a disk that is full", () => {
     }
   });
 
-  test("is not blamed when the store has no room", async () => {
+  test("is not reported when a write is rejected because the in-memory store is full", async () => {
     cluster = createDurableCluster(3, { eviction: "refuse", limits: { recordsMax: 1 } });
     await cluster.openAll();
     await cluster.pass(1000);
@@ -319,7 +319,7 @@ describe("a disk that is full", () => {
     for (const name of cluster.names) expect(cluster.node(name).getStats().disk).toBeUndefined();
   });
 
-  test("keeps a node from starting, which may then be tried again", async () => {
+  test("fails the node's start without changing the log, and a later start succeeds", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     await cluster.await(cluster.node("n1").set("k", "v"));
@@ -334,7 +334,7 @@ describe("a disk that is full", () => {
     expect(cluster.node("n2").getStateSnapshot().records.size).toBe(1);
   });
 
-  test("has no room for a second log, and the node starts with the old one", async () => {
+  test("lets the node start on its old log when there is no space for a compacted copy", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     for (let key = 0; key < 20; key++) await cluster.await(cluster.node("n1").set(`k${key}`, key));
@@ -351,7 +351,7 @@ describe("a disk that is full", () => {
 });
 
 describe("a sync that fails", () => {
-  test("confirms nothing, and what it was for is not there; the log is written anew", async () => {
+  test("does not acknowledge the write, and the log is rewritten once the disk recovers", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     await cluster.await(cluster.node("n1").set("k", "old"));
@@ -370,7 +370,7 @@ describe("a sync that fails", () => {
     expect(await cluster.await(cluster.node("n3").get("k"))).toBe("newest");
   });
 
-  test("makes a coordinator that owns the key count on the others", async () => {
+  test("on the coordinator still lets the write succeed through the other replicas", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     cluster.disk("n1").failuresLeft = 1;
@@ -386,7 +386,7 @@ describe("a sync that fails", () => {
  * forgets, catches up from a and b, and b crashes before the late store of W reaches it. b's confirmation must tell
  * of r's second incarnation all the same, or r's own confirmation, from its first, would still count.
  */
-test("whom it gave what it held is known to a node after a crash", async () => {
+test("a node remembers across a crash which restarted peer has caught up from it", async () => {
   const nodes = ["a", "b", "c", "r"];
   const clock = createControlledClock(0);
   const network = createScriptedNetwork(nodes, () => clock.flush());
@@ -441,7 +441,7 @@ test("whom it gave what it held is known to a node after a crash", async () => {
   for (const cache of caches.values()) await cache.stop();
 });
 
-test("what is asked of a node that is not open yet is dropped", async () => {
+test("a request that arrives before the node has opened its log is dropped", async () => {
   const network = createScriptedNetwork(["n1", "n2"], async () => {});
   const clock = createControlledClock(0);
   const disk = new FakeDisk();
@@ -459,8 +459,8 @@ test("what is asked of a node that is not open yet is dropped", async () => {
   await cache.stop();
 });
 
-describe("options that do not fit each other", () => {
-  test("a start with a typo is not taken for that of a new node", async () => {
+describe("validation of durability options", () => {
+  test("rejects a misspelled start option", async () => {
     const opening = openCache({ disk: new FakeDisk(), durability: "journal", start: "re-join" as "rejoin" });
     await expect(opening).rejects.toThrow('option start: expected "new", "rejoin", or nothing, got re-join');
   });
@@ -491,18 +491,18 @@ describe("options that do not fit each other", () => {
       { durability: "journal", disk: new FakeDisk(), start: "rejoin", incarnation: 1 },
       /^option incarnation: expected 2 or more/,
     ],
-  ] as const)("%s", async (_, options, message) => {
+  ] as const)("openCache rejects %s", async (_, options, message) => {
     const opening = openCache({ transport, clock, ...(options as object) });
     await expect(opening).rejects.toThrow(InvalidArgumentError);
     await expect(opening).rejects.toThrow(message);
   });
 
-  test("a journal without reading it first", () => {
+  test("createCache rejects durability journal and points to openCache", () => {
     const options = { transport, clock, durability: "journal", disk: new FakeDisk() } as const;
     expect(() => createCache(options)).toThrow(/^option durability: expected "memory", or `openCache`/);
   });
 
-  test("none: without a journal it is the same as createCache", async () => {
+  test("openCache without durability options creates an in-memory cache", async () => {
     const cache = await openCache({ transport, clock });
     await cache.set("k", "v");
     expect(await cache.get("k")).toBe("v");

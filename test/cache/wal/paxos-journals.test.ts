@@ -17,8 +17,8 @@ async function restartAll(): Promise<void> {
   await cluster.pass(100);
 }
 
-describe("nodes that decide by Paxos and keep journals", () => {
-  test("read what they have voted for while most disks are full, though other keys are forgotten", async () => {
+describe("paxos nodes with write-ahead logs", () => {
+  test("serve an accepted value while most disks are full, even after other keys' records are dropped", async () => {
     cluster = createDurableCluster(3, { policy: policyNamed("paxos"), timing: TIMING });
     await cluster.openAll();
     await cluster.await(cluster.node("n1").set("kept", "v", LONG_MS));
@@ -32,7 +32,7 @@ describe("nodes that decide by Paxos and keep journals", () => {
     }
   });
 
-  test("know after restarts for what they have voted, and read it though all disks are full", async () => {
+  test("remember their votes across restarts, and serve the value while all disks are full", async () => {
     cluster = createDurableCluster(3, { policy: policyNamed("paxos"), limits: { logSlackBytes: 100 } });
     await cluster.openAll();
     await cluster.await(cluster.node("n1").set("k", "v", LONG_MS));
@@ -52,7 +52,7 @@ describe("nodes that decide by Paxos and keep journals", () => {
     expect(counters()).toEqual(before);
   });
 
-  test("know after restarts that they have forgotten that they have forgotten nothing, and so take values from a file", async () => {
+  test("can still import a snapshot after restarts, since promises do not count as dropped records", async () => {
     cluster = createDurableCluster(3, { policy: policyNamed("paxos") });
     const folder = mkdtempSync(join(tmpdir(), "paxos-journals-"));
     try {

@@ -54,8 +54,8 @@ async function read(bytes: Uint8Array, bytesPerRead?: number) {
   return { ...found, records: new Map([...found.records].sort(([a], [b]) => (a < b ? -1 : 1))) };
 }
 
-describe("a log", () => {
-  test("that is not there is none", async () => {
+describe("readLog", () => {
+  test("returns the status none for an empty log", async () => {
     expect(await read(new Uint8Array(0))).toEqual({
       status: "none",
       life: null,
@@ -66,13 +66,16 @@ describe("a log", () => {
     });
   });
 
-  test.each([1, 7, 50, 1000])("is the same if %i bytes are read at a time", async (bytesPerRead) => {
-    expect(await read(whole, bytesPerRead)).toEqual(await read(whole));
-    const torn = whole.subarray(0, whole.length - 3);
-    expect(await read(torn, bytesPerRead)).toEqual(await read(torn));
-  });
+  test.each([1, 7, 50, 1000])(
+    "gives the same result when reading %i bytes at a time",
+    async (bytesPerRead) => {
+      expect(await read(whole, bytesPerRead)).toEqual(await read(whole));
+      const torn = whole.subarray(0, whole.length - 3);
+      expect(await read(torn, bytesPerRead)).toEqual(await read(torn));
+    },
+  );
 
-  test("gives back the incarnation and the newest record of each key", async () => {
+  test("returns the node's state and the newest record of each key", async () => {
     expect(await read(whole)).toEqual({
       status: "whole",
       life: incarnationState(),
@@ -83,13 +86,13 @@ describe("a log", () => {
     });
   });
 
-  test("has the newer version of a key also where an older one stands behind it", async () => {
+  test("keeps the newer version of a key even if an older version comes later in the log", async () => {
     const newer = record("a", 2);
     const bytes = [format.nodeState(incarnationState()), format.record(newer), format.record(record("a", 1))];
     expect((await read(new Uint8Array(Buffer.concat(bytes)))).records).toEqual(new Map([["a", newer]]));
   });
 
-  test("that ends anywhere holds the entries before, and is whole unless not even the incarnation is", async () => {
+  test("returns the complete entries of a truncated log, which is damaged only without its header", async () => {
     for (let length = 1; length < whole.length; length++) {
       const found = await read(whole.subarray(0, length));
       const entryCount = ends.filter((end) => end <= length).length;
@@ -99,7 +102,7 @@ describe("a log", () => {
     }
   });
 
-  test("that ends anywhere and reads as zeros from there on is no different", async () => {
+  test("returns the complete entries of a log whose tail is zeroed", async () => {
     for (let length = ends[0] as number; length < whole.length; length++) {
       const blank = new Uint8Array(whole.length + 50);
       blank.set(whole.subarray(0, length));
@@ -111,7 +114,7 @@ describe("a log", () => {
     }
   });
 
-  test("of which any single bit has flipped is damaged, and holds only what stands before", async () => {
+  test("reports any single bit flip as damage, and returns only the entries before it", async () => {
     for (let bit = 0; bit < whole.length * 8; bit++) {
       const rotten = whole.slice();
       const at = Math.floor(bit / 8);
@@ -123,25 +126,25 @@ describe("a log", () => {
     }
   });
 
-  test("with a later incarnation and later knowledge goes by the last", async () => {
+  test("uses the last node state entry", async () => {
     const later = incarnationState({ isWhole: false, known: [] });
     const found = await read(Buffer.concat([whole, format.nodeState(later)]));
     expect(found.life).toEqual(later);
     expect(found.records).toEqual(recordsOf(5));
   });
 
-  test("that begins with anything but an incarnation is damaged", async () => {
+  test("reports a log that does not begin with a node state entry as damaged", async () => {
     const found = await read(format.record(record("a", 1)));
     expect(found).toMatchObject({ status: "damaged", life: null, records: new Map() });
   });
 
-  test("that cannot be read is damaged, and says why", async () => {
+  test("reports a disk read error as damage, with its message", async () => {
     const disk = new FakeDisk(whole);
     disk.read = () => Promise.reject(new DiskError("disk-failed", "input/output error"));
     expect(await readLog(disk, format)).toMatchObject({ status: "damaged", problem: "input/output error" });
   });
 
-  test("is read in pieces, wherever they end", async () => {
+  test("reads large entries that span read boundaries", async () => {
     const big = [format.nodeState(incarnationState())];
     const records = new Map<string, CacheRecord>();
     for (let index = 0; index < 40; index++) {
@@ -154,7 +157,7 @@ describe("a log", () => {
     expect(found.records).toEqual(records);
   });
 
-  test("of a later version is left alone", async () => {
+  test("rejects a log in a newer format version", async () => {
     const entry = format.nodeState(incarnationState()).slice();
     // The version is the second byte of the frame.
     entry[9] = 8;
@@ -163,7 +166,7 @@ describe("a log", () => {
     await expect(read(entry)).rejects.toThrow(/its log has version 8, and this release knows 7/);
   });
 
-  describe("of version 1, as an early release wrote it", () => {
+  describe("a log in format version 1", () => {
     // Entries of that release, byte by byte.
     const head = "EAAAAPd7+NQBAQRuMQIBAQRuMgOHCCAZ";
     const plain = "HgAAAO7WTsoCCnBsYWluBQRuMgEBBiJhIgAAgFb+vHhCB1noTkQ=";
@@ -172,14 +175,14 @@ describe("a log", () => {
     const bytesOf = (...entries: string[]) =>
       Buffer.concat(entries.map((entry) => Buffer.from(entry, "base64")));
 
-    test("is read", async () => {
+    test("yields its values and tombstones", async () => {
       const found = await read(bytesOf(head, plain, deleted));
       expect(found).toMatchObject({ status: "whole", life: { node: "n1", incarnation: 2, forgotten: 0 } });
       expect(found.records.get("plain")).toMatchObject({ version: { counter: 5, node: "n2" }, value: '"a"' });
       expect(found.records.get("deleted")).toMatchObject({ version: { counter: 300 }, value: null });
     });
 
-    test("is refused when a record in it cannot be placed, and says why", async () => {
+    test("is rejected with an explanation if it has a touched or loaded value", async () => {
       const reading = read(bytesOf(head, plain, touched, deleted));
       await expect(reading).rejects.toThrow(InvalidArgumentError);
       await expect(reading).rejects.toThrow(
@@ -187,7 +190,7 @@ describe("a log", () => {
       );
     });
 
-    test("is damaged when it is", async () => {
+    test("is reported as damaged if a bit is flipped", async () => {
       const bytes = bytesOf(head, plain, touched);
       bytes[bytes.length - 6] = (bytes[bytes.length - 6] as number) ^ 1;
       expect((await read(bytes)).status).toBe("damaged");
@@ -197,7 +200,7 @@ describe("a log", () => {
   test.for([
     ["3", "FAAAAJqHjykBAwRuMQIBAAEBBG4xAAAANlqYlQ==", 0],
     ["4", "FgAAAEv5TGABBARuMQIBAAEBBG4xAAAArAIU+5jO", 300],
-  ] as const)("of version %s, as an earlier release wrote it, is read whole", async ([, head, forgotten]) => {
+  ] as const)("reads a log in format version %s from an earlier release", async ([, head, forgotten]) => {
     const touched = "JgAAAINiZGQCDnRvdWNoZWQGBG4zAAIEbjIBAQEGImEiAAAAAIGELkEHdxcxUg==";
     const loaded = "KQAAAPKHKsoCDGxvYWRlZAYEbjMAg4CAgBAEbjIBAQEGImEiAAAAAIGELkEHV2fKrg==";
     const found = await read(
@@ -208,7 +211,7 @@ describe("a log", () => {
     expect(versions).toEqual(["6.n3@1+2.n2@1", "6.n3@1+4294967299.n2@1"]);
   });
 
-  test("of version 5, which has the touch of a loaded value in a form of its own, is read whole", async () => {
+  test("reads format version 5, with its own encoding of a touched loaded value", async () => {
     const head = "FQAAAF61HUQBBQRuMQIBAAEBBG4xAAAAB1/AkLc=";
     const touched = "MAAAAB8qy3kCDnRvdWNoZWQGBG4zAAACBG4yAYGAgIAQBG4xAQEBBiJiIgAAgFb+vHhCBPKn4FU=";
     const found = await read(Buffer.concat([head, touched].map((entry) => Buffer.from(entry, "base64"))));
@@ -223,18 +226,21 @@ describe("a log", () => {
   test.for([
     [0, "FAAAAJqHjykBAwRuMQIBAAEBBG4xAAAANlqYlQ=="],
     [300, "FgAAAEv5TGABBARuMQIBAAEBBG4xAAAArAIU+5jO"],
-  ] as const)("begins as the release before wrote it, which can go on with it: %i", ([forgotten, head]) => {
-    const bytes = format.nodeState(incarnationState({ incarnation: 2, known: [], membership, forgotten }));
-    expect(Buffer.from(bytes).toString("base64")).toBe(head);
-  });
+  ] as const)(
+    "the header is written exactly as the previous release wrote it (forgotten counter %i)",
+    ([forgotten, head]) => {
+      const bytes = format.nodeState(incarnationState({ incarnation: 2, known: [], membership, forgotten }));
+      expect(Buffer.from(bytes).toString("base64")).toBe(head);
+    },
+  );
 
-  test("says which was the highest counter that was forgotten", async () => {
+  test("returns the highest counter of any dropped record", async () => {
     expect(
       (await read(format.nodeState(incarnationState({ membership, forgotten: 70_000 })))).life?.forgotten,
     ).toBe(70_000);
   });
 
-  test("tells what its node may have promised from what was forgotten", async () => {
+  test("returns the promised and forgotten counters separately", async () => {
     const own = { node: "n1", incarnation: 3 };
     for (const known of [[], [own], [own, { node: "n2", incarnation: 2 }]]) {
       const written = incarnationState({ membership, known, forgotten: 3, promised: 7 });
@@ -242,7 +248,7 @@ describe("a log", () => {
     }
   });
 
-  test("tells for which of the records before it its node has voted", async () => {
+  test("returns the keys whose current record the node has voted for", async () => {
     const votesFor = (...records: CacheRecord[]) =>
       format.nodeState(
         incarnationState({ membership, forgotten: 3, promised: 7, votes: records.map(signOf) }),
@@ -261,7 +267,7 @@ describe("a log", () => {
     expect(found.life).toEqual(incarnationState({ membership, forgotten: 3, promised: 7 }));
   });
 
-  test("takes what its node may have promised for forgotten where the release before wrote it", async () => {
+  test("reads the promised counter in the previous release's log as the forgotten counter", async () => {
     const head = "GQAAAIayS/oBBgRuMQMBAQRuMQMBAQRuMQAAAAfCsTLC";
     const found = await read(Buffer.from(head, "base64"));
     const known = [{ node: "n1", incarnation: 3 }];

@@ -28,7 +28,7 @@ function recordOf(key: string): CacheRecord {
   };
 }
 
-test("a sync that fails just after a rewrite counts, though an earlier failure had already ended its write", async () => {
+test("a sync failure right after a rewrite is handled even if its write had already failed", async () => {
   const [clock, disk, format] = [createControlledClock(), new FakeDisk(), createLogFormat()];
   const options = { disk, clock, format, retryMs: 10, retryMsMax: 10, random: () => 0.5, slackBytes: 0 };
   const log = await startRecordLog(options, INCARNATION_STATE, new Map(), false);
@@ -78,7 +78,7 @@ test("a full log is not rewritten again and again while a write waits for its sy
   expect(rewriteCount).toBe(1);
 });
 
-describe("assertions", () => {
+describe("the write-ahead log's assertions", () => {
   const membershipIn = (epoch: number): IncarnationState["membership"] => ({
     configuration: { ...firstConfiguration([{ id: "n1", zone: null }]), epoch },
     votes: NO_VOTES,
@@ -106,7 +106,7 @@ describe("assertions", () => {
     ["epoch fell from 3 to 2", { membership: membershipIn(2) }],
     ["promised counter fell from 70 to 0", { promised: undefined }],
     ["forgotten counter fell from 40 to 39", { forgotten: 39 }],
-  ])("stop the node and leave the file unchanged if its %s", async (problem, change) => {
+  ])("stop the node and leave the file unchanged if the node's %s", async (problem, change) => {
     const { log, disk, node, failStop } = await startWatched();
     const before = Buffer.from(disk.bytes);
     node.state = { ...START, ...change };

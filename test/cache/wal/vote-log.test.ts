@@ -8,7 +8,7 @@ function recordOf(key: string, counter: number): CacheRecord {
   return { key, version: { counter, node: "n1", incarnation: 1 }, value: "1", expireAtMs: 10, operation: 1 };
 }
 
-test("a vote counts for the record that was voted for, and neither for another one of its key nor for a copy", async () => {
+test("the vote log counts a vote only for the exact record, not for another version or a copy", async () => {
   const clock = createControlledClock();
   const written: (readonly number[])[] = [];
   const [first, second, other] = [recordOf("a", 1), recordOf("a", 2), recordOf("b", 3)];
@@ -30,7 +30,7 @@ test.each([
   { node: "n2", incarnation: 1, sign: 404_059_578_877_220 },
   { node: "n1", incarnation: 2, sign: 3_672_566_514_039_181 },
 ])(
-  "a version by $node in incarnation $incarnation keeps the sign that journals have for it",
+  "signOf returns the fingerprint stored in existing logs for $node, incarnation $incarnation",
   ({ sign, ...author }) => {
     expect(signOf({ ...recordOf("k", 7), version: { counter: 7, ...author } })).toBe(sign);
   },

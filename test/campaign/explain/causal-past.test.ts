@@ -30,11 +30,11 @@ function pastOf(key: string | null, alsoNecessary: readonly string[]): number[] 
   return causalPast(EVENTS, violation, alsoNecessary).map(({ event }) => event);
 }
 
-test("without operations, the past of a violation has what got lost, whoever sent it", () => {
+test("the causal past of a violation without operations includes every lost message", () => {
   expect(pastOf(null, [])).toEqual([0, 1, 2, 3, 4, 5, 7, 8]);
 });
 
-test("with an operation that it needs, or the key of one, only what got lost of that", () => {
+test("the causal past of a violation with an operation or key includes only its lost messages", () => {
   expect(pastOf(null, ["c1#1"])).toEqual([1, 2, 3, 6]);
   expect(pastOf("k", [])).toEqual([1, 2, 3, 6]);
 });

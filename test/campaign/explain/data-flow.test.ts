@@ -66,7 +66,7 @@ test("an error in variables() is shown and leaves the trace unchanged", async ()
   });
 });
 
-test("a clock-based incarnation is named after its boot, and other numbers stay", async () => {
+test("a clock-based incarnation number is shortened to n2@2, and other numbers are unchanged", async () => {
   const replayed = await replayCache(
     cachePlan({ faults: [{ kind: "crash", machine: "n2", startMs: 100, endMs: 200 }], phases: plan.phases }),
   );
@@ -84,7 +84,7 @@ test.each([
   [{ kind: "crash", machine: "n1", keepsDisk: true }, "crash machine n1 (disk kept)"],
   [{ kind: "half-open", machine: "n1" }, "half-open machine n1 (disk lost, synced data too)"],
   [{ kind: "pause", machine: "n1" }, "pause machine n1"],
-])("the description of %j says what happens to the disk", (fault, text) => {
+])("the description of the fault %j says what happens to the disk", (fault, text) => {
   expect(faultText(fault)).toBe(text);
 });
 
@@ -92,17 +92,17 @@ test.each([
   [{ kind: "crash", machine: "n1", keepsDisk: true, keepsKernel: true }, "kill the process on n1"],
   [{ kind: "partition", shape: "isolate-one", left: ["n1"], right: ["n3"] }, "partition: n1 | n3"],
   [{ kind: "partition", shape: "one-way", left: ["n1"], right: ["n3"] }, "partition one-way: n1 > n3"],
-])("the description of %j names only what the fault does", (fault, text) => {
+])("the description of the fault %j mentions only its actual effect", (fault, text) => {
   expect(faultText(fault)).toBe(text);
 });
 
-test("a long message body keeps its outer fields", () => {
+test("briefData keeps the top-level fields of a long message body", () => {
   expect(briefData({ log: Array.from({ length: 90 }, () => ({ key: "k" })), view: 2 })).toBe(
     "{log=[90 items] view=2}",
   );
 });
 
-test("a list of summarized objects is shown as its length", () => {
+test("briefData shows a list of large objects as its length", () => {
   const log = Array.from({ length: 8 }, () => ({ value: "x".repeat(30) }));
   expect(briefData({ log, view: 2 })).toBe("{log=[8 items] view=2}");
 });

@@ -63,7 +63,7 @@ const plan = cachePlan({
   invariants: ["linearizable"],
 });
 
-test("operations that a timer completes keep the wrong read and its cause among the decisive steps", async () => {
+test("the decisive steps include the wrong read and its cause when a timer completes operations", async () => {
   const found = await explain(plan, { registry: { systems: [system], invariants }, runs: 1 });
   if (found === null) throw new Error("the plan passes");
   const steps = (isFull: boolean): string[] =>
@@ -80,7 +80,7 @@ test("operations that a timer completes keep the wrong read and its cause among 
 const page = { style: plainStyle, width: 200 };
 const textOf = (steps: FailureSteps): string => renderSteps(steps, null, describeCacheEvent, page).join("\n");
 
-test("the steps are reported before the first rerun, with both faults and the restart", async () => {
+test("explain reports its steps, with both faults and the restart, before the first rerun", async () => {
   const reports: string[] = [];
   await explain(plan, {
     registry: { systems: [system], invariants },
@@ -92,7 +92,7 @@ test("the steps are reported before the first rerun, with both faults and the re
   expect(reports[1]).toBe("rerun");
 });
 
-test("the necessary faults of a large plan follow its first steps, and the others are not shown", async () => {
+test("explain shows the necessary faults of a large plan and omits the harmless faults", async () => {
   const harmless = Array.from({ length: 20 }, (_, index) => ({
     kind: "pause" as const,
     machine: "n1",
@@ -161,7 +161,7 @@ test("the steps of a stale read include the timer and the message that put the o
   );
 });
 
-test("a crossed bound is explained by the fault that it needs", async () => {
+test("explain identifies the fault that is necessary for an exceeded bound", async () => {
   const crashing = { ...plan, invariants: [], expect: ["availability >= 99%"] };
   const faults = [{ kind: "crash" as const, machine: "n1", keepsDisk: true, startMs: 400, endMs: 600 }];
   const found = defined(
@@ -172,7 +172,7 @@ test("a crossed bound is explained by the fault that it needs", async () => {
   expect(textOf(found)).toContain("fault begins: crash");
 });
 
-test("the page links an operation and its violation to the response that a timer sent", async () => {
+test("the report page links an operation and its violation to a response sent from a timer", async () => {
   const replayed = await replay(plan, { system, invariants });
   const responses = replayed.events.filter(({ kind }) => kind === "client.return");
   expect(responses.map(({ activity }) => activity.startsWith("c1#"))).toEqual([false, false]);
@@ -238,7 +238,7 @@ test("a long explanation of a service opens with its suspect calls, its faults a
   expect(opening.map(({ call }) => call)).toEqual([0, null, 6, 7, 8, 9, 10, 11, 12, 13]);
 });
 
-test("the page lists a necessary operation that the history does not contain, as after a trial", async () => {
+test("the report page lists a necessary operation that is missing from the history", async () => {
   const { replayed, explanation } = await explainedSplitPage();
   const outcome = { ...replayed.outcome, record: { ...replayed.outcome.record, history: [] } };
   const payload = pagePayload(

@@ -47,7 +47,7 @@ const plan: Plan = {
   otherChoices: "mildest",
 };
 
-describe("why a plan fails", () => {
+describe("the explanation of a failing plan", () => {
   let explanation: FailureExplanation;
   let text: string;
   let runsDone = 0;
@@ -63,7 +63,7 @@ describe("why a plan fails", () => {
     ].join("\n");
   });
 
-  test("names the choices made by hand that it cannot do without, and not the one that changes nothing", () => {
+  test("lists the pinned random choices that the failure needs, and omits an irrelevant choice", () => {
     const choices = explanation.parts.filter(({ part }) => part === "choice");
     expect(choices.map(({ isNecessary }) => isNecessary)).toEqual([true, true, false]);
     expect(text).toContain("  choice: the 1st message from n2 to n3 (#10) takes 1050.484 ms\n");
@@ -80,12 +80,12 @@ describe("why a plan fails", () => {
     });
   });
 
-  test("is told in sentences: who answered whom, and who had heard of it", () => {
+  test("describes in sentences which nodes an operation reached and which message was corrupted", () => {
     expect(text).toContain("c2#6 on n2 gives up: indeterminate (deadline); by then n1 had been asked");
     expect(text).toContain("DAMAGED on the way from n1 to n2 (c2#7): bit 0 flipped");
   });
 
-  test("counts every run that it makes", () => {
+  test("reports progress for every rerun", () => {
     const { odds } = explanation.noReturn;
     // The last point is the unchanged run, which is not repeated.
     const redrawn = odds.slice(0, -1).reduce((sum, { runs }) => sum + runs, 0) + explanation.parts.length;
@@ -94,7 +94,7 @@ describe("why a plan fails", () => {
     expect((runsDone + 1 - redrawn) % 4).toBe(0);
   });
 
-  test("names the choice that decides, with what it was taken for", () => {
+  test("names the deciding random choice, its event, and how to override it", () => {
     const { decision, noReturn } = explanationOf(explanation, describeCacheEvent);
     const send = explanation.jumpEvent;
     expect(send).toMatchObject({ kind: "net.send", machine: "n1", activity: "c2#7" });
@@ -106,7 +106,7 @@ describe("why a plan fails", () => {
     expect(text).toContain(decision.slice(0, 100));
   });
 
-  test("says so if several choices of a moment decide together, and if the odds only creep", () => {
+  test("reports when several choices decide together, or when the probability rises only gradually", () => {
     const { noReturn } = explanation;
     const together = { ...noReturn, jump: noReturn.jump && { ...noReturn.jump, decisive: null } };
     const reported = explanationOf({ ...explanation, noReturn: together }, describeCacheEvent).decision;
@@ -123,7 +123,7 @@ describe("why a plan fails", () => {
   });
 });
 
-test("a broken promise needs the parts without which the promise ends", async () => {
+test("marks as necessary the operations whose removal would void the violated guarantee", async () => {
   const drawn = planOf(toy, { scenario: toy.toyScenario("toy"), policy: "promising" }, 1);
   const system: System = {
     ...toySystem,

@@ -60,8 +60,8 @@ function times(count: number, perMoment = 1): number[] {
   return Array.from({ length: count }, (_, index) => Math.floor(index / perMoment) * 10);
 }
 
-describe("the point of no return", () => {
-  test.each([0, 7, 99, 199])("is the one choice of many that decides, number %i", async (decisive) => {
+describe("the search for the moment after which a failure is inevitable", () => {
+  test.each([0, 7, 99, 199])("finds the single deciding choice among 200, at index %i", async (decisive) => {
     const fails = (values: readonly number[]): boolean => (values[decisive] ?? 1) < 0.1;
     const { odds, jump, redrawn } = await found({ timesUs: times(200, 8), fails });
     expect(jump?.decisive?.identity).toBe(`place c${decisive} 0`);
@@ -77,7 +77,7 @@ describe("the point of no return", () => {
   });
 
   test.each([99, 20])(
-    "is found by probing with a fraction of the runs, if choice %i is the suspect",
+    "needs under a quarter of the runs when choice %i is marked as the suspect",
     async (suspect) => {
       const run: ToyRun = { timesUs: times(200), fails: (values) => (values[99] ?? 1) < 0.1 };
       const probed = await found(run, { runs: 3, isSuspect: ({ activity }) => activity === `c${suspect}` });
@@ -87,14 +87,14 @@ describe("the point of no return", () => {
     },
   );
 
-  test("is found by sampling the whole run with a few probes, in under a third of the runs", async () => {
+  test("needs under a third of the runs when it probes with few samples", async () => {
     const run: ToyRun = { timesUs: times(200), fails: (values) => (values[99] ?? 1) < 0.1 };
     const [probed, full] = [await found(run, { runs: 10 }), await found(run)];
     expect(probed.jump).toEqual({ ...full.jump, after: { fromUs: 1000, failures: 25, runs: 25 } });
     expect(probed.redrawn).toBeLessThan(full.redrawn / 3);
   });
 
-  test("names the deciding choice among those of one moment, although clear reruns stop early", async () => {
+  test("names the deciding choice among simultaneous choices, even when reruns stop early", async () => {
     for (const odds of [0.05, 0.5]) {
       for (let decisive = 0; decisive < 40; decisive++) {
         const run: ToyRun = { timesUs: times(40, 8), fails: (values) => (values[decisive] ?? 1) < odds };
@@ -104,7 +104,7 @@ describe("the point of no return", () => {
     }
   });
 
-  test("with a small jump, is found by the probes whenever the full search finds it, and at the right time", async () => {
+  test("finds a small probability jump with probes whenever the full search finds it", async () => {
     let foundCount = 0;
     for (let decisive = 1; decisive < 40; decisive++) {
       const run: ToyRun = { timesUs: times(40), fails: (values) => (values[decisive] ?? 1) < 0.7 };
@@ -117,7 +117,7 @@ describe("the point of no return", () => {
     expect(foundCount).toBeGreaterThan(20);
   });
 
-  test("is a moment, and no choice, when several choices of it have to come together", async () => {
+  test("reports a moment but no single choice when several simultaneous choices are needed", async () => {
     const together = [8, 9, 10, 11];
     const fails = (values: readonly number[]): boolean =>
       together.every((index) => (values[index] ?? 1) < 0.85);
@@ -128,13 +128,13 @@ describe("the point of no return", () => {
     );
   });
 
-  test("is nowhere when nothing that is chosen matters", async () => {
+  test("finds no such moment when the run fails regardless of its choices", async () => {
     const { odds, jump } = await found({ timesUs: times(100), fails: () => true });
     expect(jump).toBeNull();
     expect(odds.every(({ failures }) => failures === RUNS)).toBe(true);
   });
 
-  test("is nowhere in a run without choices", async () => {
+  test("finds no such moment in a run without choices", async () => {
     expect(await found({ timesUs: [], fails: () => true })).toMatchObject({
       odds: [{ fromUs: Number.POSITIVE_INFINITY, failures: RUNS }],
       jump: null,

@@ -27,8 +27,8 @@ function table(rows: readonly CampaignRow[], width = 100): string[] {
   return lines.slice(lines.findIndex((line) => line.startsWith("  fault"))).map((line) => line.trim());
 }
 
-describe("recovery times", () => {
-  test("are a line for each kind of fault, with all policies, the slowest first", () => {
+describe("the table of recovery times", () => {
+  test("has a row for each fault kind and a column for each policy, slowest first", () => {
     const rows = [
       row("naive", [tally("crash", 7, 2), tally("loss", 7, 60), tally("pause", 3)]),
       row("abd", [tally("crash", 1), tally("loss", 5), tally("pause", 0)]),
@@ -41,7 +41,7 @@ describe("recovery times", () => {
     ]);
   });
 
-  test("are put together over scenarios, and missing where no run of a policy had the fault", () => {
+  test("merges scenarios, and shows a dash where a policy never had the fault", () => {
     const rows = [
       row("naive", [tally("crash", 2)], "one"),
       row("naive", [tally("crash", 6)], "two"),
@@ -50,7 +50,7 @@ describe("recovery times", () => {
     expect(table(rows)).toEqual(["fault  naive    abd", "crash  2 / 6      -", "pause      -  4 / 4"]);
   });
 
-  test("of many kinds are a dozen lines, the last of which is about the others", () => {
+  test("is limited to twelve lines, with the remaining fault kinds summarized in the last", () => {
     const kinds = Array.from({ length: 27 }, (_, index) => tally(`kind-${index}`, Math.min(index, 7)));
     const lines = table([row("abd", kinds)]);
     expect(lines).toHaveLength(12);
@@ -60,7 +60,7 @@ describe("recovery times", () => {
     expect(eleven.join()).not.toContain("others");
   });
 
-  test.each([40, 60, 80, 120])("of any number of policies fit into %i columns", (width) => {
+  test.each([40, 60, 80, 120])("fits six policies into %i columns", (width) => {
     const rows = ["one", "two", "three", "four", "five", "six"].map((policy) => {
       return row(policy, [tally("rolling-restart", 7000, 50)]);
     });
@@ -69,7 +69,7 @@ describe("recovery times", () => {
     for (const { policy } of rows) expect(lines.join("\n")).toMatch(new RegExp(`\\b${policy}\\b`));
   });
 
-  test("are not mentioned when there were no faults", () => {
+  test("is omitted when there were no faults", () => {
     expect(renderRecoveries([row("abd", [])], { width: 80, style: plainStyle })).toEqual([]);
   });
 });

@@ -47,8 +47,8 @@ function tableText(rows: readonly CampaignRow[], width: number): string[] {
   ];
 }
 
-describe("the table of a campaign", () => {
-  test.each([60, 80, 120, 200])("says everything and fits into %i columns", (width) => {
+describe("the campaign results table", () => {
+  test.each([60, 80, 120, 200])("shows all counts and verdicts within %i columns", (width) => {
     const lines = tableText([broken, sound, guilty], width);
     for (const line of lines) expect(line.length).toBeLessThanOrEqual(width);
     const text = lines.join(" ").replaceAll(/\s+/g, " ");
@@ -60,7 +60,7 @@ describe("the table of a campaign", () => {
     expect(text.match(/expected|clean|FAILED/g)).toEqual(["expected", "clean", "FAILED"]);
   });
 
-  test("is one line a row where there is room, and columns stand under each other", () => {
+  test("uses one line per row with aligned columns on a wide terminal", () => {
     const lines = tableText([broken, sound], 200);
     expect(lines).toHaveLength(3);
     const starts = lines.map((line) => line.search(/naive\b|abd|policy/));
@@ -69,17 +69,20 @@ describe("the table of a campaign", () => {
     expect(new Set(ends).size).toBe(1);
   });
 
-  test.each([60, 120, 200])("says in %i columns what the clients did not come to", (width) => {
-    const operations = { ...sound.tally.operations, unasked: 36_000 };
-    const lines = tableText([{ ...sound, tally: { ...sound.tally, operations } }], width);
-    for (const line of lines) expect(line.length).toBeLessThanOrEqual(width);
-    expect(lines.join(" ").replaceAll(/\s+/g, " ")).toContain(
-      "36,000 of 60,000 planned operations were never issued",
-    );
-    expect(tableText([sound], width).join(" ")).not.toContain("never issued");
-  });
+  test.each([60, 120, 200])(
+    "reports planned operations that were never issued, within %i columns",
+    (width) => {
+      const operations = { ...sound.tally.operations, unasked: 36_000 };
+      const lines = tableText([{ ...sound, tally: { ...sound.tally, operations } }], width);
+      for (const line of lines) expect(line.length).toBeLessThanOrEqual(width);
+      expect(lines.join(" ").replaceAll(/\s+/g, " ")).toContain(
+        "36,000 of 60,000 planned operations were never issued",
+      );
+      expect(tableText([sound], width).join(" ")).not.toContain("never issued");
+    },
+  );
 
-  test("says where nobody asked for anything", () => {
+  test("reports runs in which no client sent a request", () => {
     const { tally } = sound;
     const textOf = (quietRuns: number): string => {
       const operations = { ...tally.operations, quietRuns };
@@ -90,14 +93,14 @@ describe("the table of a campaign", () => {
     expect(tableText([sound], 200).join("\n")).not.toContain("nobody");
   });
 
-  test("marks a row that was stopped, unless it has failed already", () => {
+  test("marks a stopped row as partial, unless it has already failed", () => {
     expect(tableText([row("abd", [], false)], 200)[1]).toContain("partial");
     expect(tableText([row("abd", [problem("linearizable", 1)], false)], 200)[1]).toContain("FAILED");
     expect(campaignLegend(true, page(80)).join("\n")).toContain("partial");
     expect(campaignLegend(false, page(80)).join("\n")).not.toContain("partial");
   });
 
-  test("has the same text in colours", () => {
+  test("has the same text with and without colours", () => {
     const coloured = createCampaignTable(shape, { width: 120, style: createStyle(true) });
     const plain = createCampaignTable(shape, page(120));
     const args = [guilty, { busyMs: 1 }, rowFindings(guilty, isExpected)] as const;
@@ -105,13 +108,13 @@ describe("the table of a campaign", () => {
     expect(coloured.row(...args).map(stripVTControlCharacters)).toEqual(plain.row(...args));
   });
 
-  test("shows names from strangers as they are written", () => {
+  test("escapes control characters in a scenario name", () => {
     const evil = { ...sound, scenario: "a\u001b[2Jb" };
     const [line = ""] = createCampaignTable(shape, page(200)).row(evil, { busyMs: 1 }, []);
     expect(line).toContain("a\\x1b[2Jb");
   });
 
-  test("has a legend that fits", () => {
+  test("has a legend that fits the terminal width", () => {
     for (const width of [60, 80, 200]) {
       for (const line of campaignLegend(true, page(width))) expect(line.length).toBeLessThanOrEqual(width);
     }
@@ -121,7 +124,7 @@ describe("the table of a campaign", () => {
 describe("the findings of a campaign", () => {
   const command = ({ scenario, policy, seed }: Finding): string => `replay ${scenario} ${policy} ${seed}`;
 
-  test("each end with the command that replays them, the unexpected ones first and in full", () => {
+  test("list unexpected problems first and in full, each with its replay command", () => {
     const summary = "word ".repeat(40).trim();
     const unexpected = row("abd", [problem("linearizable", 1, summary)]);
     const findings = [unexpected, broken].flatMap((each) => rowFindings(each, isExpected));
@@ -142,7 +145,7 @@ describe("the findings of a campaign", () => {
     );
   });
 
-  test("are nothing when nothing was found", () => {
+  test("print nothing when there are none", () => {
     expect(renderFindings([], command, page(80))).toEqual([]);
   });
 });
@@ -158,7 +161,7 @@ describe("the summary of a campaign", () => {
     timings: { workers: 2, elapsedMs: 4000, rows: [{ busyMs: 1 }, { busyMs: 1 }] },
   };
 
-  test("is one line that says how it ended", () => {
+  test("is one line that starts with FAILED or OK", () => {
     const line = campaignSummary(report, { news: unexpected(guilty), known: [], keptPlans: [] }, page(80));
     expect(line).toBe(
       "FAILED: 1 unexpected problem; 400 runs, 3 h 20 m of virtual time in 4.0 s (2 workers, 250,000 events/s)",
@@ -168,20 +171,20 @@ describe("the summary of a campaign", () => {
     );
   });
 
-  test("is no good one when a plan that was kept fails, whatever the seeds", () => {
+  test("says FAILED when a saved plan fails, even if all seeds pass", () => {
     const keptPlans = [{ from: "corpus", file: "corpus/a.plan.json", summary: "It broke." }] as const;
     expect(campaignSummary(report, { news: [], known: [], keptPlans }, page(80))).toMatch(
       /^FAILED: 1 kept plan failed; 400 runs/,
     );
   });
 
-  test("is no good one for a shard that has got no seed", () => {
+  test("says NOTHING RUN for a shard without seeds", () => {
     expect(
       campaignSummary({ ...report, rows: [] }, { news: [], known: [], keptPlans: [] }, page(80)),
     ).toMatch(/^NOTHING RUN; 0 runs/);
   });
 
-  test("says when it is not the whole truth", () => {
+  test("says PARTIAL for an interrupted campaign", () => {
     expect(
       campaignSummary(
         { ...report, isComplete: false, stoppedBy: "signal" as const },

@@ -16,7 +16,7 @@ const bars = (page: string, kind: string): string[] =>
 const texts = (page: string): string[] =>
   [...page.matchAll(/<text x="[\d.]+" y="[\d.]+">([^<]*)/g)].map(([, text = ""]) => text);
 
-test("a history is drawn with an order in which all answers are right", async () => {
+test("the page of a valid history numbers its operations in an order that explains every response", async () => {
   const page = await pageOf(
     edn(
       "0 invoke write 1",
@@ -33,13 +33,13 @@ test("a history is drawn with an order in which all answers are right", async ()
   expect(page).toContain("The numbers give a sequential order that explains every response.");
 });
 
-test("what has no place in any order is set off", async () => {
+test("the page of an invalid history highlights the contradicting operations", async () => {
   const page = await pageOf(edn("0 invoke write 1", "0 ok write 1", "1 invoke read", "1 ok read 2"));
   expect(bars(page, "wrong")).toContain("line 3, 1: read → 2 (ok)");
   expect(page).toContain("The operations in red contradict each other.");
 });
 
-test("transactions that go around in a circle are drawn as one, and names from a file stay text", async () => {
+test("the page draws a dependency cycle between transactions, and escapes HTML in key names", async () => {
   const page = await pageOf(
     edn(
       '0 invoke txn [[:append "<b>" 1] [:r y nil]]',

@@ -17,7 +17,7 @@ function lost(event: number, message: string): StoryStep {
   };
 }
 
-test("what is sent again and is lost again is told once, with how often and until when", () => {
+test("a message that is lost repeatedly is described once, with its count and last time", () => {
   const story = [lost(1, "a"), lost(2, "b"), lost(3, "a"), lost(4, "c"), lost(5, "b"), lost(6, "a")];
   const { steps, leftOut } = describeStory(story, cachePlan({ operations: [] }), ({ data }) => String(data));
   expect(leftOut).toBe(0);
@@ -28,7 +28,7 @@ test("what is sent again and is lost again is told once, with how often and unti
   ]);
 });
 
-test("a retry that keeps arriving is told once, and a duplicate twice", () => {
+test("a retry delivered three times is described once, and a duplicate is described twice", () => {
   const story = ["a", "b", "a", "b", "a"].map((message, at) => ({
     ...lost(at + 1, message),
     kind: "net.deliver",
@@ -50,7 +50,7 @@ test.each([
   ["port/n1", "from which port n1 connects"],
   ["disk/n1/tree", "what a crash leaves on the disk of n1"],
   ["disk/n1/parts", "how much of a replacement file the disk of n1 writes immediately"],
-])("the choice %s is told in words", (site, words) => {
+])("the random choice %s is described in words", (site, words) => {
   const choice = {
     identity: `${site} c1#1 0`,
     site,

@@ -32,7 +32,7 @@ interface TraceEntry {
 }
 
 describe("a Perfetto trace", () => {
-  test("keeps the rules of the format", () => {
+  test("uses valid event phases, and closes every span that it opens", () => {
     const { traceEvents, displayTimeUnit } = JSON.parse(exported("perfetto")) as {
       readonly traceEvents: readonly TraceEntry[];
       readonly displayTimeUnit: string;
@@ -74,7 +74,7 @@ describe("a Perfetto trace", () => {
 });
 
 describe("a ShiViz log", () => {
-  test("is read by its own expression, event by event, with valid vector clocks", () => {
+  test("parses with its own regular expression, with a valid vector clock for each event", () => {
     const [expression = "", separator, ...rest] = exported("shiviz").split("\n");
     assert.equal(expression, SHIVIZ_EXPRESSION);
     assert.equal(separator, "");
@@ -96,7 +96,7 @@ describe("a ShiViz log", () => {
     }
   });
 
-  test.each(["constructor", "world"])("has a clock of its own for a machine named %s", (name) => {
+  test.each(["constructor", "world"])("has a separate vector clock entry for a machine named %s", (name) => {
     const events = replayed.events.map((event) =>
       event.machine === "n1" ? { ...event, machine: name } : event,
     );
@@ -106,7 +106,7 @@ describe("a ShiViz log", () => {
     assert.deepEqual(hostsAndClocks([...lines].join("")), hostsAndClocks(usual.replaceAll("n1", name)));
   });
 
-  test("orders two events exactly if a chain of causes or of one host's events leads from one to the other", () => {
+  test("has vector clocks that match the happens-before relation exactly", () => {
     const events = replayed.events.slice(0, 150);
     const clocks = vectorClocks(events);
     const before = events.map(() => new Set<number>());
@@ -130,7 +130,7 @@ describe("a ShiViz log", () => {
 });
 
 describe("a Mermaid diagram", () => {
-  test("has lines that the grammar allows, and is short enough to be shown", () => {
+  test("has valid syntax and stays within Mermaid's size limits", () => {
     const text = exported("mermaid");
     const [head, ...lines] = text.trimEnd().split("\n");
     expect(head).toBe("sequenceDiagram");
@@ -153,7 +153,7 @@ describe("a Mermaid diagram", () => {
     expect(arrows.length).toBeLessThanOrEqual(500);
   });
 
-  test("is about the broken promise, though an expected violation comes first", () => {
+  test("shows the unexpected violation even if an expected violation comes first", () => {
     const { outcome } = replayed;
     const operations = outcome.record.history.slice(0, 1);
     const usual = { invariant: "usual", key: null, summary: "", operations, notes: [] };
@@ -164,7 +164,7 @@ describe("a Mermaid diagram", () => {
     expect([...lines].join("")).toBe(exported("mermaid"));
   });
 
-  test("gets no formula from a key", async () => {
+  test("escapes dollar signs in a key so that they do not form a formula", async () => {
     const plan = splitPlan();
     const operations = plan.operations.map((each) => ({ ...each, key: "$$price$$" }));
     const odd = await replayCache({ ...plan, operations });
@@ -173,7 +173,7 @@ describe("a Mermaid diagram", () => {
     expect(text).toContain("#36;#36;price#36;#36;");
   });
 
-  test("gets no lines from the id of an operation", async () => {
+  test("escapes a line break in an operation ID", async () => {
     const plan = splitPlan();
     const operations = plan.operations.map((each) => ({ ...each, id: `${each.id}\nend` }));
     const odd = await replayCache({ ...plan, operations });
@@ -195,7 +195,7 @@ interface OtlpSpan {
 }
 
 describe("an OTLP export", () => {
-  test("has the names, ids and times of the protocol's JSON", () => {
+  test("has valid OTLP JSON names, IDs and times, with one root span for each operation", () => {
     const { resourceSpans } = JSON.parse(exported("otlp")) as {
       readonly resourceSpans: readonly {
         readonly resource: { readonly attributes: readonly { readonly key: string }[] };
@@ -224,7 +224,7 @@ describe("an OTLP export", () => {
   });
 });
 
-test("the lines of a trace are a trace file, unpacked", () => {
+test("a JSONL export loads as a trace file with the same hash", () => {
   const known = { systems: ["cache"], policies: ["naive"], invariants: [] };
   const loaded = loadTrace(Buffer.from(exported("jsonl")), "t.jsonl", known);
   expect(loaded).toMatchObject({ ok: true, value: { traceHash: replayed.traceHash } });

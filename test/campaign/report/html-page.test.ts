@@ -24,8 +24,8 @@ beforeAll(async () => {
   model = createRunModel(payload);
 });
 
-describe("the page of a run", () => {
-  test("asks for nothing, and its policy allows its own script and style alone", () => {
+describe("the HTML page of a run", () => {
+  test("loads no external resource, and its CSP allows only its own script and style", () => {
     const policy = /http-equiv="Content-Security-Policy" content="([^"]*)"/.exec(html)?.[1] ?? "";
     const [, style = ""] = /<style>([\s\S]*?)<\/style>/.exec(html) ?? [];
     const [, script = ""] = /<script>([\s\S]*?)<\/script>/.exec(html) ?? [];
@@ -45,7 +45,7 @@ describe("the page of a run", () => {
     expect(markup).not.toContain("<img");
   });
 
-  test("opens on a stale read, and not on the right one that follows it", async () => {
+  test("opens at the stale read, not at the correct read that follows it", async () => {
     const operations = [
       { id: "c1#1", client: "c1", atMs: 100, f: "set", key: "k", input: { value: "old" } },
       { id: "c1#2", client: "c1", atMs: 500, f: "set", key: "k", input: { value: "new" } },
@@ -81,7 +81,7 @@ describe("the page of a run", () => {
     }
   });
 
-  test("says what the clients of services ask for, and what they get", () => {
+  test("describes a service client's request and response", () => {
     const [call, answer] = ["client.call", "client.return"].map((kind) =>
       Array.from({ length: model.count }, (_, event) => event).find((event) => model.kind(event) === kind),
     );
@@ -98,7 +98,7 @@ describe("the page of a run", () => {
     ]);
   });
 
-  test("has every message as an arrow, lost ones too", () => {
+  test("shows every message as an arrow, including lost messages", () => {
     const ends = replayed.events.filter(({ kind }) => kind === "net.deliver" || kind === "net.drop");
     const sent = ends.filter((event) => sendOf(replayed.events, event) !== null);
     const arrived = model.arrows.filter(({ fate }) => fate !== "under way");
@@ -107,7 +107,7 @@ describe("the page of a run", () => {
     expect(model.outages).toEqual([{ machine: 1, startUs: 3_600_000, endUs: 3_800_000 }]);
   });
 
-  test("has a machine down after its program has ended, as after a crash", () => {
+  test("shows a machine as down after its process exits, as after a crash", () => {
     const kinds = payload.events.kinds.map((kind) => (kind === "machine.crash" ? "machine.exit" : kind));
     expect(model.outages).toHaveLength(1);
     expect(createRunModel({ ...payload, events: { ...payload.events, kinds } }).outages).toEqual(
@@ -128,7 +128,7 @@ describe("the page of a run", () => {
     }
   });
 
-  test("has fewer states when there is no room for all, and those are right", () => {
+  test("keeps fewer but correct state snapshots when they exceed the size budget", () => {
     const { machines } = payload;
     const all = JSON.stringify(statePatches(machines, replayed.states).changes).length;
     const few = statePatches(machines, replayed.states, all / 4);
@@ -143,7 +143,7 @@ describe("the page of a run", () => {
     }
   });
 
-  test("has a broken promise first, and counts all violations, however many are expected", () => {
+  test("lists an unexpected violation first, and counts all violations", () => {
     const usual = { invariant: "usual", key: null, summary: "", operations: [], notes: [] };
     const violations = [...Array.from({ length: 120 }, () => usual), { ...usual, invariant: "promised" }];
     const many = pagePayload(
@@ -158,7 +158,7 @@ describe("the page of a run", () => {
     expect(many).toMatchObject({ violationCount: 121, brokenCount: 1 });
   });
 
-  test("has the violation with its certificate, and why no order of the key's operations is right", () => {
+  test("includes the violation's counterexample, and why the key has no valid linearization", () => {
     const broken = payload.violations.find(({ invariant }) => invariant === "linearizable");
     expect(broken).toMatchObject({ key: "k", expected: null });
     expect(broken?.operations.length).toBeGreaterThanOrEqual(2);

@@ -4,15 +4,15 @@ import { plainPage } from "../../../sim/campaign/report/text/page.ts";
 import { faultKinds } from "../../../sim/engine/world/faults/index.ts";
 import { toySystem } from "../../support/toy-system.ts";
 
-describe("the first sentence of a story", () => {
-  test("ends at the first full stop that is one", () => {
+describe("firstSentence", () => {
+  test("ends at the first sentence terminator, not at a decimal point", () => {
     expect(firstSentence("It takes 1.5 s.\nThen more.")).toBe("It takes 1.5 s.");
     expect(firstSentence("  no end\n here ")).toBe("no end here");
     expect(firstSentence("Why? Because.")).toBe("Why?");
   });
 });
 
-describe("the list", () => {
+describe("renderListing", () => {
   const invariant = { name: "linearizable", summary: "As one register.", check: () => [] };
   const listing = {
     scenarios: [
@@ -30,22 +30,25 @@ describe("the list", () => {
     hooks: [{ detours: { "skip-it": "it is left out" }, probes: { seen: "it happened" }, crashpoints: {} }],
   };
 
-  test.each([60, 80, 200])("explains everything there is in %i columns", (width) => {
-    const lines = renderListing(listing, { ...plainPage, width });
-    for (const line of lines) expect(line.length).toBeLessThanOrEqual(width);
-    const text = lines.join(" ").replaceAll(/\s+/g, " ");
-    for (const { kind, summary } of faultKinds) expect(text).toContain(`${kind} ${summary}`);
-    expect(text).toContain("calm Nothing happens.");
-    expect(text).toContain("(promises nothing)");
-    expect(text).toContain("Keeps its word. (promises every invariant)");
-    expect(text).toContain("linearizable As one register.");
-    expect(text).toContain("skip-it it is left out");
-    expect(text).toContain("seen it happened");
-    expect(text).toContain("ask, answer");
-    expect(text).toContain("leadership leads");
-  });
+  test.each([60, 80, 200])(
+    "describes every scenario, policy, fault, invariant and hook within %i columns",
+    (width) => {
+      const lines = renderListing(listing, { ...plainPage, width });
+      for (const line of lines) expect(line.length).toBeLessThanOrEqual(width);
+      const text = lines.join(" ").replaceAll(/\s+/g, " ");
+      for (const { kind, summary } of faultKinds) expect(text).toContain(`${kind} ${summary}`);
+      expect(text).toContain("calm Nothing happens.");
+      expect(text).toContain("(promises nothing)");
+      expect(text).toContain("Keeps its word. (promises every invariant)");
+      expect(text).toContain("linearizable As one register.");
+      expect(text).toContain("skip-it it is left out");
+      expect(text).toContain("seen it happened");
+      expect(text).toContain("ask, answer");
+      expect(text).toContain("leadership leads");
+    },
+  );
 
-  test("has something to say where there is nothing", () => {
+  test("prints none for an empty section", () => {
     const lines = renderListing(
       { scenarios: [], policies: [], faults: [], invariants: [], hooks: [] },
       plainPage,

@@ -31,8 +31,8 @@ beforeAll(async () => {
   model = createRunModel(payload);
 });
 
-describe("changes of the cluster", () => {
-  test("are in the page from when the operator asks until it is done, and so is who was no member", () => {
+describe("membership changes in reports", () => {
+  test("appear on the page from request to completion, with the periods in which nodes were not members", () => {
     const asked = replayed.events.find(({ kind }) => kind === "operator.call");
     const done = replayed.events.filter(
       ({ kind, data }) => kind === "operator.return" && (data as { isDone: boolean }).isDone,
@@ -49,7 +49,7 @@ describe("changes of the cluster", () => {
     ]);
   });
 
-  test("are told in plain words, by the log and by the page", () => {
+  test("are described with the same text in the log and on the page", () => {
     for (const event of replayed.events.filter(({ kind }) => kind.startsWith("operator."))) {
       expect(model.text(event.index)).toBe(eventText(event, undefined));
       expect(model.marks).toContain(event.index);
@@ -68,7 +68,7 @@ describe("changes of the cluster", () => {
     );
   });
 
-  test("stand in the summary of the plan, and its spares", () => {
+  test("appear in the plan summary, together with the spare machines", () => {
     const lines = renderPlan(plan, plainPage);
     expect(lines).toContain("cluster  n1 n2 n3; replication factor 3");
     expect(lines).toContain("spares   s1");
@@ -78,7 +78,7 @@ describe("changes of the cluster", () => {
   });
 });
 
-test("a change that was never made lasts to the end of the run, and nobody has become a member", async () => {
+test("an unfinished change lasts until the end of the run, and its node never becomes a member", async () => {
   const stuck = await replayCache({
     ...plan,
     changes: [{ atMs: 1000, add: ["s1"] }],
@@ -90,7 +90,7 @@ test("a change that was never made lasts to the end of the run, and nobody has b
   expect(page.absences).toEqual([{ machine: 3, startUs: 0, endUs: page.endUs }]);
 });
 
-test("what happens in the world has words in the page, the same as in the log", () => {
+test("fault and machine events have the same text on the page as in the log", () => {
   for (const event of replayed.events) {
     if (/^(fault|machine|operator|process|disk|hook)\./.test(event.kind)) {
       expect(model.text(event.index)).toBe(eventText(event, undefined));

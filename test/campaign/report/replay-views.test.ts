@@ -21,21 +21,21 @@ beforeAll(async () => {
   deliver = replayed.events.findIndex(({ kind, activity }) => kind === "net.deliver" && activity === "c1#1");
 });
 
-describe("a part of a run", () => {
-  test("until an event has that event last", () => {
+describe("partial views of a replay", () => {
+  test("renderUntil ends with the given event", () => {
     const lines = renderUntil(replayed, deliver, plainPage);
     expect(lines).toHaveLength(deliver + 2);
     expect(lines.at(-1)).toContain(`#${deliver} `);
   });
 
-  test("around an event marks it and what led to it", () => {
+  test("renderAround marks the given event and its causes", () => {
     const lines = renderAround(replayed, deliver, plainPage);
     expect(lines.filter((line) => line.startsWith("> "))).toEqual([expect.stringContaining(`#${deliver} `)]);
     const { cause = -1 } = replayed.events[deliver] ?? {};
     expect(lines.find((line) => line.startsWith("| ") && line.includes(`#${cause} `))).toBeDefined();
   });
 
-  test("as the state of a machine shows what the event changed", () => {
+  test("renderState shows a machine's state and what the event changed", () => {
     const { machine } = replayed.events[deliver] ?? {};
     const text = renderState(replayed, machine ?? "", deliver, plainPage).join("\n");
     expect(text).toMatch(/records.*"value":"before"/);
@@ -44,21 +44,21 @@ describe("a part of a run", () => {
     expect(renderState(replayed, "n2", crash, plainPage).join("\n")).toContain("the machine is down");
   });
 
-  test("as journals has every entry of every machine", () => {
+  test("renderJournals shows every audit log entry of every machine", () => {
     const lines = renderJournals(replayed, plainPage);
     const entries = replayed.events.filter(({ kind }) => kind === "journal");
     expect(lines.filter((line) => line.includes(" journal "))).toHaveLength(entries.length);
   });
 
-  test("that does not exist is told with what there is", () => {
+  test("an event index out of range is reported with the valid range", () => {
     expect(eventProblem("--until", 5, 6)).toBeNull();
     expect(eventProblem("--until", 6, 6)).toBe("--until: there is no event 6; this trace has events 0 to 5");
     expect(eventProblem("--until", 0, 0)).toContain("no events");
   });
 });
 
-describe("cause and consequence", () => {
-  test("are each other's opposite", () => {
+describe("causeChain and consequences", () => {
+  test("are inverse relations", () => {
     const { events } = replayed;
     for (const { index } of events.slice(0, 60)) {
       const after = new Set(consequences(events, index).map((event) => event.index));
@@ -70,8 +70,8 @@ describe("cause and consequence", () => {
   });
 });
 
-describe("the difference of two traces", () => {
-  test("is the first event that differs, and what followed from it", async () => {
+describe("the diff of two traces", () => {
+  test("shows the first differing event and its consequences, or says that they are identical", async () => {
     const plan = splitPlan();
     const operations = plan.operations.map((operation) =>
       operation.id === "c1#1" ? { ...operation, input: { value: "other" } } : operation,

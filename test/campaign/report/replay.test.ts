@@ -44,7 +44,7 @@ function violation(operations: readonly Operation[], changes: Partial<Violation>
   };
 }
 
-describe("a certificate", () => {
+describe("a rendered counterexample", () => {
   test("has its operations in time order, with machine, interval, value and result", () => {
     const lines = renderViolation(
       violation([
@@ -83,7 +83,7 @@ describe("a certificate", () => {
     expect(text).toContain("- A note.");
   });
 
-  test("says when it was expected, and needs neither key nor operations", () => {
+  test("says why it was expected, and renders without a key or operations", () => {
     const lines = renderViolation(
       violation([], { key: null, notes: [] }),
       "the policy does not guarantee this",
@@ -95,7 +95,7 @@ describe("a certificate", () => {
     ]);
   });
 
-  test("cannot be used to take over the terminal, nor to flood it", () => {
+  test("escapes control characters, and truncates a list of 5000 operations", () => {
     const evil = "\u001b]0;title\u0007".repeat(100);
     const lines = renderViolation(
       violation([operation("c1#1", { key: evil, value: evil })], { key: evil, summary: evil, notes: [evil] }),
@@ -108,8 +108,8 @@ describe("a certificate", () => {
   });
 });
 
-describe("a plan in short", () => {
-  test("says the cluster, the network, the clients and each fault in time order", () => {
+describe("the plan summary", () => {
+  test("shows the cluster, the network, the clients and each fault in time order", () => {
     const plan = toyPlan({
       invariants: ["linearizable"],
       faults: [
@@ -127,7 +127,7 @@ describe("a plan in short", () => {
     expect(renderPlan(toyPlan(), plainPage)).toContain("faults   none");
   });
 
-  test("tells longer deadlines from shorter ones", () => {
+  test("counts the operations with shorter and longer timeouts than the default", () => {
     const plan = toyPlan({ deadlineMs: 1000 });
     const operations = [10, 1000, 5000, 90_000].flatMap((deadlineMs) =>
       plan.operations.slice(0, 1).map((first) => ({ ...first, deadlineMs })),
@@ -137,7 +137,7 @@ describe("a plan in short", () => {
     );
   });
 
-  test("says of clocks what they may be wrong by, or that they are wrong by more", () => {
+  test("states the clock skew bound, and whether the faults exceed it", () => {
     const faults: Plan["faults"] = [
       { kind: "clock-offset", startMs: 0, endMs: 100, machine: "n2", offsetMs: -80 },
     ];
@@ -157,7 +157,7 @@ describe("a plan in short", () => {
     );
   });
 
-  test("fits a narrow page", () => {
+  test("fits into 60 columns", () => {
     const plan = toyPlan({
       invariants: ["linearizable", "replicas-converge", "operations-end", "audit-complete"],
     });
@@ -166,10 +166,10 @@ describe("a plan in short", () => {
   });
 });
 
-describe("an event in words", () => {
+describe("eventText", () => {
   const words = (kind: string, data: unknown): string => eventText({ kind, data }, undefined);
 
-  test("is a sentence for the kinds that are known", () => {
+  test("describes a known event kind in a sentence", () => {
     expect(words("net.send", { to: "n2", message: { type: "store", key: "k", version: { n: 1 } } })).toBe(
       "sends to n2: store key=k version={n=1}",
     );
@@ -200,7 +200,7 @@ describe("an event in words", () => {
     ).toBe("c1#1 gets a response: ok, a miss");
   });
 
-  test("is something readable for any other", () => {
+  test("falls back to escaped key=value text for an unknown event kind", () => {
     expect(words("my.kind", { a: 1, b: "x y", c: null })).toBe('my.kind a=1 b="x y"');
     expect(words("my\u001bkind", "\u001b[2J")).toBe('my\\x1bkind "\\u001b[2J"');
     expect(words("my.kind", undefined)).toBe("my.kind nothing");
@@ -235,17 +235,17 @@ describe("the log around a violation", () => {
     event(11, "fault.start", "fault", 30_000, fault(30, 40)),
   ];
 
-  test("has the events of the certificate's operations and what befell the machines meanwhile", () => {
+  test("has the events of the counterexample's operations and the machine faults in between", () => {
     const around = eventsAround(events, violation([operation("c1#1")]));
     expect(around.map(({ index }) => index)).toEqual([3, 4, 5, 7, 8, 9, 10]);
   });
 
-  test("is about the writes of the key where the certificate names no operation", () => {
+  test("shows the key's writes if the counterexample names no operation", () => {
     const around = eventsAround(events, violation([]));
     expect(around.map(({ index }) => index)).toEqual([3, 4, 5, 7, 8, 9, 10]);
   });
 
-  test("has the last life of a machine that was not up when somebody asked", () => {
+  test("includes the last incarnation of a machine that was down when a client called it", () => {
     const incarnations = [
       event(0, "machine.boot", "boot", 0),
       event(1, "machine.exit", "boot", 1000),
@@ -264,7 +264,7 @@ describe("the log around a violation", () => {
     expect(eventsAround(up, violation([nobody])).map(({ index }) => index)).toEqual([6, 7]);
   });
 
-  test("leaves out the least telling ones first, from the middle", () => {
+  test("drops the least relevant events first, from the middle", () => {
     expect(mostRelevant(events, 9).map(({ kind }) => kind)).not.toContain("net.send");
     const sends = Array.from({ length: 100 }, (_, n) => event(n, "net.send", "c1#1", n));
     const kept = mostRelevant([...sends, event(100, "client.return", "c1#1", 100)], 11);
@@ -279,7 +279,7 @@ describe("the log around a violation", () => {
     ]);
   });
 
-  test("is cut to the page", () => {
+  test("truncates lines to the page width", () => {
     const long = event(0, "journal", "x", 0, { type: "t", text: "x".repeat(500) });
     const [line = ""] = renderEvents([long], ["n2"], { ...plainPage, width: 80 });
     expect(line).toHaveLength(80);
@@ -294,7 +294,7 @@ describe("a replay", () => {
   };
   const options = { system: toySystem, invariants: [mostOk] };
 
-  test("prints the same twice, with hash, digest, statistics, certificate and log", async () => {
+  test("prints the same output twice, with hash, digest, statistics, counterexample and log", async () => {
     const text = async (): Promise<string> => {
       const replayed = await replay(toyPlan(), options);
       return renderReplay(replayed, replayed.outcome.digest, () => null, "violation", plainPage).join("\n");
@@ -309,7 +309,7 @@ describe("a replay", () => {
     expect(first).toMatch(/other events left out; --log all/);
   });
 
-  test("prints a broken promise, however many expected violations come before it", async () => {
+  test("prints an unexpected violation first, even after 25 expected violations", async () => {
     const usual: Invariant = { ...mostOk, check: () => Array.from({ length: 25 }, () => violation([])) };
     const replayed = await replay(toyPlan(), { ...options, invariants: [usual, mostOk] });
     const why = ({ invariant }: Violation) => (invariant === "none-ok" ? null : "as meant");
@@ -321,7 +321,7 @@ describe("a replay", () => {
     expect(full).toContain("and 6 more violations: ");
   });
 
-  test("prints as much of the log as it is asked to", async () => {
+  test("prints the whole event log for all, and no log for none", async () => {
     const replayed = await replay(toyPlan(), options);
     const lines = (log: "all" | "none"): string[] =>
       renderReplay(replayed, replayed.outcome.digest, () => "as meant", log, plainPage);
@@ -329,7 +329,7 @@ describe("a replay", () => {
     expect(lines("none").join("\n")).not.toContain("Event log");
   });
 
-  test("names the faults that waited for their step in vain", async () => {
+  test("names the faults whose triggering protocol step never happened", async () => {
     const when = { machine: "n1", sends: ["never"], number: 1, lastsMs: 10 };
     const faults: Plan["faults"] = [{ kind: "pause", machine: "n1", startMs: 100, endMs: 300, when }];
     const replayed = await replay({ ...toyPlan(), faults }, options);
@@ -338,14 +338,14 @@ describe("a replay", () => {
     ).toContain("1 of 1 fault waiting for a protocol step did not happen:\n  pause from 100 ms");
   });
 
-  test("says when recording changed the run", async () => {
+  test("reports NOT DETERMINISTIC if its digest differs from the original run's", async () => {
     const replayed = await replay(toyPlan(), options);
     expect(renderReplay(replayed, "other", () => "as meant", "none", plainPage).join("\n")).toContain(
       "NOT DETERMINISTIC",
     );
   });
 
-  test("that cannot be finished says why, with a stack only where that helps", () => {
+  test("that crashes prints the error, with a stack trace except for a runaway run", () => {
     const inSystem = renderFailedReplay(toyPlan(), new TypeError("x is not a function"), plainPage).join(
       "\n",
     );
@@ -356,7 +356,7 @@ describe("a replay", () => {
     expect(renderFailedReplay(toyPlan(), "text", plainPage).join("\n")).toContain("Error: text");
   });
 
-  test("as a trace file is a header and one line an event", async () => {
+  test("is saved as a trace file with a header line and one line for each event", async () => {
     const replayed = await replay(toyPlan(), options);
     const lines = [...traceLines(replayed, { code: "1.2.3", node: "v20.19.0" })].map((line) =>
       JSON.parse(line),
@@ -377,13 +377,13 @@ describe("a replay", () => {
 test.each([
   [["n1"], "1 process on this computer"],
   [["n1", "n2"], "2 processes on this computer"],
-])("runs with real processes say how many these are: %j", (machines, text) => {
+])("the introduction of a real run states its number of processes: %j", (machines, text) => {
   const plan = toyPlan({ cluster: { machines, replication: 1 } });
   const run = { plan, leftOut: [], unchecked: [] } as unknown as Parameters<typeof renderRealIntro>[0];
   expect(renderRealIntro(run, undefined, plainPage).join("\n")).toContain(`  ${text}`);
 });
 
-test("the summary of real runs shows a broken promise, though an earlier run had an excuse", async () => {
+test("the summary of real runs shows a violation as unexpected even if an earlier run was excused", async () => {
   const { outcome } = await replay(toyPlan(), { system: toySystem, invariants: [] });
   const results = [violation([], { endedBy: "a lost disk" }), violation([])].map((each) => ({
     outcome: { ...outcome, violations: [each] },

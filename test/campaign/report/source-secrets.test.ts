@@ -14,13 +14,13 @@ test.each([
   "if (given.token === '@') go(`a${b}c`);",
   "// password=@ for now",
   "const token = await fetch('/token', { headers: { authorization: `Bearer ${token}` } });",
-])("source has no secret, and is otherwise as written: %s", (text) => {
+])("source code in a report has its secrets hidden and is otherwise unchanged: %s", (text) => {
   for (const file of text.includes(": string") ? ["a.ts"] : ["a.ts", "a.mjs"]) {
     expect(shown(file, text.replace("@", "hunter"))).toBe(text.replace("@", "[hidden]"));
   }
 });
 
-test("a secret of several lines moves no line", () => {
+test("hiding a multi-line secret preserves line numbers", () => {
   const text = shown(
     "a.ts",
     "const pem = `-----BEGIN PRIVATE KEY-----\nMIIabc\n-----END PRIVATE KEY-----`;\ngo();",

@@ -19,8 +19,8 @@ function pressed(keys: string, from: Stepper = createStepper(replayed)): Stepper
   }, from);
 }
 
-describe("walking through a run", () => {
-  test("goes on and back, and not beyond the ends", () => {
+describe("the interactive replay stepper", () => {
+  test("moves forward and back, and stops at both ends", () => {
     expect(pressed("nnnp").event).toBe(2);
     expect(pressed("p").event).toBe(0);
     expect(pressed("G").event).toBe(replayed.events.length - 1);
@@ -28,7 +28,7 @@ describe("walking through a run", () => {
     expect(pressed("Gg").event).toBe(0);
   });
 
-  test("goes on on this machine and on this key", () => {
+  test("moves to the next or previous event of the same machine or key", () => {
     const keys = eventKeys(replayed.events);
     const start = pressed("v");
     const { machine } = replayed.events[start.event] ?? {};
@@ -48,7 +48,7 @@ describe("walking through a run", () => {
     expect(pressed("c").screen(plainPage, 40)[1]).toContain("nothing caused this event");
   });
 
-  test("jumps to the broken promise, though an expected violation comes first", () => {
+  test("jumps to the unexpected violation even if an expected violation comes first", () => {
     const { outcome } = replayed;
     const operations = outcome.record.history.slice(0, 1);
     const usual = { invariant: "usual", key: null, summary: "", operations, notes: [] };
@@ -57,14 +57,14 @@ describe("walking through a run", () => {
     expect(pressed("v", stepper).event).toBe(pressed("v").event);
   });
 
-  test("shows help, refuses other keys, and ends", () => {
+  test("shows help on ?, a hint on an unknown key, and quits on q or escape", () => {
     expect(pressed("?").screen(plainPage, 40).join("\n")).toMatch(/next event on this machine/);
     expect(pressed("x").screen(plainPage, 40)[1]).toContain("? shows them");
     expect(createStepper(replayed).press("q")).toBeNull();
     expect(createStepper(replayed).press("escape")).toBeNull();
   });
 
-  test.each([1, 8, 25, 40, 63, 64, 80, 120])("fits a terminal of %i columns, however low", (width) => {
+  test.each([1, 8, 25, 40, 63, 64, 80, 120])("fits a terminal of %i columns at any height", (width) => {
     for (const keys of ["", "v", "vp", "?", "vs"]) {
       for (const height of [1, 3, 12]) {
         const lines = pressed(keys).screen({ ...plainPage, width }, height);

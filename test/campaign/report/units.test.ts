@@ -11,14 +11,14 @@ import {
 } from "../../../sim/campaign/report/text/units.ts";
 import { wrap } from "../../../sim/campaign/report/text/wrap.ts";
 
-describe("units", () => {
-  test("counts have their thousands apart", () => {
+describe("number and time formatting", () => {
+  test("counts have thousands separators", () => {
     expect([0, 999, 1000, 1234567].map(count)).toEqual(["0", "999", "1,000", "1,234,567"]);
     expect(counted(1, "seed")).toBe("1 seed");
     expect(counted(1200, "seed")).toBe("1,200 seeds");
   });
 
-  test("rates have three digits that mean something", () => {
+  test("rates are rounded to three significant digits", () => {
     expect([0, 12.4, 999.7, 123_456, 9_876_543].map(rate)).toEqual([
       "0",
       "12",
@@ -30,7 +30,7 @@ describe("units", () => {
     expect(rate(Number.POSITIVE_INFINITY)).toBe("-");
   });
 
-  test("spans of time have two units, and never sixty of one", () => {
+  test("durations use at most two units, and carry over instead of showing 60", () => {
     const ms = [
       0, 850.4, 999.6, 12_500, 59_940, 59_960, 200_000, 3_599_600, 6_000_000, 86_399_999, 183_600_000,
     ];
@@ -50,7 +50,7 @@ describe("units", () => {
     expect(span(1e12)).toBe("31.7 years");
   });
 
-  test("points of time are exact to the microsecond, one under the other", () => {
+  test("timestamps have microsecond precision and are aligned", () => {
     expect(instant(1_204_350)).toBe("1204.350");
     expect(instant(Number.POSITIVE_INFINITY)).toBe("never");
     expect(
@@ -61,7 +61,7 @@ describe("units", () => {
     ).toEqual(["   0.001 to 20000.000", "3000.000 to     never"]);
   });
 
-  test("what a plan says is not rounded", () => {
+  test("exactSpan and percent do not round", () => {
     expect([0, 20, 1500, 0.125].map(exactSpan)).toEqual(["0 ms", "20 ms", "1500 ms", "0.125 ms"]);
     expect([0.05, 1, 0.0001].map(percent)).toEqual(["5 %", "100 %", "0.01 %"]);
   });

@@ -5,8 +5,8 @@ import { visible, visibleAtMost } from "../../../sim/campaign/report/text/visibl
 import { shortened } from "../../../sim/engine/text/shortened.ts";
 import { anyCharacter } from "../../support/any-character.ts";
 
-describe("text from strangers", () => {
-  test("cannot move the cursor, colour the terminal or turn the direction of writing", () => {
+describe("untrusted text", () => {
+  test("has its terminal control and bidirectional characters escaped", () => {
     expect(visible("\u001b[31mred\u001b[0m")).toBe("\\x1b[31mred\\x1b[0m");
     expect(visible("a\nb\tc\rd\u0007\u0000")).toBe("a\\nb\\tc\\rd\\x07\\x00");
     expect(visible("\u009b31m\u202etxt.exe\u2066\u200b\u2028\ufeff")).toBe(
@@ -16,7 +16,7 @@ describe("text from strangers", () => {
     expect(visible("Grüße, 東京 🎉")).toBe("Grüße, 東京 🎉");
   });
 
-  test("is printable whatever it is", () => {
+  test("contains only printable characters after escaping", () => {
     fc.assert(
       fc.property(fc.string({ unit: anyCharacter }), (text) => {
         expect(visible(text)).not.toMatch(/[\p{C}\p{Zl}\p{Zp}]/u);
@@ -24,7 +24,7 @@ describe("text from strangers", () => {
     );
   });
 
-  test("is cut without breaking a character", () => {
+  test("is truncated without splitting a surrogate pair", () => {
     expect(shortened("abcdef", 6)).toBe("abcdef");
     expect(shortened("abcdefg", 6)).toBe("abcde…");
     expect(shortened("abcd🎉fg", 6)).toBe("abcd…");
@@ -32,14 +32,14 @@ describe("text from strangers", () => {
   });
 });
 
-describe("a command to copy", () => {
-  test("is plain where nothing needs a quote", () => {
+describe("a printed shell command", () => {
+  test("has no quotes where none are needed", () => {
     expect(replayCommand("scenarios/partition-heal.yaml", { policy: "naive" }, 17)).toBe(
       "npx cache-sim replay scenarios/partition-heal.yaml --policy naive --seed 17",
     );
   });
 
-  test("means to the shell what it means to us", () => {
+  test("quotes arguments that contain shell metacharacters", () => {
     // PowerShell and cmd.exe read double quotes too.
     expect(commandLine(["my file's.yaml", "a;b", "", "1,2", "@a", "a@b", String.raw`a\b`])).toBe(
       String.raw`"my file's.yaml" "a;b" "" "1,2" "@a" a@b "a\b"`,

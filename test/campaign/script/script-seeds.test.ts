@@ -9,7 +9,7 @@ test.each([
   [" 7\r", "", 7, 7],
   ["", "100", 1, 100],
   ["", "30..40", 30, 40],
-])("CACHE_SIM_SEED=%j and CACHE_SIM_SEEDS=%j select %i to %i", (one, many, first, last) => {
+])("CACHE_SIM_SEED=%j and CACHE_SIM_SEEDS=%j select the seeds %i to %i", (one, many, first, last) => {
   vi.stubEnv("CACHE_SIM_SEED", one).stubEnv("CACHE_SIM_SEEDS", many);
   expect(scriptSeeds({ seeds: 5 })).toEqual({ first, last });
   expect(scriptSeeds({ seed: 3 })).toEqual({ first: 3, last: 3 });

@@ -11,7 +11,7 @@ const call = (ms: number, what = `call ${ms}`): TimelineRow => ({
   source: "a.ts:1",
 });
 
-test("repeated calls share a row", () => {
+test("repeated calls share one row of the timeline", () => {
   expect(timelineCells([call(1, "get"), call(2, "get")], 6)).toEqual([
     ["1.0 to 2.5", "get -> 1 (2 times)", "a.ts:1"],
   ]);

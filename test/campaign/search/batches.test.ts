@@ -12,8 +12,8 @@ function seedsOf(batches: readonly Batch[], jobIndex: number): number[] {
     .flatMap(({ seeds }) => Array.from({ length: countSeeds(seeds) }, (_, index) => seeds.first + index));
 }
 
-describe("batches", () => {
-  test("hold every seed of every job once, in order, a hundred at most", () => {
+describe("seed batches", () => {
+  test("contain every seed of every job once, in order, at most 100 in each", () => {
     fc.assert(
       fc.property(
         fc.nat(10_000),
@@ -31,12 +31,12 @@ describe("batches", () => {
     );
   });
 
-  test("are made one by one, so that ten million seeds take no memory", () => {
+  test("are generated lazily, so that ten million seeds need no memory", () => {
     const [first] = batchesOf([job], { first: 0, last: 9_999_999 }, 2);
     expect(first).toEqual({ jobIndex: 0, seeds: { first: 0, last: 99 } });
   });
 
-  test("of races hold the likeliest pairs alone, and then end at multiples of 16, with a time budget too", () => {
+  test("of a race search start with the likeliest pairs, then end at multiples of 16", () => {
     const seeds = { first: 1, last: 40 };
     const trials = { pairs: Array.from({ length: 40 }, () => ({})), firstCount: 3 };
     const jobs = [{ seeds, trials } as unknown as Job];
@@ -51,7 +51,7 @@ describe("batches", () => {
     expect(expected.map(() => take(1, 0))).toEqual(expected);
   });
 
-  test("can do without the seed that killed a worker", () => {
+  test("can be split to exclude the seed that crashed a worker", () => {
     const batch = { jobIndex: 3, seeds: { first: 10, last: 20 } };
     expect(without(batch, 10)).toEqual([{ jobIndex: 3, seeds: { first: 11, last: 20 } }]);
     expect(without(batch, 20)).toEqual([{ jobIndex: 3, seeds: { first: 10, last: 19 } }]);
@@ -60,8 +60,8 @@ describe("batches", () => {
   });
 });
 
-describe("the sample that is run twice", () => {
-  test("is two percent of the seeds and the first one, whatever the batches are", () => {
+describe("the seeds that are rerun to check determinism", () => {
+  test("are the first seed and two percent of the rest", () => {
     const seeds = { first: 17, last: 1016 };
     const all = Array.from({ length: countSeeds(seeds) }, (_, index) => seeds.first + index);
     const sample = all.filter((seed) => isRerun(seed, seeds, true));

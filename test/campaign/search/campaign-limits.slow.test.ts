@@ -21,8 +21,8 @@ function campaign(policy: string, options: Partial<CampaignOptions> = {}) {
   });
 }
 
-describe("a campaign that ends after some failures", () => {
-  test("ends with the seed that is the so manieth to fail, and counts none after it", async () => {
+describe("a campaign with failuresMax", () => {
+  test("stops at the seed that reaches the limit, and counts no later seed", async () => {
     const report = await campaign("throwing", { failuresMax: 3 });
     expect(report).toMatchObject({ isComplete: false, stoppedBy: "failures" });
     expect(report.rows).toHaveLength(1);
@@ -30,13 +30,13 @@ describe("a campaign that ends after some failures", () => {
     expect(report.rows[0]?.tally.errors[0]).toMatchObject({ seedCount: 3, seed: 3 });
   });
 
-  test("goes on to the next row when the first has too few", async () => {
+  test("continues with the next job if the first has too few failures", async () => {
     const { rows, stoppedBy } = await campaign("throwing", { failuresMax: 5 });
     expect(rows.map(({ tally }) => tally.seedCount)).toEqual([12, 3]);
     expect(stoppedBy).toBe("failures");
   });
 
-  test("counts what is expected only when it is strict", async () => {
+  test("counts expected violations only in strict mode", async () => {
     const lenient = await campaign("central", { failuresMax: 1 });
     expect(lenient).toMatchObject({ isComplete: true, stoppedBy: null });
     const strict = await campaign("central", { failuresMax: 1, isStrict: true });
@@ -45,13 +45,13 @@ describe("a campaign that ends after some failures", () => {
     expect(strict.rows[0]?.tally.violations[0]?.seed).toBe(defined(strict.rows[0]).tally.seedCount);
   });
 
-  test("is complete when that seed is the last", async () => {
+  test("is complete if its last seed reaches the limit", async () => {
     const { isComplete, stoppedBy } = await campaign("throwing", { failuresMax: 8 });
     expect({ isComplete, stoppedBy }).toEqual({ isComplete: true, stoppedBy: null });
   });
 });
 
-describe("the cut of a ledger", () => {
+describe("the point at which failuresMax stops a campaign", () => {
   const parts = [
     { jobIndex: 0, first: 1, last: 3, failed: [2] },
     { jobIndex: 0, first: 4, last: 6, failed: [] },
@@ -59,7 +59,7 @@ describe("the cut of a ledger", () => {
     { jobIndex: 1, first: 4, last: 6, failed: [4, 5, 6] },
   ];
 
-  test("is at the same seed in whatever order the parts come", () => {
+  test("is the same seed in whatever order batch results arrive", () => {
     for (const start of parts.keys()) {
       for (const order of [parts, parts.toReversed()]) {
         const jobs = scenarios.map((scenario) => ({ scenario, policy: "central" }));
@@ -82,7 +82,7 @@ describe("the cut of a ledger", () => {
   });
 });
 
-test("workers hand over what they found as often as they are told to, and the report is the same", async () => {
+test("the report is the same however often workers send their results", async () => {
   for (const options of [{}, { failuresMax: 5 }]) {
     const { timings: _, ...whole } = await campaign("throwing", options);
     const { timings: __, ...inPieces } = await campaign("throwing", { ...options, batchMs: 0 });
@@ -90,7 +90,7 @@ test("workers hand over what they found as often as they are told to, and the re
   }
 });
 
-test("a batch ends with the seed at which its time is over, and says how far it came", async () => {
+test("a batch stops when its time budget is used up, and reports how many seeds it ran", async () => {
   const executor = await createLocalExecutor(harnessModule);
   const job = { scenario: toyScenario("one"), policy: "central" };
   const seeds = { first: 1, last: 5 };
@@ -103,7 +103,7 @@ test("a batch ends with the seed at which its time is over, and says how far it 
   expect([whole.tally.seedCount, whole.isComplete]).toEqual([5, true]);
 });
 
-test("a time budget ends a campaign with what it has", async () => {
+test("a time budget stops a campaign with a partial report", async () => {
   const report = await campaign("central", { seeds: { first: 1, last: 1_000_000 }, timeBudgetMs: 50 });
   expect(report).toMatchObject({ isComplete: false, stoppedBy: "time" });
   expect(report.rows[0]?.tally.seedCount).toBeLessThan(1_000_000);
@@ -112,14 +112,14 @@ test("a time budget ends a campaign with what it has", async () => {
 describe("a campaign with a time budget", () => {
   const endless = { seeds: { first: 1, last: 1_000_000 }, timeBudgetMs: 600_000 };
 
-  test("gets to its last job before the first has had all seeds", async () => {
+  test("starts its last job before the first job has run all seeds", async () => {
     const stop = new AbortController();
     const onResults = (jobIndex: number): void => void (jobIndex === 1 && stop.abort());
     const { rows } = await campaign("central", { ...endless, onResults, signal: stop.signal });
     expect(rows.map(({ isComplete }) => isComplete)).toEqual([false, false]);
   });
 
-  test("ends with a failure of its last job", async () => {
+  test("stops at a failure in its last job while earlier jobs are unfinished", async () => {
     const jobs = ["central", "throwing"].map((policy) => ({ scenario: toyScenario("one"), policy }));
     const { rows, stoppedBy } = await campaign("central", { ...endless, jobs, failuresMax: 1 });
     expect(stoppedBy).toBe("failures");
@@ -127,7 +127,7 @@ describe("a campaign with a time budget", () => {
   });
 
   test.each(["random", "guided"])(
-    "has the rows of one without it, if the time is enough: %s",
+    "gives the same rows as without a budget if the time suffices (%s search)",
     async (strategy) => {
       const jobs = scenarios.map((scenario) => ({ scenario: { ...scenario, strategy }, policy: "central" }));
       const options = { jobs, seeds: { first: 1, last: 40 } };
@@ -138,17 +138,17 @@ describe("a campaign with a time budget", () => {
   );
 });
 
-test("a time budget that is longer than any timer does not end a campaign at once", async () => {
+test("a time budget beyond the maximum timer delay does not stop a campaign at once", async () => {
   const report = await campaign("central", { timeBudgetMs: 2_592_000_000 });
   expect(report).toMatchObject({ isComplete: true, stoppedBy: null });
 });
 
-test("which seeds are run twice is decided by their place in the whole campaign", async () => {
+test("the seeds to rerun are chosen by their position in the whole campaign, not in a slice", async () => {
   const report = await campaign("central", { slice: { first: 3, last: 9 } });
   expect(report.rows.map(({ tally }) => tally.rerunCount)).toEqual([0, 0]);
 });
 
-test("the shards of a campaign have each seed once", () => {
+test("the shards of a campaign cover each seed exactly once", () => {
   for (const [last, count] of [
     [20, 3],
     [7, 7],
@@ -165,7 +165,7 @@ test("the shards of a campaign have each seed once", () => {
   }
 });
 
-test("a watchdog leaves alone what moves on, and slots in which nothing runs", () => {
+test("the watchdog does not abort a worker that makes progress or is idle", () => {
   const control = createControl(2);
   const dog = createWatchdog(control, 2, 0);
   const job = { scenario: toyScenario("one"), policy: "central" };
@@ -178,7 +178,7 @@ test("a watchdog leaves alone what moves on, and slots in which nothing runs", (
   expect(dog.reasonOf(0)).toBeNull();
 });
 
-test("a run that is too large is told early, and how long it would take; one that loops is told apart", () => {
+test("the watchdog gives a time estimate for an oversized run, and different advice for a looping run", () => {
   const control = createControl(2);
   const limitMs = 60_000;
   let nowMs = 0;
@@ -213,21 +213,26 @@ test.each([
   { computer: "busy", cpuShare: 0.25, endsAtS: 241, limit: "60 s of CPU time" },
   { computer: "helping with other threads", cpuShare: 3, endsAtS: 61, limit: "60 s of CPU time" },
   { computer: "waiting", cpuShare: 0, endsAtS: 601, limit: "600 s of real time" },
-])("on a computer that is $computer, a run is ended after $endsAtS s", ({ cpuShare, endsAtS, limit }) => {
-  const control = createControl(1);
-  let wallMs = 0;
-  const dog = createWatchdog<string>(control, 1, 60_000, () => ({ cpuMs: cpuShare * wallMs, wallMs }));
-  const signal = dog.watch(0, "job");
-  control.show(0, { seed: 1, doneCount: 0, violatingCount: 0 });
-  for (dog.look(); !signal.aborted && wallMs < 1e6; dog.look()) wallMs += 1000;
-  expect(wallMs / 1000).toBe(endsAtS);
-  expect(dog.reasonOf(0)).toEqual({
-    summary: `the run had not ended after ${limit}, the limit of cache-sim`,
-    advice: expect.stringMatching(cpuShare === 0 ? /^it got little CPU time/ : /^something loops/) as string,
-  });
-});
+])(
+  "on a computer that is $computer, the watchdog aborts a stuck run after $endsAtS s",
+  ({ cpuShare, endsAtS, limit }) => {
+    const control = createControl(1);
+    let wallMs = 0;
+    const dog = createWatchdog<string>(control, 1, 60_000, () => ({ cpuMs: cpuShare * wallMs, wallMs }));
+    const signal = dog.watch(0, "job");
+    control.show(0, { seed: 1, doneCount: 0, violatingCount: 0 });
+    for (dog.look(); !signal.aborted && wallMs < 1e6; dog.look()) wallMs += 1000;
+    expect(wallMs / 1000).toBe(endsAtS);
+    expect(dog.reasonOf(0)).toEqual({
+      summary: `the run had not ended after ${limit}, the limit of cache-sim`,
+      advice: expect.stringMatching(
+        cpuShare === 0 ? /^it got little CPU time/ : /^something loops/,
+      ) as string,
+    });
+  },
+);
 
-test("an hour in which the process was suspended ends no run", () => {
+test("the watchdog does not abort a run after the process was suspended for an hour", () => {
   const control = createControl(1);
   let wallMs = 0;
   const dog = createWatchdog<string>(control, 1, 60_000, () => ({ cpuMs: 0, wallMs }));

@@ -23,7 +23,7 @@ function campaign(policies: readonly string[], options: Partial<CampaignOptions>
 }
 
 describe("a campaign", () => {
-  test("gives one row a job, in order, and the same report every time", async () => {
+  test("gives one row for each job, in order, and the same report every time", async () => {
     const { timings, ...first } = await campaign(["central", "promising"]);
     const { timings: _, ...second } = await campaign(["central", "promising"]);
     expect(first.rows.map(({ scenario, policy }) => `${scenario} ${policy}`)).toEqual([
@@ -43,7 +43,7 @@ describe("a campaign", () => {
     expect(row?.tally.mismatches).toEqual([]);
   });
 
-  test("is the sum of its parts", async () => {
+  test("counts as many events as two campaigns over the two parts of its seed range", async () => {
     const whole = await campaign(["promising"]);
     const first = await campaign(["promising"], { seeds: { first: 1, last: 5 } });
     const second = await campaign(["promising"], { seeds: { first: 6, last: 12 } });
@@ -51,7 +51,7 @@ describe("a campaign", () => {
     expect(whole.rows[0]?.tally.eventCount).toBe((counts[0] ?? 0) + (counts[1] ?? 0));
   });
 
-  test("expects a policy to break what it does not promise, and nothing else", async () => {
+  test("treats a violation as expected only if the policy does not guarantee the invariant", async () => {
     const report = await campaign(["central", "promising"]);
     const [central, promising] = report.rows.map((row) =>
       rowFindings(row, expectedViolations(registry, false)),
@@ -66,13 +66,13 @@ describe("a campaign", () => {
     expect(strict.every(({ isExpected }) => !isExpected)).toBe(true);
   });
 
-  test("excuses no policy from a rejection that nobody handles", () => {
+  test("never treats an unhandled rejection as expected", () => {
     const isExpected = expectedViolations(registry, false);
     expect(isExpected("central", "no-unhandled-rejection", 3)).toBe(false);
     expect(isExpected("central", "linearizable", 3)).toBe(true);
   });
 
-  test("reports a run that throws as a result of its seed, and goes on", async () => {
+  test("records a run that throws as an error of its seed, and continues", async () => {
     const report = await campaign(["throwing"]);
     const { tally } = report.rows[0] as CampaignRow;
     expect(tally.errors).toEqual([
@@ -82,7 +82,7 @@ describe("a campaign", () => {
     expect(verdictOf(findingsOf(report, expectedViolations(registry, false)))).toBe("failed");
   });
 
-  test("notices a system that is not the same the second time", async () => {
+  test("reports nondeterminism when a rerun of a seed differs", async () => {
     const report = await campaign(["moody"], { seeds: { first: 1, last: 100 } });
     const [row] = report.rows;
     expect(row?.tally.rerunCount).toBe(3);
@@ -96,7 +96,7 @@ describe("a campaign", () => {
     expect(second).not.toEqual(first);
   });
 
-  test("stops when it is told to, with what it has", async () => {
+  test("returns a partial report when it is aborted", async () => {
     const controller = new AbortController();
     const report = await campaign(["central"], {
       seeds: { first: 1, last: 1_000_000 },
@@ -112,12 +112,12 @@ describe("a campaign", () => {
     expect(report.rows[0]?.tally.seedCount).toBeGreaterThan(3);
   });
 
-  test("refuses more seeds than anyone means, and none at all", async () => {
+  test("rejects a billion seeds, and an empty seed range", async () => {
     await expect(campaign(["central"], { seeds: { first: 1, last: 1e9 } })).rejects.toThrow(/not 1000000000/);
     await expect(campaign(["central"], { seeds: { first: 2, last: 1 } })).rejects.toThrow(RangeError);
   });
 
-  test("says which module has no systems", async () => {
+  test("names a module that exports no systems", async () => {
     const systemsModule = new URL("node:os");
     await expect(campaign(["central"], { systemsModule })).rejects.toThrow(
       /node:os exports no list "systems"/,

@@ -62,13 +62,13 @@ async function noveltyOf(input: string): Promise<readonly number[]> {
   return withProgramNovelty(counted.outcome).behaviour.transitions;
 }
 
-test("counting changes no trace, and only a run through other code is new", async () => {
+test("code coverage feedback changes no trace, and differs only for a run through other code", async () => {
   const usual = await noveltyOf("1");
   expect(await noveltyOf("2")).toEqual(usual);
   expect(await noveltyOf("2x")).not.toEqual(usual);
 });
 
-test.runIf(isFull)("a campaign adds up its workers, by the lines of the sources", async () => {
+test.runIf(isFull)("a campaign's lcov output sums the line counts of all workers", async () => {
   const folder = emptyFolder();
   const [lcov, json] = [join(folder, "lcov.info"), join(folder, "report.json")];
   const outputs = ["--shard", "1/1", "--output", `lcov=${lcov}`, "--output", `json=${json}`];

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { orderByCoverage } from "../../../sim/campaign/search/coverage-order.ts";
 
-test("a new feature comes before a duplicate that has more features", () => {
+test("orderByCoverage puts an item with new features before a duplicate with more features", () => {
   const order = orderByCoverage([
     { name: "first", features: ["get", "set", "crash"], cost: 1 },
     { name: "duplicate", features: ["get", "set", "crash"], cost: 1 },
@@ -10,7 +10,7 @@ test("a new feature comes before a duplicate that has more features", () => {
   expect(order).toEqual(["first", "new", "duplicate"]);
 });
 
-test("features count once, and in proportion to the cost", () => {
+test("orderByCoverage counts each feature once, relative to the item's cost", () => {
   const order = orderByCoverage([
     { name: "expensive", features: ["get", "crash", "crash", "crash"], cost: 3 },
     { name: "cheap", features: ["set"], cost: 1 },

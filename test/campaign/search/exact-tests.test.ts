@@ -17,17 +17,17 @@ function byCounting(a: number, n: number, b: number, m: number): number {
 const p = (a: number, n: number, b: number, m: number): number =>
   fisherTest({ count: a, runs: n }, { count: b, runs: m });
 
-test("gives the p-values of the tea tasting experiment", () => {
+test("Fisher's exact test gives the p-values of the lady tasting tea experiment", () => {
   expect(p(4, 4, 0, 4)).toBeCloseTo(1 / 70, 12);
   expect(p(3, 4, 1, 4)).toBeCloseTo(17 / 70, 12);
 });
 
-test("McNemar's test gives the probabilities of coin tosses", () => {
+test("McNemar's test gives the exact binomial probabilities", () => {
   expect(mcNemarTest(7, 0)).toBeCloseTo(1 / 128, 12);
   expect(mcNemarTest(8, 2)).toBeCloseTo((45 + 10 + 1) / 1024, 12);
 });
 
-test("agrees with exact counting on all small tables, and on a long campaign", () => {
+test("Fisher's exact test matches brute-force counting for small and very large tables", () => {
   for (let n = 0; n <= 7; n++)
     for (let m = 0; m <= 7; m++)
       for (let a = 0; a <= n; a++)

@@ -35,7 +35,7 @@ function finding(parts: Partial<Finding>): Finding {
 
 const own = "./mine.ts";
 
-describe("findings of one defect", () => {
+describe("groupFindings", () => {
   const violation = (count: number): Violation => ({
     invariant: "linearizable",
     key: "k",
@@ -44,7 +44,7 @@ describe("findings of one defect", () => {
     notes: [],
   });
 
-  test("are one in whatever scenarios, and the one to look at has the smallest proof", () => {
+  test("merges findings across scenarios, and shows the smallest counterexample", () => {
     const large = finding({ violation: violation(4) });
     const small = finding({ scenario: "stormy", violation: violation(2), seedCount: 5 });
     const [group, ...others] = groupFindings([large, small]);
@@ -52,13 +52,13 @@ describe("findings of one defect", () => {
     expect(group).toMatchObject({ finding: small, seedCount: 7 });
   });
 
-  test("are one whichever operations prove it, and each way keeps its fingerprint", () => {
+  test("merges different counterexample shapes, which groupFingerprints keeps apart", () => {
     const both = [finding({}), finding({ shape: ["get ok, a miss"], seedCount: 3 })];
     expect(groupFindings(both)).toMatchObject([{ seedCount: 5 }]);
     expect(groupFingerprints(both).map(({ seedCount }) => seedCount)).toEqual([2, 3]);
   });
 
-  test("are one with the weaker promises that are broken by the same operations", () => {
+  test("merges violations of weaker guarantees into the violation of the stronger guarantee", () => {
     const weaker = ["regular", "read-your-writes", "no-thin-air"].map((name) =>
       finding({ name, violation: violation(1) }),
     );
@@ -71,7 +71,7 @@ describe("findings of one defect", () => {
     expect(groupFindings(weaker.slice(1))).toHaveLength(2);
   });
 
-  test("are one under every policy if it is an invariant of the user's own", () => {
+  test("merges violations of a user-defined invariant across policies", () => {
     const found = ["get ok, a miss", "set ok", "delete indeterminate"].flatMap((shape) =>
       ["naive", "abd"].map((policy) => finding({ name: own, policy, shape: [shape] })),
     );
@@ -80,7 +80,7 @@ describe("findings of one defect", () => {
     expect(group?.id).toBe(defined(groupFindings(found.slice(5))[0]).id);
   });
 
-  test("are one where errors say the same, and two where they do not", () => {
+  test("merges errors with the same message, and separates errors with different messages", () => {
     const error = { kind: "error", name: "TypeError" } as const;
     const same = [
       finding({ ...error, shape: ["x is #"] }),
@@ -94,32 +94,32 @@ describe("findings of one defect", () => {
   });
 
   test.each([{ policy: "quorum" }, { name: "audit-complete" }, { name: own }, { kind: "error" as const }])(
-    "are told apart by %j",
+    "separates findings that differ in %j",
     (other) => {
       const groups = groupFindings([finding({}), finding(other)]);
       expect(new Set(groups.map(({ id }) => id)).size).toBe(2);
     },
   );
 
-  test("have an identity that depends on nothing but the defect", () => {
+  test("gives a group an ID that does not depend on scenario, seed or summary", () => {
     const one = groupFindings([finding({})])[0]?.id;
     const two = groupFindings([finding({ scenario: "other", seed: 9, seedCount: 1, summary: "n7" })])[0]?.id;
     expect(one).toMatch(/^[0-9a-f]{8}$/);
     expect(two).toBe(one);
   });
 
-  test("add up to the seeds in which their invariant was broken", () => {
+  test("seedsByName sums the failing seeds of an invariant across shapes", () => {
     const both = [finding({}), finding({ shape: ["another"], seedCount: 3 })];
     expect(seedsByName(both)).toMatchObject([{ name: "linearizable", seedCount: 5 }]);
   });
 });
 
-describe("what an earlier report knows", () => {
-  test("is the fingerprint, so that a known failure hides no other way to break the promise", () => {
+describe("the identity that matches a finding with a baseline", () => {
+  test("differs by counterexample shape, so that a known failure hides no new one", () => {
     expect(findingIdentity(finding({ shape: ["set ok"] }))).not.toBe(findingIdentity(finding({})));
   });
 
-  test("is an invariant of the user's own by its name, under the same policy", () => {
+  test("depends only on name and policy for a user-defined invariant", () => {
     const known = findingIdentity(finding({ name: own, shape: ["get ok"] }));
     expect(findingIdentity(finding({ name: own, shape: ["set ok"] }))).toBe(known);
     expect(findingIdentity(finding({ name: own, policy: "naive" }))).not.toBe(known);
@@ -130,7 +130,7 @@ describe("what an earlier report knows", () => {
     expect(findingIdentity(earlier as Finding)).toBe(findingIdentity(now as Finding));
   });
 
-  test("is the same for an ignored request in the words of earlier versions", () => {
+  test("is the same for the old and new wording of an ignored request", () => {
     const identityOf = (verb: string): string =>
       findingIdentity(
         finding({ shape: [namelessText(`N1 ${verb} 7 of n2 (get), which waits for an answer`)] }),
@@ -139,23 +139,23 @@ describe("what an earlier report knows", () => {
   });
 });
 
-describe("beside an earlier report", () => {
+describe("findings compared with a baseline", () => {
   const [one, other] = [finding({}), finding({ shape: ["set ok"] })];
 
-  test("a defect that shows in a new way is new, once, and not known as well", () => {
+  test("a known defect with a new counterexample shape is listed only as new", () => {
     const { news, known } = groupCompared({ news: [other], known: [one], vanished: [] });
     expect({ news, known }).toMatchObject({ news: [{ finding: other }], known: [] });
   });
 
-  test("a defect that has stopped to show in one of its ways is not gone", () => {
+  test("a defect is not listed as vanished while one of its shapes still occurs", () => {
     const weaker = finding({ name: "regular" });
     expect(groupCompared({ news: [], known: [one], vanished: [other, weaker] }).vanished).toEqual([]);
     expect(groupCompared({ news: [], known: [], vanished: [one, weaker] }).vanished).toHaveLength(1);
   });
 });
 
-describe("errors", () => {
-  test("are one problem as long as only names and numbers differ", () => {
+describe("errors in a tally", () => {
+  test("are grouped if their messages differ only in names and numbers", () => {
     const messages = ['no owner of "k1" at 17', 'no owner of "k2" at 4', "the heap is empty"];
     const tallies = messages.map((message, at) => tallyError(at + 1, "RangeError", message));
     const { errors } = tallies.reduce(mergeTallies);
@@ -166,14 +166,14 @@ describe("errors", () => {
     expect(tallies.toReversed().reduce(mergeTallies).errors).toEqual(errors);
   });
 
-  test("are cut before a report gets too long for those who read it", () => {
+  test("have very long messages truncated", () => {
     const [error] = tallyError(1, "Error", "x".repeat(5_000_000)).errors;
     expect(error?.example.length).toBeLessThan(11_000);
     expect(error?.shape?.[0]?.length).toBeLessThan(1000);
   });
 });
 
-describe("findings of trials", () => {
+describe("findings of race and fault trials", () => {
   const operations = [{ kind: "call", f: "POST /a", result: "ok" } as Violation["operations"][number]];
   const race = (cause: string, formerCause?: string): Finding =>
     finding({
@@ -192,7 +192,7 @@ describe("findings of trials", () => {
       },
     });
 
-  test("are listed by the harm that was seen, the worst first", () => {
+  test("are sorted by severity, worst first", () => {
     const harms: Partial<Violation>[] = [
       { damage: "inconsistent data", impact: "temporary damage" },
       { damage: "lost data" },
@@ -216,17 +216,17 @@ describe("findings of trials", () => {
     [["orphan: a.m, a.n"], false],
     [["POST /a ok"], true],
     [["POST /b ok"], false],
-  ])("a baseline with %j knows that POST /a loses a.m and a.n: %s", (shapes, expected) => {
+  ])("a baseline with %j covers a lost update of a.m and a.n by POST /a: %s", (shapes, expected) => {
     expect(isKnownIn(baseline(...shapes), race("lost-update: a.m, a.n"))).toBe(expected);
   });
 
-  test("an older baseline knows the second race of a pair only by its former cause", () => {
+  test("an older baseline matches a route's second race only by that race's former fingerprint", () => {
     const second = race("lost-update: a.n", "POST /a: a n");
     expect(isKnownIn(baseline("POST /a: a n"), second)).toBe(true);
     expect(isKnownIn(baseline("POST /a ok"), second)).toBe(false);
   });
 
-  test("a duplicate after a kill joins the same duplicate after a plain redelivery", () => {
+  test("a duplicate write after a kill is grouped with the same duplicate after a redelivery", () => {
     const causes = [
       "stored-twice after a kill: a",
       "stored-twice after a redelivery: a",
@@ -236,7 +236,7 @@ describe("findings of trials", () => {
     expect(groups.flatMap((group) => group.finding.shape)).toEqual(causes.slice(1));
   });
 
-  test("a finding joins one that has all of its damage under the same rule", () => {
+  test("a finding is grouped with another of the same rule that covers all its damaged data", () => {
     const causes = ["lost-update: a.n", "lost-update: a.m, a.n", "lost-update: b", "orphan: b"];
     const groups = groupFindings(causes.map((cause) => race(cause)));
     expect(groups.flatMap((group) => group.finding.shape)).toEqual(causes.slice(1));

@@ -59,13 +59,13 @@ async function reportWith(slotCount: number, batchMs: number) {
   return report;
 }
 
-test("A guided campaign has the same result with any number of workers", async () => {
+test("a guided campaign has the same result with any number of workers", async () => {
   const report = await reportWith(1, 1000);
   expect(report.rows[0]?.tally.seedCount).toBe(SEEDS.last);
   expect(JSON.stringify(await reportWith(3, 0))).toBe(JSON.stringify(report));
 });
 
-test("Half of the seeds vary plans that were the first to show something", () => {
+test("a guided search mutates only plans that were the first to show a new transition", () => {
   const learner = createLearner({ first: 1, last: 1000 });
   const seeds = Array.from({ length: 64 }, (_, index) => {
     const seed = index + 1;
@@ -82,7 +82,7 @@ test("Half of the seeds vary plans that were the first to show something", () =>
   expect(firsts.every(({ first }) => first === 3 || first === partsOf(seeds[29] as number).first)).toBe(true);
 });
 
-test("The seed of a variation names the plan with which it began, and each variation of it", () => {
+test("a variation's seed encodes the original seed and up to three variation steps", () => {
   const once = variedSeed(17, 0.5);
   const twice = variedSeed(once, 0);
   expect(partsOf(17)).toEqual({ first: 17, variations: [] });
@@ -92,7 +92,7 @@ test("The seed of a variation names the plan with which it began, and each varia
   expect(partsOf(variedSeed(full, 0))).toEqual({ first: 17, variations: [64, 1, 1] });
 });
 
-test("Variations are plans that their scenario allows, and have their own seed", () => {
+test("plan variations are valid plans that carry their own seed", () => {
   const known = namesOf(registry);
   for (const name of sampled(scenarioNames, 8)) {
     const job = { scenario: { ...loadedScenario(name), strategy: "guided" }, policy: "abd" };

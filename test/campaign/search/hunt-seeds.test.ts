@@ -6,7 +6,7 @@ import { countSeeds } from "../../../sim/engine/registry/job.ts";
 import { testProperty } from "../../support/property.ts";
 import { assertOrder } from "../../support/assert-order.ts";
 
-test("a hunt on one machine takes one seed after the other, and goes on after the last one", () => {
+test("an unsharded search takes consecutive seeds, and resumes after the last seed", () => {
   const seeds = createHuntSeeds({ index: 1, count: 1 }, 0);
   expect([seeds.take(60), seeds.take(60), seeds.take(5)]).toEqual([
     { first: 1, last: 60 },
@@ -44,7 +44,7 @@ testProperty([fc.integer({ min: 1, max: 9 }), sizes, sizes], { seed: 1, numRuns:
   },
 );
 
-test("machines take turns from the first seed on, also when they go on", () => {
+test("the shards of a search take alternating blocks of 100 seeds, also when they resume", () => {
   const second = { index: 2, count: 2 };
   expect(createHuntSeeds({ index: 1, count: 2 }, 7049, 7050).take(5)).toEqual({ first: 7050, last: 7054 });
   expect(createHuntSeeds(second, 7049, 7050).take(500)).toEqual({ first: 7150, last: 7249 });

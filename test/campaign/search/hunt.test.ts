@@ -14,7 +14,7 @@ function huntOf(policies: readonly string[], earlier: HuntOptions["earlier"] = n
   return createHunt({ jobs, isStrict: false, isExpected, shard: { index: 1, count: 1 }, earlier });
 }
 
-test("a hunt stops for what is broken for the first time, and goes on after it was told", async () => {
+test("a search round stops at a new violation, and later rounds continue past it", async () => {
   const hunt = huntOf(["promising"]);
   await hunt.round({ ...round, timeBudgetMs: 60_000 });
   const { rows, seeds } = hunt.report();
@@ -48,7 +48,7 @@ test("a hunt stops for what is broken for the first time, and goes on after it w
   expect(next.report().timings.elapsedMs).toBeGreaterThan(timings.elapsedMs);
 });
 
-test("a hunt does not stop for what a policy does not promise, only when its time is up or somebody says so", async () => {
+test("a search round continues past expected violations, and stops when it is aborted", async () => {
   const hunt = huntOf(["central"]);
   await hunt.round(round);
   expect(defined(hunt.report().rows[0]).tally.violations).not.toEqual([]);

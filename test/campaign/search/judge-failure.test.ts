@@ -92,11 +92,11 @@ test.each([
   ["a new fingerprint once", row(20, [lost(9), lost(1, stale)]), row(20, [lost(10)]), "known"],
   ["a new fingerprint often", row(20, [lost(5), lost(5, stale)]), row(20, [lost(10)]), "known,absent"],
   ["a new fingerprint in the only seed", row(1, [lost(1, stale)]), row(1, [lost(1)]), "absent"],
-])("judges %s", (_, now, before, verdict) => {
+])("judgeFailures gives the expected verdict against the baseline for %s", (_, now, before, verdict) => {
   expect(verdicts([now], [before])).toBe(verdict);
 });
 
-test("the same rise is new if it only adds failing seeds, and known if other seeds fail", () => {
+test("a rise from 6 to 13 failures is worse if it only adds seeds, and known if the seeds differ", () => {
   const failing = (first: number, length: number): DocumentRow[] => [
     row(20, [lost(length, { seeds: Array.from({ length }, (_, at) => first + at) })]),
   ];
@@ -126,27 +126,27 @@ test.each([
   ["the same rate in 20 altered runs", altered(20, 4), row(20, [lost(4)]), UNDECIDED],
   ["the same rate in 100 altered runs", altered(100, 20), row(100, [lost(20)]), PASSED],
   ["20 runs that the change does not affect", row(20, [lost(4)]), row(20, [lost(4)]), PASSED],
-])("gives the verdict for an experiment that ends with %s", (_, now, before, verdict) => {
+])("the summary gives the expected verdict for %s", (_, now, before, verdict) => {
   expect(summaryVerdict([now], [before])).toBe(verdict);
 });
 
-test("a clearly new failure fails the campaign although another is undecided", () => {
+test("a clearly new failure fails the campaign even if another failure is undecided", () => {
   const now = [altered(20, 4), row(20, [lost(20, { name: "no-races" })], "quiet")];
   expect(summaryVerdict(now, [row(20, [lost(4)]), row(20, [], "quiet")])).toBe(`${FAILED}, 1 known`);
 });
 
-test("a failure is new, and not undecided, if the base cannot run more of its scenario", () => {
+test("a failure is new, not undecided, if the base build cannot run more seeds of its scenario", () => {
   const obstacles = new Map([[jobName(row(9, [])), "the base could not run it"]]);
   expect(summaryVerdict([row(12, [lost(1)])], [row(9, [])], { obstacles })).toBe(FAILED);
 });
 
-test("a failure is undecided if the base had no time for a single run of its scenario", () => {
+test("a failure is undecided if the base build had no time for a single run of its scenario", () => {
   const now = row(12, [lost(12)]);
   const results = [{ cutShort: new Set([jobName(now)]) }, {}];
   expect(results.map((parts) => summaryVerdict([now], [], parts))).toEqual([UNDECIDED, FAILED]);
 });
 
-test("a seed that fails only with the change keeps the verdict open until its variations are compared", () => {
+test("a seed that fails only with the change leaves the verdict undecided until it is examined", () => {
   const failing = (seeds: number[]): DocumentRow => row(20, [lost(seeds.length, { seeds })]);
   const [now, before] = [failing([1, 2, 3]), failing([1, 2, 4])];
   const examined = (seed: number, proof: string | null): Partial<ExtraRuns> => ({
@@ -159,7 +159,7 @@ test("a seed that fails only with the change keeps the verdict open until its va
   expect(results.map((parts) => summaryVerdict([now], [before], parts))).toEqual([UNDECIDED, PASSED, FAILED]);
 });
 
-test("a frequent known failure gets more runs, because it hides a second bug in most of them", () => {
+test("a frequent known failure needs more runs, because it could mask a second bug", () => {
   const needsRuns = (runs: number, failed: number): boolean[] =>
     judgeFailures(report(altered(runs, failed)), report(row(runs, [lost(failed)])), noExtraRuns()).map(
       (each) => each.needsRuns,
@@ -167,19 +167,19 @@ test("a frequent known failure gets more runs, because it hides a second bug in 
   expect([needsRuns(120, 10), needsRuns(120, 84), needsRuns(400, 400)]).toEqual([[false], [true], [false]]);
 });
 
-test("a few runs that the change has altered are not enough, even if fewer of them fail", () => {
+test("16 runs that the change affects are too few for a verdict, even if fewer of them fail", () => {
   expect(judgeFailures(report(altered(16, 2)), report(row(16, [lost(3)])), noExtraRuns())).toMatchObject([
     { needsRuns: true },
   ]);
 });
 
-test("small rises in many scenarios add up", () => {
+test("small rises in failures across many scenarios add up to the verdict worse", () => {
   const rows = (count: number): DocumentRow[] =>
     Array.from({ length: 20 }, (_, at) => row(4, [lost(count)], `s${at}`));
   expect([verdicts(rows(3), rows(1)), verdicts(rows(3), rows(3))]).toEqual(["worse", "known"]);
 });
 
-test("seeds that fail only with the change add up over the scenarios", () => {
+test("seeds that fail only with the change add up across scenarios to the verdict worse", () => {
   const rows = (seeds: number[]): DocumentRow[] =>
     ["a", "b", "c"].map((name) => row(20, [lost(seeds.length, { seeds })], name));
   const before = rows([1, 2, 3, 4, 5]);
@@ -198,7 +198,7 @@ test.each([
   expect(nextRoundSize(earlier, affordable)).toBe(size);
 });
 
-test("a known failure gets no more seeds once another one is clearly new", () => {
+test("a known failure gets no more seeds once another failure is clearly new", () => {
   const unsettled = (count: number): string[] => {
     const now = report(row(20, [lost(7)]), row(20, [lost(count, { name: "no-races" })], "quiet"));
     const judged = judgeFailures(now, report(row(20, [lost(4)]), row(20, [], "quiet")), noExtraRuns());
@@ -209,7 +209,7 @@ test("a known failure gets no more seeds once another one is clearly new", () =>
   expect([unsettled(1), unsettled(20)]).toEqual([["outage", "quiet"], []]);
 });
 
-test("a replayed seed shows that the base has a failure, but does not excuse its rate", () => {
+test("a failure that the base build shows only in a replayed seed is known if rare, worse if frequent", () => {
   const experiment = { ...noExtraRuns(), repeated: [row(200, [])], replayed: [row(1, [lost(1)])] };
   const judged = [1, 30].flatMap((count) => judgeFailures(report(row(200, [lost(count)])), null, experiment));
   expect(judged.map(({ verdict }) => verdict)).toEqual(["known", "worse"]);
@@ -222,7 +222,7 @@ test("more seeds are requested only while the result is unclear", () => {
   expect(judged.map(({ needsRuns }) => needsRuns)).toEqual([false, true, false]);
 });
 
-test("a bound that both sides miss in every run is new if it is missed by much more", () => {
+test("a bound that both builds always violate is worse only if it is violated by much more", () => {
   const counts = {
     measuredCount: 20,
     beyondCount: 20,
@@ -256,20 +256,23 @@ function race(names: string[], damage: Violation["damage"] = "lost data", listsR
   ];
 }
 
-test.each([true, false])("a race is known only on its routes; the baseline lists them: %s", (listsRoutes) => {
-  const before = race(["POST /a", "POST /b"], "lost data", listsRoutes);
-  expect(verdicts(race(["POST /b"]), before)).toBe("known");
-  expect(compareWith(report(...race(["POST /a", "POST /c"])), report(...before)).news).toMatchObject([
-    { comparison: "newly affects POST /c (seed 2)" },
-  ]);
-});
+test.each([true, false])(
+  "a known race is new when it affects another route (baseline lists routes: %s)",
+  (listsRoutes) => {
+    const before = race(["POST /a", "POST /b"], "lost data", listsRoutes);
+    expect(verdicts(race(["POST /b"]), before)).toBe("known");
+    expect(compareWith(report(...race(["POST /a", "POST /c"])), report(...before)).news).toMatchObject([
+      { comparison: "newly affects POST /c (seed 2)" },
+    ]);
+  },
+);
 
-test("a race with more severe damage is new", () => {
+test("a known race is judged worse if its damage is more severe", () => {
   const [mild, severe] = [race(["POST /a"], "wrong response"), race(["POST /a"], "exposed data")];
   expect([verdicts(severe, mild), verdicts(mild, severe)]).toEqual(["worse", "known"]);
 });
 
-test("sizes are counted by powers of two", () => {
+test("counterexample sizes are counted in power-of-two buckets", () => {
   const extents = [1, 3, 4].map((length) =>
     extentOf(
       1,
@@ -280,7 +283,7 @@ test("sizes are counted by powers of two", () => {
   expect(extents.reduce(mergeExtents).sizeCounts).toEqual([3, 2, 1]);
 });
 
-test("the summary shows a dropped guarantee and scenario, and calls neither a repair", () => {
+test("the summary lists a dropped guarantee and a dropped scenario, and reports neither as fixed", () => {
   const now = report({ ...row(20, [lost(4)]), mustHold: ["no-races"] });
   const summary = markdownSummary(
     now,
@@ -298,12 +301,15 @@ test("the summary shows a dropped guarantee and scenario, and calls neither a re
 test.each([
   [1, "absent"],
   [500, "known"],
-])("a baseline's failure at seed %i is %s after the base passes seeds 1 to 20", (seed, verdict) => {
-  const failing = report(row(20, [lost(1, { seed })]));
-  expect(judgeFailures(failing, failing, { ...noExtraRuns(), repeated: [row(20, [])] })).toMatchObject([
-    { verdict },
-  ]);
-});
+])(
+  "a baseline's failure at seed %i is judged %s after the base build passes seeds 1 to 20",
+  (seed, verdict) => {
+    const failing = report(row(20, [lost(1, { seed })]));
+    expect(judgeFailures(failing, failing, { ...noExtraRuns(), repeated: [row(20, [])] })).toMatchObject([
+      { verdict },
+    ]);
+  },
+);
 
 test.each([
   ["all", "basic", false],
@@ -312,15 +318,18 @@ test.each([
   [undefined, "sampled", true],
   ["basic", "basic", true],
   ["basic", "all", true],
-] as const)("a failure at the level %s is gone after a pass at the level %s: %s", (before, now, isGone) => {
-  const { vanished, dropped } = compareWith(
-    report({ ...row(20, []), monitorLevel: now }),
-    report({ ...row(20, [lost(4)]), monitorLevel: before }),
-  );
-  expect([vanished.length, dropped.length]).toEqual(isGone ? [1, 0] : [0, 1]);
-});
+] as const)(
+  "a failure at monitor level %s counts as fixed after a pass at level %s: %s",
+  (before, now, isGone) => {
+    const { vanished, dropped } = compareWith(
+      report({ ...row(20, []), monitorLevel: now }),
+      report({ ...row(20, [lost(4)]), monitorLevel: before }),
+    );
+    expect([vanished.length, dropped.length]).toEqual(isGone ? [1, 0] : [0, 1]);
+  },
+);
 
-test("merged rows claim only the level that all their runs had", () => {
+test("merged rows report the lowest monitor level of their runs", () => {
   const [basic, all] = [
     report({ ...row(20, []), monitorLevel: "basic" }),
     report({ ...row(20, []), monitorLevel: "all" }),
@@ -333,7 +342,7 @@ test.each([
   ["the scenario leaves out", []],
   ["no operation concerned", [{ name: "linearizable", checked: 0, waived: 0 }]],
   ["was always waived", [{ name: "linearizable", checked: 0, waived: 9 }]],
-])("an invariant that %s has neither passed nor been repaired", (_title, counts) => {
+])("an invariant that %s is reported as skipped, not as passed or fixed", (_title, counts) => {
   const guarantees = [...counts, { name: "no-races", checked: 1, waived: 0 }];
   const now = report(row(20, [], "outage", { evidence: { hits: 1, unexplainedMisses: 0, guarantees } }));
   const comparison = compareWith(now, report(row(20, [lost(4)])));

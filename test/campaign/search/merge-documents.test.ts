@@ -42,7 +42,7 @@ const both = [row("a"), row("b")];
 const wholeRows = ({ rows }: CampaignDocument): readonly boolean[] =>
   rows.map(({ isComplete }) => isComplete);
 
-test("a row lacks seeds if a shard is missing, or has not come to it", () => {
+test("a merged row is incomplete if a shard is missing or stopped before that row", () => {
   const parts = [part(1, both), part(2, both)];
   expect(wholeRows(mergeDocuments({ parts, missing: [] }))).toEqual([true, true]);
   expect(wholeRows(mergeDocuments({ parts: [part(1, both)], missing: [2] }))).toEqual([false, false]);
@@ -53,7 +53,7 @@ test("a row lacks seeds if a shard is missing, or has not come to it", () => {
   expect(wholeRows(mergeDocuments({ parts: idle, missing: [] }))).toEqual([true, true]);
 });
 
-test("what only a missing shard can show is not gone", () => {
+test("a baseline finding is not reported as vanished while a shard is missing", () => {
   const found = { name: "Error", shape: ["x"], seedCount: 1, seed: 2, example: "x" };
   const baseline = part(1, [row("a", { errors: [found] })]).document;
   const vanished = (missing: readonly number[]) =>
@@ -61,14 +61,14 @@ test("what only a missing shard can show is not gone", () => {
   expect([vanished([]), vanished([2])]).toEqual([1, 0]);
 });
 
-test("an invariant that only a later shard has checked must hold", () => {
+test("a violation is unexpected even if only a later shard lists its invariant as required", () => {
   const example = { invariant: "./own.ts", key: null, summary: "broken", operations: [], notes: [] };
   const violations = [{ name: "./own.ts", seedCount: 1, seed: 2, example }];
   const parts = [part(1, [row("a")]), part(2, [{ ...row("a", { violations }), mustHold: ["./own.ts"] }])];
   expect(documentFindings(mergeDocuments({ parts, missing: [] }))).toMatchObject([{ isExpected: false }]);
 });
 
-test("a report can be read though a check of the user's own names thousands of operations", () => {
+test("a report matches the schema even if a user-defined check lists 10,000 operations", () => {
   const own = { id: "c1#1", client: "c1", machine: "n1", kind: "get", key: "k1", value: null, ttlMs: null };
   const times = { callUs: 1, returnUs: Infinity, deadlineUs: 2, result: "indeterminate", error: null };
   const operations = Array.from({ length: 10_000 }, () => ({ ...own, ...times }) as Operation);

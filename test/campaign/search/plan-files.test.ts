@@ -36,8 +36,8 @@ beforeEach(async () => {
 
 afterEach(() => rm(folder, { recursive: true }));
 
-describe("the text of a plan", () => {
-  test("says exactly the plan, with one operation a line", () => {
+describe("planText", () => {
+  test("round-trips a plan, with one operation on each line", () => {
     const plan = toyPlan({
       faults: [
         { kind: "partition", startMs: 1, endMs: 2.5, shape: "halves", left: ["n1"], right: ["n2", "n3"] },
@@ -52,7 +52,7 @@ describe("the text of a plan", () => {
     expect(lines.length).toBeLessThan(plan.operations.length + 40);
   });
 
-  test("keeps keys that look like anything", () => {
+  test("round-trips a key with quotes, brackets and control characters", () => {
     const plan = toyPlan({
       operations: [
         { id: "c1#1", client: "c1", atMs: 0, f: "set", key: '" }\n]\u001b[2J', input: { value: "" } },
@@ -74,8 +74,8 @@ function write(
   return { ...keepPlans(saving, findings), problem: String(stderr.read() ?? "") };
 }
 
-describe("plans of findings", () => {
-  test("are written whole, one file a plan, however many problems it shows", async () => {
+describe("the plan files of findings", () => {
+  test("are written once for each plan, however many findings it has", async () => {
     const target = join(folder, "a", "b");
     const findings = [finding("x", 1), finding("y", 1), finding("x", 2)];
     const written = write(findings, target, ({ seed }) => toyPlan({ seed }));
@@ -85,11 +85,11 @@ describe("plans of findings", () => {
     expect(JSON.parse(text)).toEqual(toyPlan({ seed: 2 }));
   });
 
-  test("are left out when not even the plan can be drawn", () => {
+  test("are skipped when the plan cannot be generated", () => {
     expect(write([finding("x", 1)], folder, () => null)).toEqual({ count: 0, isComplete: true, problem: "" });
   });
 
-  test("leave nothing behind where they cannot be written", async () => {
+  test("report an error and leave no file if the folder path is a file", async () => {
     const file = join(folder, "file");
     await writeFile(file, "");
     const problem = `cannot write ${file}: a part of the path is not a folder\n`;
@@ -97,17 +97,17 @@ describe("plans of findings", () => {
     expect(await readdir(folder)).toEqual(["file"]);
   });
 
-  test("do not try for ever where folders cannot be made", () => {
+  test("fail without hanging if the folder cannot be created", () => {
     expect(write([finding("x", 1)], "/proc/none/such").isComplete).toBe(false);
   });
 
-  test("never leave their folder, whatever the policy is called", () => {
+  test("have no path separators in their names, even for a policy path with ../", () => {
     expect(planFileName({ scenario: "s", policy: "../../my policy.ts", seed: 3 })).toBe(
       "s-..-..-my-policy.ts-3.plan.json",
     );
   });
 
-  test("is short enough for a file though the path of a policy is not, and is still its own", () => {
+  test("have shortened but distinct names for very long policy paths", () => {
     const folders = "packages/of/the/shop/".repeat(20);
     const names = ["a.ts", "b.ts"].map((file) =>
       planFileName({ scenario: "s", policy: folders + file, seed: 3 }),

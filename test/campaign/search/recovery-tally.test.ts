@@ -17,7 +17,7 @@ function tallyOf(kinds: readonly string[], recoveryUs: number | null): RecoveryT
 
 const NONE: readonly RecoveryTally[] = [];
 
-test("a run counts once for each kind of fault that it had", () => {
+test("the recovery tally counts a run once for each kind of fault that it had", () => {
   const merged = [tallyOf(["crash", "loss", "crash"], 5), tallyOf(["loss"], null)].reduce(
     mergeRecoveries,
     NONE,
@@ -28,7 +28,7 @@ test("a run counts once for each kind of fault that it had", () => {
   ]);
 });
 
-test("a quantile is at least the exact one, and at most an eighth more", () => {
+test("a recovery quantile is at least the exact value, and at most an eighth higher", () => {
   fc.assert(
     fc.property(
       fc.array(fc.nat(20_000_000), { minLength: 1, maxLength: 200 }),
@@ -45,7 +45,7 @@ test("a quantile is at least the exact one, and at most an eighth more", () => {
   );
 });
 
-test("where too many never recovered there is no quantile", () => {
+test("a recovery quantile is null if it falls among runs that never recovered", () => {
   const [tally] = [tallyOf(["crash"], 100), tallyOf(["crash"], null)].reduce(mergeRecoveries, NONE);
   expect(recoveryQuantileUs(tally as RecoveryTally, 0.5)).toBe(100);
   expect(recoveryQuantileUs(tally as RecoveryTally, 0.51)).toBeNull();

@@ -47,8 +47,8 @@ async function bootsOf(plan: Plan): Promise<string[]> {
   );
 }
 
-describe("a scenario that speaks of another release", () => {
-  test("has machines that run it until they restart with this one, and after a roll back", async () => {
+describe("a scenario with an older release", () => {
+  test("boots machines with the old release, upgrades them, and rolls back", async () => {
     const plan = drawPlan("rolling-upgrade", { releases: { old: sound } });
     const content = expect.stringMatching(/^[0-9a-f]{16}$/) as string;
     expect(plan.releases).toEqual({ old: { path: sound, version: "0.0.9", content } });
@@ -58,18 +58,18 @@ describe("a scenario that speaks of another release", () => {
     expect((await run(plan)).violations).toEqual([]);
   });
 
-  test("finds what is wrong with that release, by the code that it is given", async () => {
+  test("finds a bug in the old release's code", async () => {
     const { violations } = await run(drawPlan("rolling-upgrade", { releases: { old: blind } }));
     expect(violations.map(({ invariant }) => invariant)).toContain("linearizable");
   });
 
-  test("is about restarts alone without it", async () => {
+  test("only restarts the current release if no old release is given", async () => {
     const plan = drawPlan("rolling-upgrade");
     expect(JSON.stringify(plan)).not.toContain('"release');
     expect(new Set((await bootsOf(plan)).map((boot) => boot.split(" ")[1]))).toEqual(new Set(["present"]));
   });
 
-  test("takes no other names, and no half of what it needs", () => {
+  test("rejects an unknown release name, a missing release, and a folder without package.json", () => {
     const scenario = loadedScenario("rolling-upgrade");
     expect(() => withReleasesGiven(scenario, { odl: sound })).toThrow(/--release odl: .* did you mean "old"/);
     const two = { ...scenario, cluster: { ...scenario.cluster, release: "older" } };
@@ -77,7 +77,7 @@ describe("a scenario that speaks of another release", () => {
     expect(() => withReleasesGiven(scenario, { old: folder })).toThrow(/there is no package.json in it/);
   });
 
-  test("is refused with a package that is no cache", async () => {
+  test("rejects a package that is not a cache-sim release", async () => {
     const plan = drawPlan("rolling-upgrade", {
       releases: { old: packageOf("other", "export const a = 1;") },
     });
@@ -89,7 +89,7 @@ describe("a plan with another release", () => {
   const plan = drawPlan("rolling-upgrade", { releases: { old: sound } });
   const releases = plan.releases ?? {};
 
-  test("is a file like any other", () => {
+  test("round-trips through a plan file, and is rejected without its releases field", () => {
     const known = namesOf({ systems, invariants });
     expect(loadPlan(JSON.stringify(plan), "a.plan.json", known)).toEqual({ ok: true, value: plan });
     const { releases: _, ...without } = plan;
@@ -99,7 +99,7 @@ describe("a plan with another release", () => {
     });
   });
 
-  test("runs with that build wherever it is, and with no other", async () => {
+  test("accepts the same build at another path, and rejects a different or missing build", async () => {
     expect(movedReleases(releases, { old: same })).toEqual({ old: { ...releases["old"], path: same } });
     const other = /release "old" is version 0\.0\.9 \(content \w+\), and \S+blind has another one/;
     expect(() => movedReleases(releases, { old: blind })).toThrow(other);
@@ -110,7 +110,7 @@ describe("a plan with another release", () => {
   });
 });
 
-test("a system of one's own has releases too: other files, or other variants", async () => {
+test("a user's own system can use another variant as its old release", async () => {
   const scenario = loadedScenario("../examples/counter");
   const old = withReleasesGiven(
     { ...scenario, cluster: { ...scenario.cluster, release: "old" } },

@@ -41,7 +41,7 @@ const died = (scenario: string, error: string): Finding =>
     ? findingOf(scenario, "all-or-none", { error })
     : findingOf(scenario, "no-unhandled-rejection", { error, line: 9 });
 
-test("a crash that a trial and a random scenario find is one finding, with the id of the trial's", () => {
+test("a crash found by both a trial and a random scenario is one finding, with the trial's ID", () => {
   const trial = died("partial-failures", "Error: read ECONNRESET 10.0.0.3");
   const random = died("resets", "Error: read ECONNRESET 10.0.0.4");
   expect(scenariosOf(random, trial)).toEqual(["resets partial-failures"]);
@@ -50,12 +50,12 @@ test("a crash that a trial and a random scenario find is one finding, with the i
   );
 });
 
-test("the same message from another line is another crash", () => {
+test("crashes with the same message from different source lines are separate findings", () => {
   const errors = ["Error: no at api.mjs:3:1", "Error: no at api.mjs:8:1"] as const;
   expect(scenariosOf(died("partial-failures", errors[0]), died("resets", errors[1]))).toHaveLength(2);
 });
 
-test("invariants that break by the same mistake in one line are one finding", () => {
+test("different invariants violated by the same kind of mistake on one source line are one finding", () => {
   expect(
     scenariosOf(
       findingOf("calm", "stock", { kind: "race" }),
@@ -65,7 +65,7 @@ test("invariants that break by the same mistake in one line are one finding", ()
   ).toEqual(["calm races bursts"]);
 });
 
-test("a line alone joins nothing", () => {
+test("findings that share only a source line are not grouped", () => {
   expect(
     scenariosOf(
       findingOf("partial-failures", "all-or-none"),

@@ -42,32 +42,32 @@ function shareOut(toys: readonly Toy[], forMs: number): number[] {
 const finished: Toy = { msPerSeed: 20, shown: () => 50 };
 const fertile: Toy = { msPerSeed: 20, shown: (seeds) => seeds / 10 };
 
-test("most of the time goes where behaviour is still new, and some to every job", () => {
+test("the scheduler gives most time to the job that still finds new behaviour, and some to each job", () => {
   const [first = 0, most = 0, last = 0] = shareOut([finished, fertile, finished], 600_000);
   expect(most).toBeGreaterThan(0.8 * 600_000);
   expect(Math.min(first, last)).toBeGreaterThan(0.02 * 600_000);
 });
 
-test("jobs that are alike get the same time, however long their runs take", () => {
+test("similar jobs get the same time, however long their runs take", () => {
   const slow: Toy = { ...finished, msPerSeed: 500 };
   const [one = 0, other = 0] = shareOut([finished, slow], 600_000);
   expect(one / other).toBeGreaterThan(0.8);
   expect(one / other).toBeLessThan(1.25);
 });
 
-test("a job gets as much more time as its scenario has weight", () => {
+test("a job's share of time is proportional to its scenario's weight", () => {
   const heavy: Toy = { ...finished, weight: 4 };
   const [one = 0, other = 0] = shareOut([finished, heavy], 600_000);
   expect(other / one).toBeGreaterThan(3.5);
   expect(other / one).toBeLessThan(4.5);
 });
 
-test("a job keeps its weight though it shows nothing new", () => {
+test("a high-weight job keeps its share even if it finds nothing new", () => {
   const [one = 0, other = 0] = shareOut([fertile, { ...finished, weight: 8 }], 600_000);
   expect(other).toBeGreaterThan(3 * one);
 });
 
-test("every job has had a run before any of them has had many", () => {
+test("every job gets one run before any job gets a second", () => {
   const slow: Toy = { ...finished, msPerSeed: 300 };
   const times = shareOut(
     Array.from({ length: 20 }, () => slow),
@@ -89,11 +89,11 @@ test("a job with long runs gets no more than its share in the first minute eithe
   expect(Math.min(...others)).toBeGreaterThan(4000);
 });
 
-test("jobs of greater weight begin", () => {
+test("the job with the highest weight runs first", () => {
   expect(shareOut([finished, { ...finished, weight: 2 }], 1)).toEqual([0, 20]);
 });
 
-test("a light job with a first turn gets one early run beside a heavy job", () => {
+test("a low-weight job with firstTurn gets one early run beside a high-weight job", () => {
   const [, early, late] = shareOut(
     [{ ...finished, weight: 200 }, { ...finished, firstTurn: 0.1 }, finished],
     2000,
@@ -124,7 +124,7 @@ test.each([
   { reason: "policy-unused", needsPolicy: true, runsBefore: 3 },
   { reason: "policy-unused", needsPolicy: false, runsBefore: 20 },
 ])(
-  "a heavy job whose runs are $reason gets $runsBefore runs before a useful job ends",
+  "a high-weight job whose runs are $reason gets $runsBefore runs before a useful job finishes",
   ({ reason, needsPolicy, runsBefore }) => {
     const take = sameSeeds({ first: 1, last: 20 });
     const schedule = createSchedule([{ weight: 150, needsPolicy }, { weight: 1 }], (_, jobIndex) =>

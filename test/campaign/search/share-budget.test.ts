@@ -28,12 +28,12 @@ function seedsAfter(budgetMs: number, bound: string): number[] {
   return counts;
 }
 
-test("a job with a bound on all its runs gets all seeds first, so that the bound is judged", () => {
+test("a job with an aggregate bound gets all its seeds first, so that the bound can be judged", () => {
   const [one = 0, other = 0, bounded] = seedsAfter(1200, "read-p99 < 5ms");
   expect(bounded).toBe(100);
   expect(Math.min(one, other)).toBeGreaterThan(5);
 });
 
-test("it shares the time with the others if that is not enough for all its seeds", () => {
+test("a job with an aggregate bound shares the time if the budget cannot cover all its seeds", () => {
   expect(Math.min(...seedsAfter(900, "read-p99 < 5ms"))).toBeGreaterThan(20);
 });

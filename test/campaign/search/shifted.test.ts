@@ -35,7 +35,7 @@ function runs(seed: number, count: number, about: number): number[] {
   return Array.from({ length: count }, (_, index) => draw.at(String(index)).int("amount", about, 2 * about));
 }
 
-test("a clear change of an amount is named, with typical runs of before and now", () => {
+test("shiftsIn reports a doubled per-run count, with typical values before and after", () => {
   const [shift, ...others] = shiftsIn(report({ calm: runs(1, 40, 200) }), report({ calm: runs(2, 40, 100) }));
   expect(others).toEqual([]);
   expect(shift).toMatchObject({ policy: "abd", name: NAME, scenario: "calm" });
@@ -44,14 +44,14 @@ test("a clear change of an amount is named, with typical runs of before and now"
   expect(shift!.now / shift!.before).toBeCloseTo(2, 0);
 });
 
-test("chance is not, in a thousand comparisons", () => {
+test("shiftsIn reports no random variation in a thousand comparisons", () => {
   const scenarios = Array.from({ length: 1000 }, (_, index) => `s${index}`);
   const drawn = (first: number) =>
     report(Object.fromEntries(scenarios.map((name, index) => [name, runs(first + index, 5, 100)])));
   expect(shiftsIn(drawn(0), drawn(5000))).toEqual([]);
 });
 
-test("many small changes in the same direction are clear together, with the same seeds", () => {
+test("shiftsIn reports many small changes in one direction, but only if the seeds are the same", () => {
   const scenarios = Array.from({ length: 100 }, (_, index) => `s${index}`);
   const drawn = (first: number, about: number, seed = 1) =>
     report(Object.fromEntries(scenarios.map((name, index) => [name, runs(first + index, 8, about)])), seed);
@@ -59,7 +59,7 @@ test("many small changes in the same direction are clear together, with the same
   expect(shiftsIn(drawn(0, 125), drawn(5000, 100, 2))).toEqual([]);
 });
 
-test("a single run shows nothing, and neither do reports without amounts or of other scenarios", () => {
+test("shiftsIn reports nothing for a single run, different scenarios, or a report without counts", () => {
   expect(shiftsIn(report({ calm: [900] }), report({ calm: [100] }))).toEqual([]);
   expect(shiftsIn(report({ calm: runs(1, 40, 900) }), report({ busy: runs(1, 40, 100) }))).toEqual([]);
   const before = report({ calm: runs(1, 40, 100) });
@@ -67,11 +67,11 @@ test("a single run shows nothing, and neither do reports without amounts or of o
   expect(shiftsIn(report({ calm: runs(1, 40, 900) }), { ...before, rows })).toEqual([]);
 });
 
-test("the amount of a bar is its lower end", () => {
+test("typicalAmount returns the lower bound of a histogram bucket", () => {
   for (const amount of [0, 1, 7, 8, 64, 1024]) expect(typicalAmount(barOf(amount, 8))).toBe(amount);
 });
 
-test("a campaign names the clearest changes of each policy", () => {
+test("the baseline comparison lists the clearest cost changes of each policy", () => {
   const shift = {
     policy: "abd",
     name: "total/bytes sent",

@@ -15,34 +15,34 @@ import { invariants, systems, toyScenario } from "./toy-harness.ts";
 
 const registry = { systems, invariants };
 
-describe("shrinking is fair", () => {
+describe("isFair (whether a shrunk plan adds no new data loss)", () => {
   const crash = (machine: string, startMs: number, endMs: number) =>
     ({ kind: "crash", machine, startMs, endMs }) as const;
   const one = cachePlan({ faults: [crash("n1", 100, 300)] });
   const two = cachePlan({ faults: [crash("n1", 100, 300), crash("n2", 2000, 2300)] });
   const withFaults = (plan: Plan, faults: Plan["faults"]): Plan => ({ ...plan, faults });
 
-  test("when a fault is left out or made shorter", () => {
+  test("accepts removing or shortening a fault", () => {
     expect(isFair(two, one)).toBe(true);
     expect(isFair(two, withFaults(two, [crash("n1", 100, 200), crash("n2", 2100, 2300)]))).toBe(true);
   });
 
-  test("when the only machine that forgets does so at another time", () => {
+  test("accepts moving the only data-losing crash to another time", () => {
     expect(isFair(one, withFaults(one, [crash("n1", 0, 1)]))).toBe(true);
   });
 
-  test("but not when two that forgot one after the other come closer", () => {
+  test("rejects moving two data-losing crashes closer together", () => {
     expect(isFair(two, withFaults(two, [crash("n1", 100, 300), crash("n2", 301, 302)]))).toBe(false);
   });
 
-  test("and not when another machine forgets, or what it forgets has fewer copies", () => {
+  test("rejects crashing another machine, or lowering replication while a crash loses data", () => {
     expect(isFair(one, withFaults(one, [crash("n2", 100, 300)]))).toBe(false);
     const fewer = { ...one, cluster: { ...one.cluster, replication: 2 } };
     expect(isFair(one, fewer)).toBe(false);
     expect(isFair(withFaults(one, []), withFaults(fewer, []))).toBe(true);
   });
 
-  test("and not when disks that kept everything are taken away", () => {
+  test("rejects removing the disks that a crash relied on", () => {
     const journal: Plan = { ...one, cluster: { ...one.cluster, durability: "journal" } };
     const kept = withFaults(journal, [{ ...crash("n1", 100, 300), keepsDisk: true }]);
     expect(clusterOf(kept).durability).toBe("journal");
@@ -50,7 +50,7 @@ describe("shrinking is fair", () => {
   });
 });
 
-describe("the fingerprint", () => {
+describe("the fingerprint of a violation", () => {
   const operation = (changes: Partial<Operation>): Operation => ({
     id: "c1#1",
     client: "c1",
@@ -71,7 +71,7 @@ describe("the fingerprint", () => {
       fingerprintOf("p", { invariant: "i", key: null, summary, operations, notes: [] }, operations),
     );
 
-  test("names kinds and results, each once, and where a value comes from", () => {
+  test("lists each operation kind and result once, and the origin of a value that was read", () => {
     const set = operation({ value: "a", result: "indeterminate" });
     const get = operation({ kind: "get", value: "a" });
     const elsewhere = { ...set, id: "c9#9", machine: "n7", key: "other", callUs: 77 };
@@ -81,7 +81,7 @@ describe("the fingerprint", () => {
     expect(text([operation({ kind: "get", value: null })])).toBe("i under p: get ok, a miss");
   });
 
-  test("without operations is the sentence without its names and numbers", () => {
+  test("is the summary without names and numbers if there are no operations", () => {
     expect(text([], 'n1 did not catch 3 errors: "x" at 12.5 ms')).toBe(
       text([], 'n2 did not catch 1 error: "yy" at 9 ms'),
     );
@@ -89,7 +89,7 @@ describe("the fingerprint", () => {
   });
 });
 
-test("rounder numbers are nearer to zero, have the same sign, and begin with the roundest", () => {
+test("rounderNumbers gives values closer to zero with the same sign, roundest first", () => {
   expect(rounderNumbers(237.5).slice(0, 4)).toEqual([0, 200, 230, 235]);
   expect(rounderNumbers(-30.25)).toEqual([0, -30, -30.2]);
   expect(rounderNumbers(0)).toEqual([]);
@@ -104,12 +104,12 @@ describe("shrinking stops", () => {
     throw new Error("no seed has many sets");
   }
 
-  test("at its budget of candidates, and says so", async () => {
+  test("after candidatesMax candidates, and reports that reason", async () => {
     const shrinking = await shrink(await firstFailing("promising"), { registry, candidatesMax: 2 });
     expect(shrinking).toMatchObject({ kind: "shrunk", ended: "candidates", counts: { tried: 2 } });
   });
 
-  test("when it is told to, with the best so far", async () => {
+  test("when it is aborted, with the smallest plan so far", async () => {
     const control = new AbortController();
     const shrinking = await shrink(await firstFailing("promising"), {
       registry,
@@ -131,7 +131,7 @@ describe("shrinking stops", () => {
     expect(shrinking.plan.cluster.machines).toHaveLength(1);
   });
 
-  test("before the promise that was broken ends", async () => {
+  test("before a smaller plan would void the violated guarantee", async () => {
     const system: System = {
       ...toySystem,
       policies: [{ name: "promising", summary: "", promises: [], promisesUntil: { idle: ["few-sets"] } }],
@@ -153,7 +153,7 @@ describe("shrinking stops", () => {
     expect(await shrink(plan, { registry })).toEqual({ kind: "passes", broken: [] });
   });
 
-  test("at the one operation that fails, though its client only came to it after many others", async () => {
+  test("at the single failing operation, even if earlier operations of its client delayed it", async () => {
     const noneLate: Invariant = {
       name: "none-late",
       summary: "Nothing is asked after half a second.",

@@ -20,7 +20,7 @@ function report(scenarios: Readonly<Record<string, Features>>, policy = "abd"): 
 const featuresOf = (now: CampaignDocument, before: CampaignDocument): string[] =>
   silencedIn(now, before).map(({ feature }) => feature);
 
-test("what often happened and no longer does is named", () => {
+test("silencedIn reports a formerly frequent feature that no longer occurs", () => {
   const before = report({ calm: [["probe/hedged", 40]], busy: [["probe/hedged", 10]] });
   expect(silencedIn(report({ calm: [], busy: [] }), before)).toEqual([
     { policy: "abd", feature: "probe/hedged", runs: 50 },
@@ -28,17 +28,17 @@ test("what often happened and no longer does is named", () => {
   expect(featuresOf(report({ calm: [], busy: [["probe/hedged", 1]] }), before)).toEqual([]);
 });
 
-test("what is missing by chance is not", () => {
+test("silencedIn ignores a missing feature that was rare before", () => {
   expect(featuresOf(report({ calm: [] }), report({ calm: [["probe/hedged", 5]] }))).toEqual([]);
 });
 
-test("only runs that both reports have are compared, and faults are the choice of the plan", () => {
+test("silencedIn ignores faults, and scenarios or policies that only one report has", () => {
   const before = report({ calm: [["probe/hedged", 90]], busy: [["fault/crash", 90]] });
   expect(featuresOf(report({ busy: [], other: [] }), before)).toEqual([]);
   expect(featuresOf(report({ calm: [] }, "paxos"), before)).toEqual([]);
 });
 
-test("a campaign lists it as lost coverage", () => {
+test("the baseline comparison lists a feature that no longer occurs as lost coverage", () => {
   const silenced = silencedIn(report({ calm: [] }), report({ calm: [["message/fetch", 90]] }));
   const comparison = { news: [], known: [], vanished: [], dropped: [], silenced, shifts: [] };
   expect(renderComparison(comparison, { style: plainStyle, width: 120 })).toEqual([

@@ -16,19 +16,19 @@ function found(seedsRun: number, broken: readonly string[] = ["linearizable"]): 
 
 const notFound: Hunt = { ...found(9), detection: null };
 
-describe("a tally of hunts", () => {
-  test("has the middle and nine of ten, by the nearest rank", () => {
+describe("a tally of searches for a planted bug", () => {
+  test("gives the median and 90th percentile by nearest rank", () => {
     expect(spreadOf([5, 1, 3])).toEqual({ median: 3, p90: 5 });
     expect(spreadOf([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])).toEqual({ median: 5, p90: 9 });
   });
 
-  test("counts what was not found as infinitely late", () => {
+  test("counts an unsuccessful search as infinitely many seeds", () => {
     const tally = tallyHunts({ bug, hunts: [found(1), notFound, found(3)] });
     expect(tally).toMatchObject({ ranges: 3, found: 2, seeds: { median: 3, p90: Number.POSITIVE_INFINITY } });
     expect(isFound(tally)).toBe(false);
   });
 
-  test("tells what was expected from what was not", () => {
+  test("counts detections by an unexpected invariant separately", () => {
     const tally = tallyHunts({ bug, hunts: [found(1), found(2, ["regular"])] });
     expect(tally.unexpected).toBe(1);
     expect(tally.brokenBy).toEqual([
@@ -38,17 +38,17 @@ describe("a tally of hunts", () => {
     expect(isFound(tally)).toBe(true);
   });
 
-  test("is not good with a false alarm", () => {
+  test("does not count the bug as found if there was a false alarm", () => {
     const falseAlarms = [{ seed: 1, broken: ["regular"], operations: 1, faults: 0 }];
     expect(isFound(tallyHunts({ bug, hunts: [{ ...found(1), falseAlarms }] }))).toBe(false);
   });
 });
 
-describe("hunting all", () => {
+describe("huntAll", () => {
   const scenarioOf = loadedBugScenario;
   const some = bugs.slice(0, 3);
 
-  test("tells of each defect in order, whichever hunt ends first", async () => {
+  test("reports bugs in the given order, whichever search ends first", async () => {
     const reported: string[] = [];
     const waiting: (() => void)[] = [];
     const hunters = {
@@ -74,7 +74,7 @@ describe("hunting all", () => {
     expect(reports.map(({ hunts }) => hunts.length)).toEqual([2, 2, 2]);
   });
 
-  test("gives what is complete when it is stopped", async () => {
+  test("returns only the completed searches when it is aborted", async () => {
     const controller = new AbortController();
     const seen: BugReport[] = [];
     let stops = 0;
@@ -99,7 +99,7 @@ describe("hunting all", () => {
     expect(reports.map(({ hunts }) => hunts.length)).toEqual([2, 0, 0]);
   });
 
-  test("has ranges that do not meet", () => {
+  test("uses seed ranges that do not overlap", () => {
     expect(rangeOf(0, 2000)).toEqual({ first: 1, last: 2000 });
     expect(rangeOf(1, 1_000_000).first).toBeGreaterThan(rangeOf(0, 1_000_000).last);
   });

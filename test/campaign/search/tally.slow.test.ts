@@ -77,7 +77,7 @@ function mergeAll(tallies: readonly JobTally[]): JobTally {
 }
 
 describe("a tally", () => {
-  test("does not depend on the order in which seeds come, nor on how they are grouped, to the last byte", () => {
+  test("is byte-identical for any order and grouping of seeds", () => {
     fc.assert(
       fc.property(results, fc.infiniteStream(fc.nat(1000)), (list, numbers) => {
         const tallies = list.map((each, index) => tallyOf(index + 1, each));
@@ -114,14 +114,14 @@ describe("a tally", () => {
     );
   });
 
-  test("does not grow with the number of seeds, nor with the names of errors", () => {
+  test("keeps a bounded number of errors, however many seeds and error names there are", () => {
     const some = mergeAll(Array.from({ length: 300 }, (_, seed) => tallyError(seed, `Error${seed}`, "x")));
     const many = mergeAll(Array.from({ length: 3000 }, (_, seed) => tallyError(seed, `Error${seed}`, "x")));
     expect(many.errors).toHaveLength(some.errors.length);
     expect(many.seedCount).toBe(3000);
   });
 
-  test("keeps each name, however many shapes another one has, in whatever order they come", () => {
+  test("keeps every error name in any merge order, even if one name has many message shapes", () => {
     const problems = fc.array(fc.tuple(fc.constantFrom("A", "A", "A", "B", "C"), fc.nat(300)), {
       minLength: 200,
       maxLength: 400,

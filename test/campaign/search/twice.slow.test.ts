@@ -14,8 +14,8 @@ import { defined } from "../../support/defined.ts";
 
 const invariants = [] as const;
 
-describe("two runs of a system without leaks", () => {
-  test("are the same, recorded or not", async () => {
+describe("two runs of a deterministic system", () => {
+  test("have the same digest with and without tracing", async () => {
     const { mismatch, first, second } = await runTwice(toyPlan(), { system: toySystem, invariants });
     expect(mismatch).toBeNull();
     const alone = await run(toyPlan(), { system: toySystem, invariants });
@@ -38,8 +38,8 @@ describe("two runs of a system without leaks", () => {
   });
 });
 
-describe("a system", () => {
-  test("that writes what has no JSON is the same, recorded or not", async () => {
+describe("the determinism check", () => {
+  test("passes a system that logs a BigInt", async () => {
     const system: System = {
       ...toySystem,
       boot(env, plan) {
@@ -50,7 +50,7 @@ describe("a system", () => {
     expect((await runTwice(toyPlan(), { system, invariants })).mismatch).toBeNull();
   });
 
-  test("that acts when somebody looks is found out: recording must change nothing", async () => {
+  test("reports a system whose behaviour changes when it is traced", async () => {
     let looks = 0;
     const system: System = {
       ...toySystem,
@@ -66,7 +66,7 @@ describe("a system", () => {
     expect(mismatch?.summary).toMatch(/digests .*; tracing changes the run/);
   });
 
-  test("that is checked by chance is found out, though it did the same", async () => {
+  test("reports an invariant whose result differs between identical runs", async () => {
     let checks = 0;
     const moody: Invariant = {
       name: "moody",
@@ -81,7 +81,7 @@ describe("a system", () => {
     expect(mismatch?.summary).toMatch(/behaved identically, but clients or checks got different results/);
   });
 
-  test("that ends differently is found out", async () => {
+  test("reports a system that throws only in the second run", async () => {
     let ends = 0;
     const system: System = {
       ...toySystem,
@@ -99,7 +99,7 @@ describe("a system", () => {
   });
 });
 
-describe("a leak that gets only", () => {
+describe("nondeterminism that affects only what a machine sends or writes", () => {
   /** The toy system, on machines that do something else every 90 ms that leaves no event of its own. */
   function doing(act: (env: MachineEnv, runs: number) => void): System {
     let runs = 0;
@@ -122,7 +122,7 @@ describe("a leak that gets only", () => {
     detour: ({ hooks }, runs) => void hooks.maybe(`in run ${runs}`),
   };
 
-  test.each(Object.entries(acts))("into a %s is found where it gets there", async (kind, act) => {
+  test.each(Object.entries(acts))("is located at the %s where it first appears", async (kind, act) => {
     for (const compare of [runTwice, recordTwice]) {
       const { mismatch } = await compare(toyPlan(), { system: doing(act), invariants });
       expect(mismatch?.summary).toMatch(/machines sent or wrote something else: .* at 90\.000 ms on n2$/);
@@ -133,7 +133,7 @@ describe("a leak that gets only", () => {
     }
   });
 
-  test.each(Object.entries(acts))("the same into a %s each time is none", async (_, act) => {
+  test.each(Object.entries(acts))("is not reported if the %s is the same in both runs", async (_, act) => {
     for (const compare of [runTwice, recordTwice]) {
       const system = doing((env) => act(env, 1));
       expect((await compare(toyPlan(), { system, invariants })).mismatch).toBeNull();
@@ -141,17 +141,17 @@ describe("a leak that gets only", () => {
   });
 });
 
-describe.each(leaks)("$what", (leak) => {
+describe.each(leaks)("planted nondeterminism: $what", (leak) => {
   let system: System;
   beforeEach(() => {
     system = leakySystem(leak);
   });
 
-  test("is nothing that the tripwire sees", async () => {
+  test("does not make a single run throw", async () => {
     await expect(run(toyPlan(), { system, invariants })).resolves.toBeDefined();
   });
 
-  test.each([runTwice, recordTwice])("is found at the planted place by %o", async (compare) => {
+  test.each([runTwice, recordTwice])("is located at the planted place by %o", async (compare) => {
     const { mismatch } = await compare(toyPlan(), { system, invariants });
     const divergence = mismatch?.divergence;
     if (divergence === null || divergence === undefined) throw new Error(`not found: ${mismatch?.summary}`);

@@ -26,7 +26,7 @@ function onlyIn<Part extends object>(parts: readonly Part[], others: readonly Pa
   return parts.filter((part) => !known.has(textOf(part)));
 }
 
-test("a variation is a valid plan of the same small world", () => {
+test("a plan variation is valid, and keeps the cluster, network and timing settings", () => {
   for (const { plan, varied } of pairs) {
     expect(checkPlan(varied, namesOf(registry))).toEqual([]);
     const worldOf = ({ cluster, network, timing, thresholds, changes }: Plan) => [
@@ -51,7 +51,7 @@ test("some variations add one operation of a new client, on a key that is in use
   }
 });
 
-test("some variations have another fault at the same step", () => {
+test("some variations replace a fault with another at the same protocol step", () => {
   const stepOf = ({ startMs, when }: Plan["faults"][number]): string =>
     textOf({ startMs, ...when, lastsMs: 0 });
   const replaced = pairs.filter(({ plan, varied }) => {
@@ -61,7 +61,7 @@ test("some variations have another fault at the same step", () => {
   expect(replaced.length).toBeGreaterThan(2);
 });
 
-test("some variations cross two plans of a small world", () => {
+test("some variations combine the operations of one plan with the faults of another", () => {
   const crossed = pairs.filter(
     ({ plan, varied }) =>
       onlyIn(varied.faults, plan.faults).length > 5 && textOf(varied.operations) === textOf(plan.operations),

@@ -31,8 +31,8 @@ function files(): string[] {
   return existsSync(folder) ? readdirSync(folder) : [];
 }
 
-describe("a scenario with many seeds", () => {
-  test("passes when no seed breaks a promise, and leaves nothing behind", async () => {
+describe("checkScenario", () => {
+  test("passes and writes no files when no seed violates a guarantee", async () => {
     expect(await checkScenario(registry, folder, "calm", { policy: "abd", seeds: 2 })).toBeNull();
     // It breaks what it does not promise.
     expect(await checkScenario(registry, folder, calm, { ...broken, isStrict: false })).toBeNull();
@@ -45,7 +45,7 @@ describe("a scenario with many seeds", () => {
     );
   });
 
-  test("has a time-out that grows with its seeds, unless it is given one", () => {
+  test("gets a timeout that grows with the number of seeds, unless timeoutMs is given", () => {
     const given = [
       undefined,
       { seeds: 100 },
@@ -62,7 +62,7 @@ describe("a scenario with many seeds", () => {
     ]);
   });
 
-  test("fails with the proof and the command that replays it, whose plan it keeps", async () => {
+  test("fails with the counterexample and a replay command, and saves the plan", async () => {
     const failure = await checkScenario(registry, folder, "partition-heal", broken);
     expect(failure).toContain("partition-heal with seed 1 breaks");
     expect(failure).toContain("UNEXPECTED");
@@ -73,7 +73,7 @@ describe("a scenario with many seeds", () => {
     expect(kept).toMatchObject({ ok: true, value: { scenario: "partition-heal", policy: "naive", seed: 1 } });
   });
 
-  test("names the seed of a run that cannot end, and keeps its plan", async () => {
+  test("names the seed of a run that throws, and saves its plan", async () => {
     const check = (): never => {
       throw new Error("no verdict");
     };
@@ -84,7 +84,7 @@ describe("a scenario with many seeds", () => {
     expect(files()).toEqual(["seed-7.plan.json"]);
   });
 
-  test("takes a recorded trace from beside the scenario's file, or says why not", async () => {
+  test("reads a workload trace relative to the scenario file, and reports a missing trace", async () => {
     const file = join(root, "recorded.yaml");
     const workload = "{ clients: 2, operations: 5, trace: { file: r.csv, columns: { key: 1 } } }";
     writeFileSync(file, `name: recorded\nstory: Why.\nworkload: ${workload}\n`);
@@ -94,13 +94,13 @@ describe("a scenario with many seeds", () => {
     expect(await checkScenario(registry, folder, file, options)).toBeNull();
   });
 
-  test("runs the plans that failed before first", async () => {
+  test("replays previously saved failing plans first", async () => {
     await checkScenario(registry, folder, "partition-heal", broken);
     const again = await checkScenario(registry, folder, "calm", { policy: "abd", isStrict: true, seeds: 1 });
     expect(again).toContain("partition-heal with seed 1 breaks");
   });
 
-  test("keeps a plan that passes now, or removes it, as it is told", async () => {
+  test("keeps a saved plan that now passes, unless failingPlans is until-passed", async () => {
     const passing = planOf(registry, { scenario: calm, policy: "abd" }, 9);
     writeFileSync(join(folder, "mended.plan.json"), planText(passing));
     const options = { policy: "abd", seeds: 1 } as const;
@@ -112,7 +112,7 @@ describe("a scenario with many seeds", () => {
     expect(files()).toEqual([]);
   });
 
-  test("keeps and runs nothing when it must not", async () => {
+  test("neither saves nor replays plans when failingPlans is never", async () => {
     const never = { ...broken, failingPlans: "never" } as const;
     const failure = await checkScenario(registry, folder, "partition-heal", never);
     expect(failure).toContain("breaks");
@@ -129,11 +129,11 @@ describe("a scenario with many seeds", () => {
     ["a policy that nobody has", "calm", { policy: "no-such" }, /no policy is called "no-such"/],
     ["seeds that are none", "calm", { policy: "abd", seeds: 0 }, /seeds: expected a count.* got 1\.\.0/],
     ["seeds that are no numbers", "calm", { policy: "abd", seeds: Number.NaN }, /seeds: expected a count/],
-  ] as const)("refuses %s", async (_, scenario, options, message) => {
+  ] as const)("rejects %s", async (_, scenario, options, message) => {
     await expect(checkScenario(registry, folder, scenario, options)).rejects.toThrow(message);
   });
 
-  test("names the line of a kept plan that can no longer be read", async () => {
+  test("names the line of a saved plan that can no longer be read", async () => {
     writeFileSync(join(folder, "old.plan.json"), '{\n  "format": "cache-sim/plan",\n  "version": 99\n}\n');
     await expect(checkScenario(registry, folder, calm, { policy: "abd" })).rejects.toThrow(
       /old\.plan\.json:3:14 version: expected 2, got 99/,
@@ -141,15 +141,15 @@ describe("a scenario with many seeds", () => {
   });
 });
 
-describe("the folder of a test", () => {
-  test("is its own, in any script and with a name of any length", () => {
+describe("the folder for a test's failing plans", () => {
+  test("is distinct for non-ASCII and very long test names", () => {
     const long = "keeps its promises ".repeat(5);
     const names = ["分区", "崩溃", "abd: сбой", "abd: пауза", "abd", `${long}abd`, `${long}paxos`];
     expect(new Set(names.map((name) => keptFolder("a.test.ts", name))).size).toBe(names.length);
     expect(keptFolder("a.test.ts", "ABD, split!")).toBe(join("failing-plans", "abd-split"));
   });
 
-  test("still has the plans that were kept under the ASCII part of its name", async () => {
+  test("still includes plans saved under the older ASCII-only folder name", async () => {
     const own = keptFolder(join(folder, "a.test.ts"), "abd: сбой");
     await checkScenario(registry, join(folder, "failing-plans", "abd"), "partition-heal", broken);
     const again = await checkScenario(registry, own, "calm", { isStrict: true, seeds: 1 });
@@ -162,12 +162,12 @@ describe("expect(outcome).toSatisfyInvariants()", () => {
   const broken = () =>
     runPlan(planOf(registry, { scenario: loadedScenario("partition-heal"), policy: "naive" }, 1));
 
-  test("passes when every promise is kept", async () => {
+  test("passes when no guarantee is violated", async () => {
     expect(await runPlan(planOf(registry, { scenario: calm, policy: "abd" }, 1))).toSatisfyInvariants();
     expect(await broken()).toSatisfyInvariants();
   });
 
-  test("fails with the proof and the command that replays it", async (context) => {
+  test("fails with the counterexample and a replay command", async (context) => {
     const here = keptFolder(context.task.file.filepath, expect.getState().currentTestName ?? "");
     try {
       const { pass, message } = toSatisfyInvariants(await broken(), { isStrict: true });
@@ -180,7 +180,7 @@ describe("expect(outcome).toSatisfyInvariants()", () => {
     }
   });
 
-  test("keeps nothing when it must not, and says how when it was expected to fail", async () => {
+  test("omits the replay command if isKept is false, and explains a failed negation", async () => {
     const outcome = await broken();
     const { message } = toSatisfyInvariants(outcome, { isStrict: true, isKept: false });
     expect(message()).not.toContain("replay");

@@ -22,7 +22,7 @@ const before: Operation = {
 };
 const options = { commandOf: (_job: Job, seed: number) => `compare --seeds ${seed}`, isPartial: false };
 
-test("the table has rows that differ, and an example shows both answers", () => {
+test("the build comparison lists differing rows, with an example of both responses", () => {
   const now: Operation = { ...before, value: null, result: "fail", error: "unavailable" };
   const rows = tallyDifferences(
     [job],
@@ -46,7 +46,7 @@ test("the table has rows that differ, and an example shows both answers", () => 
   ]);
 });
 
-test("a later answer shows both times, and builds that behave the same are one line", () => {
+test("the build comparison shows both times for a later response, and one line for identical builds", () => {
   const later = { kind: "times", before, now: { ...before, returnUs: 30_000 } } as const;
   const rows = tallyDifferences([job], [{ job, seed: 3, difference: later }]);
   expect(renderCompared(rows, { ...options, isPartial: true }, plainPage)).toEqual(
@@ -59,7 +59,7 @@ test("a later answer shows both times, and builds that behave the same are one l
   expect(renderCompared(same, options, plainPage)).toEqual(["SAME: both builds did the same in 1 run"]);
 });
 
-test("an interruption before the first run gives no verdict", () => {
+test("a build comparison interrupted before the first run gives no verdict", () => {
   const rows = tallyDifferences([job], []);
   expect(renderCompared(rows, { ...options, isPartial: true }, plainPage)).toEqual([
     "Nothing was compared; interrupted",

@@ -34,7 +34,7 @@ test("equal runs have no difference", () => {
   expect(differenceBetween(ending([read]), ending([read]))).toBeNull();
 });
 
-test("a difference is what clients can notice first", () => {
+test("differenceBetween reports checks first, then responses, then timing, then internal behaviour", () => {
   const other: Operation = { ...read, value: null, returnUs: 30 };
   expect(differenceBetween(ending([read]), ending([other], ["linearizable"]))).toEqual({
     kind: "checks",
@@ -73,7 +73,7 @@ test("an operation that only one build has is a difference", () => {
   });
 });
 
-test("a run that cannot end differs from one that does, and not from another like it", () => {
+test("a run that throws differs from a run that finishes, but not from one with the same error", () => {
   const stuck: RunEnding = { elapsedMs: 1, outcome: null, fingerprint: null, error: new Error("no end") };
   expect(differenceBetween(ending([read]), stuck)).toEqual({
     kind: "checks",
@@ -82,7 +82,7 @@ test("a run that cannot end differs from one that does, and not from another lik
   expect(differenceBetween(stuck, { ...stuck, elapsedMs: 2 })).toBeNull();
 });
 
-test("the place of a program's code does not count in an error", () => {
+test("errors that differ only in stack trace paths count as the same response", () => {
   const failed = (file: string): Operation => ({
     ...read,
     result: "indeterminate",
@@ -92,7 +92,7 @@ test("the place of a program's code does not count in an error", () => {
   expect(difference?.kind).toBe("inside");
 });
 
-test("a folder takes the place of the cache, and a file that of the user's own", () => {
+test("planWith uses a folder as another cache release, and a file as another user system or policy", () => {
   const plan = { system: "cache", policy: "abd", cluster: { machines: ["n1"] } } as unknown as Plan;
   const folder = { path: "../before", content: "0123456789abcdef" };
   expect(planWith(plan, folder)).toEqual({
@@ -107,7 +107,7 @@ test("a folder takes the place of the cache, and a file that of the user's own",
   expect(planWith({ ...plan, policy: "./mine.ts" }, file)).toEqual({ ...plan, policy: "./old.ts" });
 });
 
-test("a row shows the first seed with the difference that is the easiest to notice", () => {
+test("a comparison row shows the lowest seed with the most visible kind of difference", () => {
   const job = { scenario: { name: "calm" }, policy: "abd" } as unknown as Job;
   const inside = { kind: "inside", summary: "i" } as const;
   const checks = { kind: "checks", summary: "c" } as const;

@@ -12,7 +12,7 @@ import { searchRow } from "../../support/orders.ts";
 
 const registry = { systems, invariants };
 
-test("A message overtakes an earlier one on the same link, and the plan replays that", async () => {
+test("an interleaving can reorder messages on one link, and its plan replays the same run", async () => {
   const { plan } = casesOf(registry, "abd", 1).find(({ name }) => name === "set") as OrderCase;
   const options = optionsFor(registry, plan);
   // The question to n3, its answer, and the store to n2, which has not got its question yet.
@@ -26,13 +26,13 @@ test("A message overtakes an earlier one on the same link, and the plan replays 
   expect((await run(ordered, options)).digest).toBe(outcome.digest);
 });
 
-test("A set and a get of the cache pass in every order", async () => {
+test("a set and a get under abd pass in every interleaving", async () => {
   const row = await searchRow(registry, "abd", "set, get");
   expect(row.soFar()).toMatchObject({ isComplete: true, unmade: 0 });
   expect(row.broken.size).toBe(0);
 });
 
-test("A crash before the disk has done its work shows a hasty confirmation, and the plan replays it", async () => {
+test("the interleaving search finds an acknowledgement before sync, and its plan replays the bug", async () => {
   const path = fileURLToPath(new URL("../../../examples/counter.ts", import.meta.url));
   const [sound, hasty] = [`${path}#sound`, `${path}#hasty`];
   const own = await withSubjectFiles(registry, [sound, hasty]);

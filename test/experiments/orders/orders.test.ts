@@ -131,7 +131,7 @@ testProperty([events], { seed: 28, numRuns: 200 })(
   },
 );
 
-test("A search notices that a machine tells too little of what it remembers", async () => {
+test("the interleaving search detects a machine whose reported state omits relevant information", async () => {
   const all = [{ to: 0, after: null }, ...[1, 1, 1].map((to) => ({ to, after: 0 }))];
   const answer = (_call: number, own: readonly number[]) => (own.length === 3 ? own.join() : undefined);
   expect((await search({ events: all, answer, recall: (own) => own.join() })).end?.unmade).toBe(0);
@@ -143,7 +143,7 @@ test("A search notices that a machine tells too little of what it remembers", as
   expect(end?.unmade).toBeGreaterThan(0);
 });
 
-describe("Two calls at different machines, each answered after one message", () => {
+describe("the interleavings of two one-message calls on different machines", () => {
   const toy: Toy = {
     events: [
       { to: 0, after: null },
@@ -154,23 +154,23 @@ describe("Two calls at different machines, each answered after one message", () 
     answer: (call, own) => (own.at(-1) === call + 2 ? "ok" : undefined),
   };
 
-  test("need no order in which they overlap, since one after the other is stricter", async () => {
+  test("are only the two sequential ones by default", async () => {
     const { end, orders } = await search(toy);
     expect(end?.orders).toBe(2);
     expect(orders).toContainEqual([0, 2, 1, 3]);
     expect(orders).toContainEqual([1, 3, 0, 2]);
   });
 
-  test("overlap in an exact search", async () => {
+  test("include an overlapping one in an exact search", async () => {
     expect((await search(toy, { isExact: true })).end?.orders).toBe(3);
   });
 
-  test("do not overlap if only one may be under way", async () => {
+  test("include no overlapping one when atOnce is 1", async () => {
     expect((await search(toy, { isExact: true, atOnce: 1 })).end?.orders).toBe(2);
   });
 });
 
-test("A state counts as seen only with at least the same constraints, also after the table has grown", () => {
+test("SeenStates skips a state only if an earlier visit covers its constraints, even after resizing", () => {
   const seen = new SeenStates();
   const all = Array.from({ length: 5000 }, (_, index) => [Math.imul(index, 0x9e3779b1), index] as const);
   const added = (bits: number): number => all.filter(([high, low]) => seen.add(high, low, bits)).length;

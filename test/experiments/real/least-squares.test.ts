@@ -22,7 +22,7 @@ function samplesOf(costs: readonly number[], seed: string): TimedWork[] {
 const rounded = (costs: Map<string, number>) =>
   Object.fromEntries([...costs].map(([name, us]) => [name, Math.round(us)]));
 
-test("it finds the costs of work that is only timed together, also across processes that name it in another order", () => {
+test("least squares recovers individual costs from combined timings of several processes", () => {
   const parts = [
     sumsOf(["read", "get", "set"], samplesOf([7, 20, 3], "a")),
     sumsOf(["store", "read"], samplesOf([11, 7], "b")),
@@ -30,7 +30,7 @@ test("it finds the costs of work that is only timed together, also across proces
   expect(rounded(costsOf(joined(parts)))).toEqual({ read: 7, get: 20, set: 3, store: 11 });
 });
 
-test("no cost is negative, and work that never occurred is free", () => {
+test("least squares gives no negative cost, and zero for work that never occurred", () => {
   const costs = costsOf(sumsOf(["a", "b", "never"], samplesOf([10, -2], "c")));
   expect(rounded(costs)).toEqual({ a: 8, b: 0, never: 0 });
 });

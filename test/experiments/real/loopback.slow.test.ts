@@ -25,7 +25,7 @@ async function portOf(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-test("with --real, localhost leads to a program's own servers, and not to the developer's", async () => {
+test("with --real, localhost reaches a program's own servers and not the developer's", async () => {
   const simulator = await portOf(createServer((socket) => socket.resume().on("error", () => {})));
   const database = await portOf(createHttpServer((_, response) => response.end("real data")));
   const cwd = projectOf({ "main.mjs": PROGRAM, "child.cjs": CHILD });

@@ -18,13 +18,13 @@ function connectionBytes(): Uint8Array {
   return Buffer.concat(pieces);
 }
 
-describe("messages for which a fault waits", () => {
+describe("message taps for faults that wait for a message", () => {
   const crash = { kind: "crash", startMs: 1, endMs: 9, machine: "n2" } as const;
   const plan = cachePlan({
     faults: [{ ...crash, when: { machine: "n1", sends: ["ping"], number: 1, lastsMs: 1 } }],
   });
 
-  test("are heard in both directions, in whatever pieces they come", () => {
+  test("detect sent and received messages, even when split across chunks", () => {
     const heard: string[] = [];
     const ear = messageTapsOf("n1", plan, cachePrograms, (verb, name) => heard.push(`${verb} ${name}`))?.();
     const bytes = connectionBytes();
@@ -35,12 +35,12 @@ describe("messages for which a fault waits", () => {
     expect(heard).toEqual(["sends ping", "receives ping"]);
   });
 
-  test("of other machines are not heard", () => {
+  test("are not installed on a machine that no fault waits for", () => {
     expect(messageTapsOf("n2", plan, cachePrograms, () => {})).toBeUndefined();
   });
 });
 
-test("a machine may crash by what its program tells", () => {
+test("follow forwards a real program's notes and probes, and survives a crash point", () => {
   const seen: string[] = [];
   const env = {
     journal: ({ type }) => seen.push(type),

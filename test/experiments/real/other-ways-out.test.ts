@@ -12,7 +12,7 @@ afterEach(() => {
 
 const find = (host: string): Promise<readonly string[]> => Promise.resolve([`address of ${host}`]);
 
-test("the simulator answers questions for addresses, and no name server is asked for anything", async () => {
+test("with --real, the simulator resolves addresses, and other DNS queries fail with ENOTFOUND", async () => {
   closeOtherWaysOut(find);
   await expect(promisify(dns.resolve4)("shop")).resolves.toEqual(["address of shop"]);
   await expect(dns.promises.resolve("shop")).resolves.toEqual(["address of shop"]);
@@ -22,7 +22,7 @@ test("the simulator answers questions for addresses, and no name server is asked
   }
 });
 
-test("datagrams reach this machine only", async () => {
+test("with --real, UDP sockets can resolve only localhost", async () => {
   let lookup: unknown;
   // Nothing is sent here, whatever the answer is.
   Object.assign(dgram, { createSocket: (options: { lookup: unknown }) => ({ lookup } = options) });

@@ -24,8 +24,8 @@ async function ownDisk() {
   return { folder, disk, run };
 }
 
-describe.skipIf(ownDiskProblem() !== null)("a disk of its own", () => {
-  test("is where the programs of a machine run, and keeps their files", async () => {
+describe.skipIf(ownDiskProblem() !== null)("a real machine's private disk", () => {
+  test("is its programs' working directory, and hides their files from the outside folder", async () => {
     const { folder, disk, run } = await ownDisk();
     await run("echo one > a");
     expect(await run("pwd; id -u; cat a")).toBe(`${folder}\n${process.getuid?.()}\none\n`);
@@ -33,7 +33,7 @@ describe.skipIf(ownDiskProblem() !== null)("a disk of its own", () => {
     expect(readFileSync(disk.outside(join(folder, "a")), "utf8")).toBe("one\n");
   });
 
-  test("has what was written into the folder outside, unless a program has written it since", async () => {
+  test("shows a file written to the outside folder until a program overwrites it", async () => {
     const { folder, run } = await ownDisk();
     writeFileSync(join(folder, "settings"), "first");
     expect(await run("cat settings; printf second > settings")).toBe("first");
@@ -42,22 +42,25 @@ describe.skipIf(ownDiskProblem() !== null)("a disk of its own", () => {
     expect(await run("cat settings")).toBe("third");
   });
 
-  test.runIf(isFull)("can be full for a while", async () => {
-    const { disk, run } = await ownDisk();
-    await run("echo one > a");
-    await disk.fill(true);
-    await expect(run("dd if=/dev/zero of=b bs=4096 count=1")).rejects.toThrow("No space left on device");
-    expect(await run("cat a")).toBe("one\n");
-    // What a program deletes makes no room for it.
-    await run("rm a");
-    await sleep(300);
-    await expect(run("dd if=/dev/zero of=b bs=4096 count=1")).rejects.toThrow("No space left on device");
-    await disk.fill(false);
-    await run("dd if=/dev/zero of=b bs=4096 count=1000");
-  });
+  test.runIf(isFull)(
+    "rejects writes while it is filled, even after a file is deleted, and then recovers",
+    async () => {
+      const { disk, run } = await ownDisk();
+      await run("echo one > a");
+      await disk.fill(true);
+      await expect(run("dd if=/dev/zero of=b bs=4096 count=1")).rejects.toThrow("No space left on device");
+      expect(await run("cat a")).toBe("one\n");
+      // What a program deletes makes no room for it.
+      await run("rm a");
+      await sleep(300);
+      await expect(run("dd if=/dev/zero of=b bs=4096 count=1")).rejects.toThrow("No space left on device");
+      await disk.fill(false);
+      await run("dd if=/dev/zero of=b bs=4096 count=1000");
+    },
+  );
 });
 
-test("a computer that allows no such disk is asked for the reason", () => {
+test("ownDiskProblem reports why this computer cannot create a private disk", () => {
   const folder = emptyFolder();
   for (const name of ["nsenter", "unshare"]) {
     writeFileSync(join(folder, name), "#!/bin/sh\necho 'Operation not permitted' >&2; [ $1 = --version ]\n");
@@ -70,7 +73,7 @@ test("a computer that allows no such disk is asked for the reason", () => {
   expect(ownDiskProblem()).toBe("there is no program nsenter");
 });
 
-test("a bit that flips is in the file that was written last", async () => {
+test("flipBit flips exactly one bit in the most recently written file", async () => {
   const folder = emptyFolder();
   writeFileSync(join(folder, "empty"), "");
   writeFileSync(join(folder, "log"), Buffer.alloc(100));

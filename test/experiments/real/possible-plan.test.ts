@@ -38,7 +38,7 @@ const redis: Partial<Programs> = { start: () => ({ command: "redis-server", args
 const prepare = (given: Partial<Plan>, others?: Partial<Programs>) =>
   prepareRealRun({ ...plan, ...given }, { system: cacheSystem, invariants }, others);
 
-test("what processes cannot do is left out and named, and the rest stays", () => {
+test("a real run omits and lists the faults that processes cannot have, and keeps the rest", () => {
   const { plan: possible, leftOut, unchecked } = prepare({});
   expect(possible.faults.map(({ kind }) => kind)).toEqual(["crash"]);
   expect(possible.operations.map(({ f }) => f)).toEqual(["set", "getOrLoad", "delete"]);
@@ -51,7 +51,7 @@ test("what processes cannot do is left out and named, and the rest stays", () =>
   expect(unchecked).not.toContain("linearizable");
 });
 
-test("the cache's server has what happens inside, and other programs have not", () => {
+test("a real run keeps in-process faults for the cache's server, and omits them for other programs", () => {
   const inside = {
     timing: { retryMs: 50 },
     changes: [{ atMs: 3, drain: ["n1"] }],
@@ -83,12 +83,12 @@ test("the cache's server has what happens inside, and other programs have not", 
   ]);
 });
 
-test("processes get no simulated connections besides their own", () => {
+test("a real run ignores the plan's simulated transport and discovery settings", () => {
   const cluster = { ...plan.cluster, transport: "connections", discovery: true } as const;
   expect(prepare({ cluster }).plan.cluster).toEqual(plan.cluster);
 });
 
-test("a policy that no server has is refused", () => {
+test("a real run rejects a policy that the server does not have", () => {
   expect(() => prepare({ policy: "naive" })).toThrow('the server has no policy "naive"');
   expect(prepare({ policy: "quorum(r=1)" }).plan.policy).toBe("quorum(r=1)");
 });

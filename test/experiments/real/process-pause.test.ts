@@ -27,7 +27,7 @@ async function stopsOf(faults: Readonly<Record<number, (processor: ProcessPause)
   return { signals, busy };
 }
 
-test("a pause stops the process until the last one is over", async () => {
+test("overlapping pauses stop a process until the last pause ends", async () => {
   const { signals, busy } = await stopsOf({
     10: (processor) => processor.impose(first, { isPaused: true }),
     20: (processor) => processor.impose(second, { isPaused: true }),
@@ -41,7 +41,7 @@ test("a pause stops the process until the last one is over", async () => {
   expect(busy).toEqual([[10, 40]]);
 });
 
-test("a slow processor lets the process run in turns, and not at all in a pause", async () => {
+test("a slow-CPU fault runs the process in short slices, and not at all during a pause", async () => {
   const { signals, busy } = await stopsOf({
     10: (processor) => processor.impose(first, { costUs: 8000 }),
     40: (processor) => processor.impose(second, { isPaused: true }),

@@ -46,7 +46,7 @@ async function through(inside: SimulatedSide) {
 }
 
 describe("a machine's proxy", () => {
-  test("carries bytes in both directions, to their end", async () => {
+  test("forwards bytes in both directions until the connection ends", async () => {
     const { sockets } = await through(echoing(null));
     const connection = await sockets.connect({ host: "n2", port: 7400 });
     const heard = await new Promise<string>((resolve) => {
@@ -61,13 +61,13 @@ describe("a machine's proxy", () => {
     expect(heard).toBe("hello");
   });
 
-  test("says why there is no connection", async () => {
+  test("reports a refused connection and an unreachable host with different codes", async () => {
     const { sockets } = await through(echoing("ECONNREFUSED"));
     await expect(sockets.connect({ host: "n2", port: 7400 })).rejects.toMatchObject({ code: "refused" });
     await expect(sockets.connect({ host: "n9", port: 7400 })).rejects.toMatchObject({ code: "unreachable" });
   });
 
-  test("is told from what is none", async () => {
+  test("is reported as not speaking SOCKS5 if another server is at its address", async () => {
     const other = createServer((socket) => socket.end("HTTP/1.1 400 Bad Request\r\n\r\n"));
     await new Promise<void>((resolve) => other.listen(0, "127.0.0.1", resolve));
     onTestFinished(() => void other.close());
@@ -79,7 +79,7 @@ describe("a machine's proxy", () => {
   });
 });
 
-test("a port of its own leads to one port of another machine", async () => {
+test("a local forwarding port connects to one port of another machine, and is reused", async () => {
   const { doors } = await through(echoing(null));
   const { address, port } = await doors.open({ address: "n2", port: 6379 });
   expect(await doors.open({ address: "n2", port: 6379 })).toEqual({ address, port });
@@ -92,7 +92,7 @@ test("a port of its own leads to one port of another machine", async () => {
   connection.destroy();
 });
 
-test("connections that a program asks for at the same time do not disturb each other", async () => {
+test("concurrent forwarded connections of one program each get their own data", async () => {
   const { doors } = await through(echoing(null));
   const ports = await Promise.all(
     [1, 2, 3].map(
@@ -121,7 +121,7 @@ test("connections that a program asks for at the same time do not disturb each o
   expect(heard).toEqual(ports.map(String));
 });
 
-test("what a program says after the other side has ended still arrives", async () => {
+test("data that a program sends after its peer has half-closed still arrives", async () => {
   const server = createServer({ allowHalfOpen: true }, (program) => {
     program.on("end", () => program.end("the answer")).resume();
   });

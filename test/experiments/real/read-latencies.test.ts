@@ -5,7 +5,7 @@ function read(text: string, options: TableOptions = {}) {
   return readLatencies("t.csv", Buffer.from(text), options);
 }
 
-describe("a table of latencies", () => {
+describe("a latency table file", () => {
   test.each([
     ["a column of delays", "Delay (us)\n300\n100\n200\n400\n"],
     ["values with units", "0.3 ms\n100us\n200 µs\n0.4ms\n"],
@@ -15,7 +15,7 @@ describe("a table of latencies", () => {
       "a title, remarks and a row of units",
       "# Exported\nReport,\nsent,latency\nno,ms\n1,0.3\n2,0.1\n3,0.2\n4,0.4\n",
     ],
-  ])("may have %s", (_name, text) => {
+  ])("is parsed when it has %s", (_name, text) => {
     expect(read(text)).toEqual([
       [0, 0.1],
       [0.1, 0.1],
@@ -26,7 +26,7 @@ describe("a table of latencies", () => {
     ]);
   });
 
-  test("may have percentiles, of which the outermost ones hold to the ends", () => {
+  test("may list percentiles, and the outermost values extend to 0% and 100%", () => {
     const points = [
       [0, 1.2],
       [0.5, 1.2],
@@ -47,7 +47,7 @@ describe("a table of latencies", () => {
     ["a,b\n1.5,2\n", { column: "c" }, 't.csv: no column is called "c"; it has "a", "b"'],
     ["p,ms\n50,3.5\n99,2.5\n", {}, "t.csv: the delays of higher percentiles fall from 3.5 to 2.5 ms"],
     ["", {}, "t.csv: no delays in it"],
-  ])("that leaves something open is refused: %j", (text, options, problem) => {
+  ])("is rejected if ambiguous or invalid: %j", (text, options, problem) => {
     expect(() => read(text, options)).toThrow(problem);
   });
 });

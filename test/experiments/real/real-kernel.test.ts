@@ -12,7 +12,7 @@ function createKernel(isAborted = () => false): RealKernel {
 
 const cause = backgroundCause("test");
 
-test("events happen in their order, none before it is due, and the run ends at its time", async () => {
+test("the real-time kernel runs events in order, never early, until the given end time", async () => {
   const kernel = createKernel();
   const seen: [due: number, at: number][] = [];
   for (const due of [30_000, 5000, 12_300]) {
@@ -24,7 +24,7 @@ test("events happen in their order, none before it is due, and the run ends at i
   expect(kernel.nowUs).toBeGreaterThanOrEqual(40_000);
 });
 
-test("before the run, messages take no time, and time begins at 0", async () => {
+test("before the real-time run starts, events fire without delay and the clock stays at 0", async () => {
   const kernel = createKernel();
   const arrived = new Promise<number>((resolve) => {
     kernel.act(cause, 0, () => {
@@ -39,7 +39,7 @@ test("before the run, messages take no time, and time begins at 0", async () => 
   expect(firstUs).toBeGreaterThanOrEqual(0);
 });
 
-test("an error of an event ends the run, and so does whoever wants it to end", async () => {
+test("the real-time kernel stops when an event throws or the run is aborted", async () => {
   const failing = createKernel();
   failing.schedule(0, 0, 0, cause, () => {
     throw new RangeError("no such machine");

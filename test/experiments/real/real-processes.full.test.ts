@@ -56,9 +56,9 @@ async function runUntil(args: readonly string[], wanted: RegExp, cwd = root): Pr
   throw new Error(`no run showed ${wanted}`);
 }
 
-describe("real processes", () => {
+describe("runs on real processes", () => {
   test.each(["SIGINT", "SIGTERM", "SIGKILL"] as const)(
-    "end with the command, ended by %s",
+    "leave no process or folder behind when the command is ended by %s",
     async (signal) => {
       const cwd = emptyFolder();
       // The journals of the nodes are below this folder, so their command lines name it.
@@ -84,7 +84,7 @@ describe("real processes", () => {
     },
   );
 
-  test("have the bug of a service that the simulator finds", async () => {
+  test("reproduce the double-charge bug that the simulator finds in the shop service", async () => {
     const system = ["--system", "./examples/services/shop.sim.ts", "--variant", "hasty"];
     // In this plan a request arrives after the one that repeats it, and many answers are lost.
     await runUntil(
@@ -93,7 +93,7 @@ describe("real processes", () => {
     );
   });
 
-  test("have the backends of a service: a cluster of caches, through Redis clients", async () => {
+  test("pass for a service that uses a cache cluster through Redis clients", async () => {
     const system = ["--system", "./examples/services/cache.sim.ts", "--reports", emptyFolder()];
     const { code, stdout, stderr } = await cli(["run", "partition-heal", "--real", "--seed", "2", ...system]);
     expect(stderr).toBe("");
@@ -104,13 +104,16 @@ describe("real processes", () => {
 
   const hasPostgres = ["/usr/lib/postgresql", "/usr/local/bin/postgres"].some((path) => existsSync(path));
 
-  test.skipIf(!hasPostgres)("have a database and services of others as well", async () => {
-    const system = ["--system", "./examples/shop/shop.sim.ts", "--variant", "hasty"];
-    const night = ["run", "./examples/shop/bad-night.yaml", "--seed", "1"];
-    await runUntil([...night, ...system], /^nothing is sold twice {2}UNEXPECTED$/m);
-  });
+  test.skipIf(!hasPostgres)(
+    "find the double-sale bug in a shop with Postgres and third-party services",
+    async () => {
+      const system = ["--system", "./examples/shop/shop.sim.ts", "--variant", "hasty"];
+      const night = ["run", "./examples/shop/bad-night.yaml", "--seed", "1"];
+      await runUntil([...night, ...system], /^nothing is sold twice {2}UNEXPECTED$/m);
+    },
+  );
 
-  test("repeat a plan, under pauses and with journals, and keep what the policy promises", async () => {
+  test("replay a plan with restarts twice under paxos without a violation", async () => {
     const cwd = emptyFolder();
     const drawn = await cli(["plan", "quick-restarts", "--policy", "paxos", "--seed", "2"]);
     writeFileSync(join(cwd, "my.plan.json"), drawn.stdout);
@@ -120,14 +123,17 @@ describe("real processes", () => {
     expect(code).toBe(0);
   });
 
-  test.skipIf(ownDiskProblem() !== null)("refuse writes while their disks are full", async () => {
-    const cwd = emptyFolder();
-    writeFileSync(join(cwd, "disks.yaml"), FULL_DISKS);
-    const refusals = /^\d+ ok, \d+ fail, [1-9]\d* indeterminate; no violation$/m;
-    expect(await runUntil(["run", "disks.yaml"], refusals, cwd)).not.toContain("full-disk (");
-  });
+  test.skipIf(ownDiskProblem() !== null)(
+    "give indeterminate writes but no violation while the disks are full",
+    async () => {
+      const cwd = emptyFolder();
+      writeFileSync(join(cwd, "disks.yaml"), FULL_DISKS);
+      const refusals = /^\d+ ok, \d+ fail, [1-9]\d* indeterminate; no violation$/m;
+      expect(await runUntil(["run", "disks.yaml"], refusals, cwd)).not.toContain("full-disk (");
+    },
+  );
 
-  test("have faults between two steps of their code, and changes of members", async () => {
+  test("support crash points, message-triggered crashes and membership changes", async () => {
     const cwd = emptyFolder();
     writeFileSync(join(cwd, "inside.yaml"), INSIDE);
     // One at a crash point, one after a message, and one that has left.
@@ -136,13 +142,10 @@ describe("real processes", () => {
     );
   });
 
-  test.skipIf(!hasRedis)(
-    "may be others: Redis with a replica that takes over is not linearizable",
-    async () => {
-      const folder = "examples/redis-failover";
-      const args = ["run", `${folder}/split.yaml`, "--programs", `${folder}/redis.ts`];
-      // The package has both files, wherever the command is run.
-      await runUntil(args, /^linearizable, key k\d+ {2}UNEXPECTED$/m, emptyFolder());
-    },
-  );
+  test.skipIf(!hasRedis)("show that Redis with replica failover is not linearizable", async () => {
+    const folder = "examples/redis-failover";
+    const args = ["run", `${folder}/split.yaml`, "--programs", `${folder}/redis.ts`];
+    // The package has both files, wherever the command is run.
+    await runUntil(args, /^linearizable, key k\d+ {2}UNEXPECTED$/m, emptyFolder());
+  });
 });

@@ -16,7 +16,7 @@ faults:
 phases: { safety: 1500ms, settle: 1s, audit: 2s }
 `;
 
-test("a scenario runs on real processes, with a partition and a crash, and is judged", async () => {
+test("a scenario with a partition and a crash runs on real processes and gets a verdict", async () => {
   const cwd = emptyFolder();
   writeFileSync(join(cwd, "short.yaml"), SHORT);
   const { code, stdout, stderr } = await cli(["run", "short.yaml", "--real", "--html"], { cwd });
@@ -28,13 +28,11 @@ test("a scenario runs on real processes, with a partition and a crash, and is ju
   expect(code).toBe(0);
 });
 
-test.runIf(isFull)(
-  "programs that run as processes reach a service of somebody else, and nobody outside",
-  async () => {
-    const cwd = emptyFolder();
-    writeFileSync(
-      join(cwd, "shop.mjs"),
-      `import http from "node:http";
+test.runIf(isFull)("real processes reach a simulated third-party service, and no outside host", async () => {
+  const cwd = emptyFolder();
+  writeFileSync(
+    join(cwd, "shop.mjs"),
+    `import http from "node:http";
 import https from "node:https";
 const ask = (module, url, response) =>
   module.get(url, (answer) => answer.pipe(response)).on("error", ({ code }) => response.end(code));
@@ -43,10 +41,10 @@ http.createServer(({ url }, response) => {
   else ask(https, "https://api.payments.example/v1", response);
 }).listen(80);
 `,
-    );
-    writeFileSync(
-      join(cwd, "shop.sim.ts"),
-      `import { defineSystem, http, program } from "cache-sim/node";
+  );
+  writeFileSync(
+    join(cwd, "shop.sim.ts"),
+    `import { defineSystem, http, program } from "cache-sim/node";
 export const system = defineSystem({
   machines: {
     shop: program("./shop.mjs"),
@@ -63,11 +61,10 @@ export const system = defineSystem({
   },
 });
 `,
-    );
-    writeFileSync(join(cwd, "calm.yaml"), SHORT.replace(/^faults:[^]*(?=^phases)/m, ""));
-    const flags = ["--system", "./shop.sim.ts", "--real"];
-    const { stdout, stderr } = await cli(["run", "calm.yaml", ...flags], { cwd });
-    expect(stderr).toBe("");
-    expect(stdout).toMatch(/^[1-9]\d* ok, 0 fail/m);
-  },
-);
+  );
+  writeFileSync(join(cwd, "calm.yaml"), SHORT.replace(/^faults:[^]*(?=^phases)/m, ""));
+  const flags = ["--system", "./shop.sim.ts", "--real"];
+  const { stdout, stderr } = await cli(["run", "calm.yaml", ...flags], { cwd });
+  expect(stderr).toBe("");
+  expect(stdout).toMatch(/^[1-9]\d* ok, 0 fail/m);
+});

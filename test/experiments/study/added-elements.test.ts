@@ -34,13 +34,13 @@ const read = (callUs: number, client: string, value: string): Operation =>
 const write = (callUs: number, client: string, value: string, more = {}): Operation =>
   operation(callUs, client, "set", value, more);
 
-describe("elements added to a set in one key", () => {
-  test("are all there when each replaces the one before", () => {
+describe("addedToOneKey (counts lost additions to a set stored in one key)", () => {
+  test("counts no loss when each write builds on the previous value", () => {
     const history = [swap(10, "a", "empty", "x"), swap(20, "b", "x", "y"), read(SETTLE_US, "z", "y")];
     expect(addedToOneKey(history, SETTLE_US)).toEqual({ acknowledged: 2, lost: 0 });
   });
 
-  test("are lost on the side of a split that does not win", () => {
+  test("counts the additions on the losing side of a partition as lost", () => {
     const history = [
       swap(10, "a", "empty", "x"),
       swap(20, "a", "x", "left1"),
@@ -51,7 +51,7 @@ describe("elements added to a set in one key", () => {
     expect(addedToOneKey(history, SETTLE_US)).toEqual({ acknowledged: 4, lost: 2 });
   });
 
-  test("are lost when another one read before and wrote after", () => {
+  test("counts a lost update when two clients read before either writes", () => {
     const history = [
       read(10, "a", "empty"),
       read(11, "b", "empty"),
@@ -62,7 +62,7 @@ describe("elements added to a set in one key", () => {
     expect(addedToOneKey(history, SETTLE_US)).toEqual({ acknowledged: 2, lost: 1 });
   });
 
-  test("carry on what an unanswered write left, and count it neither as told nor as lost", () => {
+  test("counts an indeterminate write as neither acknowledged nor lost", () => {
     const unanswered = { result: "indeterminate", effect: undefined } as const;
     const history = [
       swap(10, "a", "empty", "x"),
@@ -73,7 +73,7 @@ describe("elements added to a set in one key", () => {
     expect(addedToOneKey(history, SETTLE_US)).toEqual({ acknowledged: 2, lost: 0 });
   });
 
-  test("do not count when the value was found to be another, or the write certainly failed", () => {
+  test("ignores a failed compare-and-set and a failed write", () => {
     const history = [
       swap(10, "a", "empty", "x"),
       swap(20, "b", "empty", "y", { effect: "found", found: "x" }),
@@ -83,7 +83,7 @@ describe("elements added to a set in one key", () => {
     expect(addedToOneKey(history, SETTLE_US)).toEqual({ acknowledged: 1, lost: 0 });
   });
 
-  test("are all lost when nothing is there at the end", () => {
+  test("counts all additions as lost when there is no final value", () => {
     expect(addedToOneKey([swap(10, "a", "empty", "x")], SETTLE_US)).toEqual({ acknowledged: 1, lost: 1 });
   });
 });

@@ -20,7 +20,7 @@ async function study(text: string) {
   return { report, values: report.rows.map(({ estimates }) => estimates.map(({ value }) => value)) };
 }
 
-test("a warm cache has its lasting hit ratio under each setting, and a cold one gets a warning", async () => {
+test("a warm cache has the predicted hit ratio under each setting, and a cold cache gets a warning", async () => {
   // Each key is read every 5 s on average.
   const { report, values } = await study(`
 scenario:
@@ -44,7 +44,7 @@ bounds: [origin-load < 1/s]`);
   expect(basisOf(report).join()).toContain("the miss ratio still falls");
 });
 
-test("waitForOthers leaves one of three nodes to load a key", async () => {
+test("waitForOthers reduces concurrent loads of a key from three nodes to one", async () => {
   const { values } = await study(`
 scenario:
   cluster: { machines: 3 }
@@ -75,7 +75,7 @@ settings: { once: {}, again: { application: { retries: { count: 2, backoff: 600m
   ]);
 });
 
-test("the monitors change no figure", async () => {
+test("enabling all monitors changes no measured value", async () => {
   const { values } = await study(`${WITHOUT_ORIGIN}\n  monitors: all`);
   expect((await study(WITHOUT_ORIGIN)).values).toEqual(values);
 });

@@ -65,30 +65,30 @@ const judge = (bound: string, ...rest: [Parameters<typeof rowsOf>[1], Parameters
 };
 const eliminations = ({ candidates }: BoundVerdict) => candidates.map(({ eliminatedBy }) => eliminatedBy);
 
-describe("the cheapest that meets all bounds", () => {
-  test("is found among those whose intervals meet them", () => {
+describe("the search for the cheapest policy that meets all bounds", () => {
+  test("considers only policies whose whole confidence interval meets the bounds", () => {
     const verdict = judge("read-p99 < 20ms", (policy) => about(policy === "abd" ? 15 : 18, 3));
     expect(verdict.cheapest).toBe("abd");
     expect(eliminations(verdict)).toMatchObject([null, { bound: "read-p99 < 20ms", isCertain: false }]);
   });
 
-  test("is not out for certain while its interval reaches the bound", () => {
+  test("marks an elimination as uncertain while the interval includes the bound", () => {
     const verdict = judge("read-p99 < 20ms", (policy) => about(policy === "abd" ? 21 : 30, 3));
     expect(eliminations(verdict)).toMatchObject([{ isCertain: false }, { isCertain: true }]);
   });
 
-  test("is not known while all samples may lie below the quantile", () => {
+  test("leaves an upper bound undecided while the quantile's interval has no upper end", () => {
     const verdict = judge("read-p99 < 20ms", () => ({ ...about(10, 1), isOpen: true }));
     expect(eliminations(verdict)).toMatchObject([{ isCertain: false }, { isCertain: false }]);
     expect(judge("read-p99 > 5ms", () => ({ ...about(10, 1), isOpen: true })).cheapest).toBe("quorum");
   });
 
-  test("needs evidence for every bound", () => {
+  test("picks no policy that lacks evidence for a bound", () => {
     expect(judge("stale-age-p99 < 50ms", () => NOTHING).cheapest).toBeNull();
     expect(eliminations(judge("read-p99 < 50ms", () => NOTHING))).toMatchObject([{ value: null }, {}]);
   });
 
-  test("is not judged under conditions that cannot have what is measured", () => {
+  test("skips a bound under conditions where its measure does not apply", () => {
     const outage = (_policy: string, faults: string) => (faults === "crash" ? about(900, 50) : NOTHING);
     expect(judge("read-outage < 3s", outage).cheapest).toBe("quorum");
     expect(eliminations(judge("read-outage < 500ms", outage))).toMatchObject([
@@ -97,7 +97,7 @@ describe("the cheapest that meets all bounds", () => {
     ]);
   });
 
-  test("has finished all of its runs", () => {
+  test("eliminates a policy with unfinished runs", () => {
     const verdict = judge(
       "read-p99 < 50ms",
       () => about(10, 1),
@@ -134,7 +134,7 @@ function sentences(report: StudyReport): string[] {
   return [headline, ...reasons, ...others, ...summaryOf(report, conductsOf(report))];
 }
 
-describe("the answer", () => {
+describe("a study's conclusion", () => {
   test.each<[string, Estimate, string]>([
     ["lost-writes = 0", NOTHING, 'quorum has no evidence for "lost-writes = 0"'],
     ["lost-writes <= 0", { value: 0, low: 0, high: 0.02 }, '"lost-writes <= 0" is met: 0%, at most 2%'],
@@ -207,7 +207,7 @@ seeds: 12
     );
   });
 
-  test("keep a policy from dominating another, and from being the cheapest by its recovery", () => {
+  test("prevent a policy from dominating another, or from being cheapest by recovery time", () => {
     const recovery = (policy: string) =>
       policy === "abd" ? about(900, 10) : { ...about(100, 10), endlessCount: 3 };
     const report = reportOf("recovery < 2s", recovery);
@@ -217,8 +217,8 @@ seeds: 12
   });
 });
 
-describe("who dominates whom", () => {
-  test("is not decided by a latency that seems a little worse", () => {
+describe("dominance between policies", () => {
+  test("holds despite an insignificantly worse latency", () => {
     const report = reportOf("read-p99 < 50ms", (policy) => about(policy === "abd" ? 12.2 : 12.3, 0.4));
     expect(sentences(report).at(-1)).toBe(
       "abd is dominated by quorum, which guarantees at least as much: worse in messages, and not significantly better in any " +
@@ -226,19 +226,19 @@ describe("who dominates whom", () => {
     );
   });
 
-  test("is decided by a share that seems a little worse", () => {
+  test("does not hold with even an insignificantly worse stale-hit rate", () => {
     const report = reportOf("stale-hits < 5%", (policy) => about(policy === "abd" ? 0.001 : 0.002, 0.01));
     expect(sentences(report).at(-1)).toBe("No policy is dominated.");
   });
 
-  test("is told condition by condition where it is not so under all", () => {
+  test("is reported per condition if it does not hold under all conditions", () => {
     const report = reportOf("read-p99 < 50ms", (policy, faults) =>
       about(policy === "quorum" && faults === "crash" ? 40 : 10, 1),
     );
     expect(sentences(report).at(-1)).toMatch(/^abd is dominated by quorum, .*, under none\.$/);
   });
 
-  test("is nobody who could not finish, and that is said", () => {
+  test("does not hold for a policy with unfinished runs, which is reported as excluded", () => {
     const report = reportOf(
       "read-p99 < 50ms",
       () => about(10, 1),

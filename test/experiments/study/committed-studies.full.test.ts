@@ -22,7 +22,7 @@ function ownFigures({ estimates, broken, curves }: StudyRow): unknown {
 
 /** A row of each, with all of its seeds: another one for each study. */
 test.each(names.map((name, index) => ({ name, index })))(
-  "the figures of $name still come out: otherwise `npm run studies`, and look why",
+  "the committed figures of $name are reproducible (if not, run `npm run studies` and check why)",
   async ({ name, index }) => {
     const loaded = loadStudy(readFileSync(`${root}studies/${name}.yaml`, "utf8"), "study", knownNames);
     if (!loaded.ok) throw new Error("not a study");

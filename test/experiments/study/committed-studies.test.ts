@@ -13,18 +13,21 @@ const names = readdirSync(`${root}studies`)
   .filter((file) => file.endsWith(".yaml"))
   .map((file) => file.replace(/\.yaml$/, ""));
 
-test.each(names)("the committed report of %s is that of the study: otherwise `npm run studies`", (name) => {
-  const loaded = loadStudy(readFileSync(`${root}studies/${name}.yaml`, "utf8"), "study", knownNames);
-  if (!loaded.ok) throw new Error("not a study");
-  const { seeds, candidates, measures, baseline, story, conditions } = loaded.value;
-  const policies = candidates.map((each) => each.name);
-  const report = JSON.parse(readFileSync(`${root}reports/examples/${name}.json`, "utf8")) as StudyReport;
-  expect(report).toMatchObject({ name, story, baseline, seeds, policies, measures, isInterrupted: false });
-  expect(report.conditions).toEqual(conditions.map(conditionName));
-  expect(report.rows).toHaveLength(policies.length * conditions.length);
-});
+test.each(names)(
+  "the committed report of %s matches its study file (if not, run `npm run studies`)",
+  (name) => {
+    const loaded = loadStudy(readFileSync(`${root}studies/${name}.yaml`, "utf8"), "study", knownNames);
+    if (!loaded.ok) throw new Error("not a study");
+    const { seeds, candidates, measures, baseline, story, conditions } = loaded.value;
+    const policies = candidates.map((each) => each.name);
+    const report = JSON.parse(readFileSync(`${root}reports/examples/${name}.json`, "utf8")) as StudyReport;
+    expect(report).toMatchObject({ name, story, baseline, seeds, policies, measures, isInterrupted: false });
+    expect(report.conditions).toEqual(conditions.map(conditionName));
+    expect(report.rows).toHaveLength(policies.length * conditions.length);
+  },
+);
 
-test.each(names)("the committed tables of %s are those of its figures", (name) => {
+test.each(names)("the committed Markdown and CSV of %s match its JSON report", (name) => {
   const committed = (extension: string): string =>
     readFileSync(`${root}reports/examples/${name}.${extension}`, "utf8");
   const report = JSON.parse(committed("json")) as StudyReport;
@@ -64,7 +67,7 @@ function tablesOf(page: string): { condition: string; policy: string; measure: s
     });
 }
 
-test.each(names)("each figure that is told of %s is in its report, where it is said to be", (name) => {
+test.each(names)("every figure quoted on the page of the study %s matches its report", (name) => {
   const page = readFileSync(`${root}studies/${name}.md`, "utf8");
   const report = JSON.parse(readFileSync(`${root}reports/examples/${name}.json`, "utf8")) as StudyReport;
   const cells = tablesOf(page);

@@ -83,8 +83,8 @@ const REPORT = reportOf({
 });
 const textOf = (report: StudyReport): string[] => summaryOf(report, conductsOf(report));
 
-describe("what policies promise", () => {
-  test("is told without what follows from it, and what all promise once", () => {
+describe("the guarantees section of a study report", () => {
+  test("omits implied guarantees, and states shared guarantees once", () => {
     const { title, lines, remarks } = promiseTexts(conductsOf(REPORT));
     expect(title).toBe("Each policy's guarantees, and whether it kept them in 10 runs each");
     expect(lines.map(({ policy, promises, verdict }) => [policy, promises, verdict])).toEqual([
@@ -97,7 +97,7 @@ describe("what policies promise", () => {
     expect(remarks[0]).toBe("All but plain also guarantee bounds.");
   });
 
-  test("is told as broken, with a run that shows it", () => {
+  test("marks a violated guarantee as BROKEN, with a seed that shows it", () => {
     const broken = [{ invariant: "regular", isPromised: true, seedCount: 2, firstSeed: 4 }];
     const report = reportOf({ quorum: { messages: 7, promises: ["regular"], broken } }, ["calm", "lossy"]);
     expect(promiseTexts(conductsOf(report)).lines).toEqual([
@@ -111,7 +111,7 @@ describe("what policies promise", () => {
     ]);
   });
 
-  test("follows the answer, in the terminal, in Markdown and on the page", () => {
+  test("comes after the recommendation in the terminal, Markdown and HTML", () => {
     const page = { width: 100, style: plainStyle };
     for (const text of [
       renderStudy(REPORT, "s.yaml", page).join("\n"),
@@ -125,13 +125,13 @@ describe("what policies promise", () => {
   });
 });
 
-describe("what is given up", () => {
+describe("the guarantees given up by choosing one policy over another", () => {
   const conductOf = (report: StudyReport, policy: string): Conduct =>
     conductsOf(report).find((each) => each.policy === policy) as Conduct;
   const lossOf = (report: StudyReport, policy: string, other: string): string =>
     lossText(lossesOf(conductOf(report, policy), [conductOf(report, other)]));
 
-  test("is what the other one promises beyond one's own promises", () => {
+  test("are those that only the other policy gives", () => {
     expect(lossOf(REPORT, "plain", "majority")).toBe("linearizable and bounds");
     expect(lossOf(REPORT, "primary", "majority")).toBe("linearizable after a failover");
     expect(lossOf(REPORT, "quorum", "majority")).toBe("linearizable");
@@ -140,7 +140,7 @@ describe("what is given up", () => {
     expect(lossOf(REPORT, "majority", "plain")).toBe("");
   });
 
-  test("may be so under some conditions, and is so when a promise was broken", () => {
+  test("include guarantees limited to some conditions, and guarantees that were violated", () => {
     const broken = [{ invariant: "regular", isPromised: true, seedCount: 1, firstSeed: 4 }];
     const report = reportOf(
       {
@@ -155,7 +155,7 @@ describe("what is given up", () => {
     expect(lossOf(report, "both", "never")).toBe("");
   });
 
-  test("stands with every recommendation", () => {
+  test("are stated with every recommendation", () => {
     const sentences = textOf(REPORT).filter((sentence) => sentence.includes("give"));
     expect(answerOf(REPORT, conductsOf(REPORT))).toEqual({
       headline: "Provisional: plain is the cheapest that meets all bounds: 3 messages.",
@@ -176,7 +176,7 @@ describe("what is given up", () => {
     expect(sentences.join()).not.toContain("dominated");
   });
 
-  test("is not mentioned where all promise the same", () => {
+  test("are not mentioned when all policies give the same guarantees", () => {
     const report = reportOf({
       a: { messages: 1, promises: ["regular"] },
       b: { messages: 2, promises: ["regular"] },

@@ -41,7 +41,7 @@ function experiment(study: string, under: string, measure: string) {
   };
 }
 
-describe("sound-policies", () => {
+describe("claims of the study sound-policies", () => {
   test("naive loses writes because they skip machines with a copy, and not because of arrival order", async () => {
     const lost = experiment("sound-policies", "calm, none", "lost-writes");
     const instant: Edit = ["lognormal, median: 2ms, p99: 20ms", "constant, delay: 1us"];
@@ -64,8 +64,8 @@ describe("sound-policies", () => {
   });
 });
 
-describe("quorum-sizes", () => {
-  test("W = 1 is stale while the copies cross the network", async () => {
+describe("claims of the study quorum-sizes", () => {
+  test("stale hits with W = 1 come from the replication delay between regions", async () => {
     const stale = experiment("quorum-sizes", "wide-area", "stale-hits");
     const usual = await stale("quorum(read=1,write=1)");
     expect(await stale("quorum(read=1,write=1)", ["away: 75ms", "away: 5ms"])).toBeLessThan(usual / 2);
@@ -82,7 +82,7 @@ describe("quorum-sizes", () => {
   });
 });
 
-describe("giving-up", () => {
+describe("claims of the study giving-up", () => {
   test("availability depends on the detection time, not on the number of pings", async () => {
     const after = (pings: number) => experiment("giving-up", `after-${pings}, good, crashes`, "availability");
     const [early, late] = [await after(2)("async-primary"), await after(8)("async-primary")];
@@ -91,7 +91,7 @@ describe("giving-up", () => {
   });
 });
 
-describe("expiry", () => {
+describe("claims of the studies on expiry", () => {
   test("naive serves no expired value if no reader has to fetch a copy", async () => {
     const expired = experiment("expiry-and-clocks", "right-clocks", "expired-keys");
     const network = (delay: string): Edit => [
@@ -117,7 +117,7 @@ describe("expiry", () => {
   });
 });
 
-describe("which-policy", () => {
+describe("claims of the study which-policy", () => {
   test("paxos is slow on a hot key because proposers on several machines compete", async () => {
     const p99 = experiment("which-policy", "contention 1", "write-p99");
     expect(await p99("paxos", ["{ keys: 1 }", "{ keys: 1, from: [n1] }"])).toBeLessThan(
@@ -125,7 +125,7 @@ describe("which-policy", () => {
     );
   });
 
-  test("chain stops for as long as the fault lasts", async () => {
+  test("chain is unavailable for as long as a pause lasts", async () => {
     const gap = experiment("which-policy", "failover pause", "failover-gap");
     expect(Math.abs((await gap("chain", ["lasts: 3s", "lasts: 1500ms"])) - 1500)).toBeLessThan(200);
   });

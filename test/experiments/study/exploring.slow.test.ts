@@ -41,10 +41,10 @@ function localPool(slotCount: number): WorkerThreads<CellTask, CellResult> {
   return { slotCount, perform: (task) => runCell(task, registry), close: async () => undefined };
 }
 
-describe("exploring", () => {
+describe("running a study", () => {
   let report: StudyReport;
 
-  test("gives the same report whatever does the work", async () => {
+  test("gives the same report with one worker and with three", async () => {
     report = await explore(study(), { pool: localPool(1) });
     expect(await explore(study(), { pool: localPool(3) })).toEqual(report);
     expect(report.rows.map(({ condition, policy }) => `${condition}: ${policy}`)).toEqual([
@@ -57,7 +57,7 @@ describe("exploring", () => {
     ]);
   });
 
-  test("compares runs that have all else in common", () => {
+  test("gives paired differences from the baseline, and no violated guarantee", () => {
     const [abd, quorum, seed] = report.rows;
     expect(abd?.differences.map(({ value }) => value)).toEqual([0, 0, 0, 0, 0]);
     const [own, base, paired] = [quorum?.estimates[0], abd?.estimates[0], quorum?.differences[0]];
@@ -79,7 +79,7 @@ describe("exploring", () => {
     expect(candidates).toHaveLength(3);
   });
 
-  test("a bound is about the clusters, networks, faults and workloads that it names", async () => {
+  test("applies a bound only under the condition that it names", async () => {
     const { conditions, ...rest } = study({ measures: ["messages"], candidates: ABD_ALONE });
     const [condition] = conditions;
     if (condition === undefined) throw new Error("no condition");
@@ -101,7 +101,7 @@ describe("exploring", () => {
   });
 
   test.runIf(isFull)(
-    "ways to set the system are compared like policies, and the best of them is found",
+    "compares settings like policies, and finds the cheapest setting that meets the bounds",
     async () => {
       const text = `name: set
 story: How soon is a silent primary given up?
@@ -147,7 +147,7 @@ bounds: ["availability > 95%"]
     },
   );
 
-  test("that is stopped keeps the seeds that every policy was run with, and says so", async () => {
+  test("keeps only the seeds that all policies finished when it is interrupted, and says so", async () => {
     const stop = new AbortController();
     let left = 15;
     const pool = localPool(1);
@@ -171,7 +171,7 @@ bounds: ["availability > 95%"]
     );
   });
 
-  test("a policy that only seems worse by something dominates nobody", () => {
+  test("lets no policy dominate another that has fewer stale hits or lost writes", () => {
     for (const { better, worse, condition } of dominancesOf(report)) {
       const valuesOf = (policy: string) =>
         report.rows.find((row) => row.policy === policy && row.condition === condition)?.estimates ?? [];
@@ -182,25 +182,38 @@ bounds: ["availability > 95%"]
     }
   });
 
-  test.runIf(isFull)("ends when the intervals are narrow enough, or says how far it got", async () => {
-    const few = study({ precision: 1, measures: ["messages"], bounds: [], seeds: 25, candidates: ABD_ALONE });
-    const [condition] = few.conditions;
-    const wide = await explore(
-      { ...few, conditions: condition === undefined ? [] : [condition] },
-      { pool: localPool(1) },
-    );
-    expect(wide.seeds).toBe(25);
-    expect(wide.precision).toMatchObject({ isReached: true });
-    const text = renderStudy(await explore(study({ precision: 0.0001 }), { pool: localPool(1) }), "s.yaml", {
-      width: 1000,
-      style: plainStyle,
-    }).join("\n");
-    expect(text).toMatch(
-      /The precision of 0\.01% was not reached with 2 seeds: the widest interval, that of .* is within/,
-    );
-  });
+  test.runIf(isFull)(
+    "stops when the intervals reach the requested precision, or reports the precision reached",
+    async () => {
+      const few = study({
+        precision: 1,
+        measures: ["messages"],
+        bounds: [],
+        seeds: 25,
+        candidates: ABD_ALONE,
+      });
+      const [condition] = few.conditions;
+      const wide = await explore(
+        { ...few, conditions: condition === undefined ? [] : [condition] },
+        { pool: localPool(1) },
+      );
+      expect(wide.seeds).toBe(25);
+      expect(wide.precision).toMatchObject({ isReached: true });
+      const text = renderStudy(
+        await explore(study({ precision: 0.0001 }), { pool: localPool(1) }),
+        "s.yaml",
+        {
+          width: 1000,
+          style: plainStyle,
+        },
+      ).join("\n");
+      expect(text).toMatch(
+        /The precision of 0\.01% was not reached with 2 seeds: the widest interval, that of .* is within/,
+      );
+    },
+  );
 
-  test("is written as text, Markdown, CSV, JSON and a page that asks for nothing", () => {
+  test("writes text, Markdown, CSV, JSON and a self-contained HTML page", () => {
     const lines = renderStudy(report, "s.yaml", { width: 100, style: plainStyle });
     expect(lines.join("\n")).toContain("No policy meets all bounds.");
     expect(studyMarkdown(report, "s.yaml")).toContain("| policy | read-p50 | availability |");

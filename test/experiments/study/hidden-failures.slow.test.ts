@@ -51,35 +51,41 @@ const BLIP = { kind: "slow-origin", factor: 2, at: "15s", lasts: "100ms" };
 test.each([
   [10.4, "undecided"],
   [9.6, "met"],
-])("at %d queries a second for a capacity of 10, bounds are %s", async (rate, verdict) => {
-  const application = { timeout: "5s" };
-  const growth = { application, workload: { rate: [{ rate: 5 }, { at: "3s", rate }] } };
-  expect(await verdicts(["time-to-recover < 5s"], growth)).toEqual([verdict]);
-  const year = { faults: { none: [], blip: [BLIP] }, frequencies: { blip: "1/month" } };
-  expect(await verdicts(["availability > 90%"], { application, workload: { rate } }, year)).toEqual([
-    verdict,
-  ]);
-});
+])(
+  "at %d queries a second against an origin capacity of 10, a study's bounds are %s",
+  async (rate, verdict) => {
+    const application = { timeout: "5s" };
+    const growth = { application, workload: { rate: [{ rate: 5 }, { at: "3s", rate }] } };
+    expect(await verdicts(["time-to-recover < 5s"], growth)).toEqual([verdict]);
+    const year = { faults: { none: [], blip: [BLIP] }, frequencies: { blip: "1/month" } };
+    expect(await verdicts(["availability > 90%"], { application, workload: { rate } }, year)).toEqual([
+      verdict,
+    ]);
+  },
+);
 
-test("an overloaded origin that sheds queries is in a steady state", async () => {
+test("an overloaded origin that sheds queries counts as steady, so its goodput bound is met", async () => {
   const origin = { concurrency: 1, serviceTime: "100ms", queueMax: 2 };
   expect(await verdicts(["goodput > 9"], { origin, workload: { rate: 20 } })).toEqual(["met"]);
 });
 
-test.each(["time-to-recover", "recovery"])("%s is that of the worst fault", async (measure) => {
-  // A backlog of 20 queries drains in four seconds. The second fault's own failures do not count.
-  for (const later of [BLIP, outage("fail", "14.05s", "3s")]) {
-    const faults = [outage("hang", "2s", "4s"), later];
-    expect(await verdicts([`${measure} < 3s`, `${measure} < 5s`], { faults })).toEqual(["missed", "met"]);
-  }
-});
+test.each(["time-to-recover", "recovery"])(
+  "the measure %s reports the worst of several faults",
+  async (measure) => {
+    // A backlog of 20 queries drains in four seconds. The second fault's own failures do not count.
+    for (const later of [BLIP, outage("fail", "14.05s", "3s")]) {
+      const faults = [outage("hang", "2s", "4s"), later];
+      expect(await verdicts([`${measure} < 3s`, `${measure} < 5s`], { faults })).toEqual(["missed", "met"]);
+    }
+  },
+);
 
-test("an outage counts even if no machine crashed", async () => {
+test("read-outage counts an origin outage even if no machine crashed", async () => {
   const faults = { crash: [{ kind: "crash", at: "2s", lasts: "1s" }], origin: [outage("fail", "2s", "5s")] };
   expect(await verdicts(["read-outage < 4s", "read-outage < 6s"], {}, { faults })).toEqual(["missed", "met"]);
 });
 
-test("a value that is still stale at the end may stay so until it expires", async () => {
+test("a stale-age bound below the TTL is undecided if a value is still stale at the end of the run", async () => {
   const scenario = {
     origin: { concurrency: 10 },
     application: { reads: "cache-aside", ttl: "300s", warm: true },
@@ -90,7 +96,7 @@ test("a value that is still stale at the end may stay so until it expires", asyn
   expect(await verdicts(bounds, scenario)).toEqual(["missed", "undecided", "met"]);
 });
 
-test("a warm-up does not hide the reloads of a TTL that is longer than the run", async () => {
+test("an origin-load bound is undecided if the TTL is longer than the run", async () => {
   // Three keys that expire every minute cause 0.05 queries a second.
   const scenario = {
     application: { reads: "cache-aside", ttl: "60s" },
@@ -99,7 +105,7 @@ test("a warm-up does not hide the reloads of a TTL that is longer than the run",
   expect(await verdicts(["origin-load < 0.01/s"], scenario)).toEqual(["undecided"]);
 });
 
-test("a year is undecided if a few requests still fail at the end of an incident's runs", async () => {
+test("yearly availability is undecided if requests still fail at the end of an incident's runs", async () => {
   // The node loads 40 of 41 values a second, which is within the tolerance of a recovery.
   const scenario = {
     origin: { concurrency: 10, serviceTime: "25ms" },

@@ -33,8 +33,8 @@ function problemsOf(text: string): string[] {
   return loaded.ok ? [] : loaded.problems.map(renderProblem);
 }
 
-describe("a study", () => {
-  test("is every policy of the grid under every condition", () => {
+describe("loadStudy", () => {
+  test("expands the policy grid and all combinations of conditions", () => {
     const loaded = loadStudy(good, "s.yaml", knownNames);
     if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
     const { candidates, conditions, bounds, measures } = loaded.value;
@@ -56,7 +56,7 @@ describe("a study", () => {
     expect(measures).toContain("messages");
   });
 
-  test("of machines that nobody asks measures by itself what there is to measure", () => {
+  test("picks measures that need no clients, and rejects availability, when there are no clients", () => {
     const text = "name: s\nstory: Why.\nscenario: { workload: { clients: 0 } }\npolicies: [abd]\n";
     const loaded = loadStudy(text, "s.yaml", knownNames);
     expect(loaded).toMatchObject({ ok: true, value: { measures: ["broken-keys", "messages"] } });
@@ -67,7 +67,7 @@ describe("a study", () => {
     ]);
   });
 
-  test("may be of several ways to set the system", () => {
+  test("accepts several settings, and reports an invalid setting with its line", () => {
     const text = good
       .replace("policies:", "  timing: { healthMs: 1s, repairMs: 2s }\npolicies:")
       .replace(
@@ -103,7 +103,7 @@ describe("a study", () => {
     );
   });
 
-  test("may be of several clusters, each the common one but for what it says", () => {
+  test("accepts several clusters that each override the common cluster", () => {
     const text = good.replace(
       "networks:",
       "clusters:\n  few: {}\n  many: { machines: 5, ttlMode: relative }\nnetworks:",
@@ -177,17 +177,17 @@ describe("a study", () => {
       /^s\.yaml:17:\d+ bounds\[0\]: write-outage: nothing to measure there, since/,
     ],
     ["  reads: { mix: { get: 9, set: 1 } }", "", /^s\.yaml:14:\d+ workloads: /],
-  ])("says in one line what is wrong: %s -> %s", (from, to, expected) => {
+  ])("reports the problem and its line when %s is changed to %s", (from, to, expected) => {
     expect(good).toContain(from);
     expect(problemsOf(good.replace(from, to))[0]).toMatch(expected);
   });
 
-  test("inherits nothing from a prototype", () => {
+  test("rejects a __proto__ key", () => {
     expect(problemsOf(good.replace("  near:", "  __proto__:"))[0]).toMatch(/^s\.yaml:9:3 .*__proto__/);
   });
 });
 
-test("the studies and workloads of the documentation are such", () => {
+test("the example studies and workloads in the documentation are valid", () => {
   const [studiesPage, reference = ""] = ["simulator/studies", "reference/scenarios"].map((name) =>
     readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), "utf8"),
   );
@@ -204,6 +204,9 @@ test("the studies and workloads of the documentation are such", () => {
   expect(studies.map(problemsOf)).toEqual([[], [], [], [], [], []]);
 });
 
-test.each(readdirSync(folder).filter((file) => file.endsWith(".yaml")))("%s is a study", (file) => {
-  expect(problemsOf(readFileSync(`${folder}${file}`, "utf8"))).toEqual([]);
-});
+test.each(readdirSync(folder).filter((file) => file.endsWith(".yaml")))(
+  "the shipped study %s loads without problems",
+  (file) => {
+    expect(problemsOf(readFileSync(`${folder}${file}`, "utf8"))).toEqual([]);
+  },
+);

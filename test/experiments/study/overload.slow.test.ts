@@ -33,7 +33,7 @@ beforeAll(async () => {
   });
 });
 
-test("the timeline shows the rate before the fault, and twice the load without goodput after it", () => {
+test("an overload timeline shows normal goodput before the fault, and double load with none after it", () => {
   const { goodput, origin, p50Ms, p99Ms, hitRatio, faults } = defined(report.rows[0]?.timeline);
   const at = (second: number) =>
     [goodput, defined(origin).load, p50Ms, p99Ms, hitRatio].map((values) => values[second]);
@@ -50,7 +50,7 @@ test("plots mark the origin's capacity, and draw failures above all latencies", 
   expect(defined(median?.lines[0]).points[30]).toEqual([30.5 / 40, 1]);
 });
 
-test("one retry makes the safe load half of the sustained load", () => {
+test("with one retry, the safe load is half of the sustained load", () => {
   const { sustained, safe } = defined(report.rows[0]?.safeLoad);
   expect(sustained.passed).toBeLessThan(20.1);
   expect(sustained.failed).toBeGreaterThan(20);

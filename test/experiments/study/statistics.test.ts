@@ -10,8 +10,8 @@ const p50 = measureByName("read-p50") as Measure;
 const messages = measureByName("messages") as Measure;
 const lost = measureByName("lost-writes") as Measure;
 
-describe("intervals over seeds", () => {
-  test("hold the truth about as often as they say", () => {
+describe("confidence intervals over seeds", () => {
+  test("contain the true value in about 95% of studies", () => {
     let held = 0;
     for (let study = 0; study < 60; study++) {
       const draw = createDraw(study);
@@ -39,7 +39,7 @@ describe("intervals over seeds", () => {
     expect(covered.length).toBeLessThan(297);
   });
 
-  test("one observed loss gives a higher limit than none", () => {
+  test("have a higher upper limit after one observed loss than after none", () => {
     const high = (part: number): number => {
       const figures = Array.from({ length: 20 }, (_, run): Figure => ({
         kind: "ratio",
@@ -51,13 +51,13 @@ describe("intervals over seeds", () => {
     expect(high(1)).toBeGreaterThan(high(0));
   });
 
-  test("a median among failed operations has no value, and no difference", () => {
+  test("have no value and no difference for a median that falls among failed operations", () => {
     const figures = [samples([1, Infinity, Infinity]), samples([2, Infinity, Infinity])];
     expect(createSampler(2).estimate(p50, figures)).toMatchObject({ value: null, failedFrom: "low" });
     expect(createSampler(2).difference(p50, figures, figures).value).toBeNull();
   });
 
-  test("a paired difference is as narrow as what differs", () => {
+  test("exclude the variation shared by both sides from a paired difference", () => {
     const draw = createDraw("pairs");
     const shared = Array.from({ length: 40 }, (_, run) => draw.at(run).uniform("shared") * 100);
     const figures = (extra: number): Figure[] =>
@@ -70,7 +70,7 @@ describe("intervals over seeds", () => {
     expect(paired.high - paired.low).toBeLessThan(1e-9);
   });
 
-  test("a quantile of a resample is that of its runs put together", () => {
+  test("estimate a quantile from the pooled samples of all runs", () => {
     const figures = [samples([1, 5, 9]), samples([2, 2]), samples([])];
     const { value, low, high } = createSampler(3).estimate(p50, figures);
     expect(value).toBe(estimate(p50, figures));
@@ -78,7 +78,7 @@ describe("intervals over seeds", () => {
     expect([low, high]).toEqual([2, 9]);
   });
 
-  test("what was never seen is not impossible", () => {
+  test("have a Clopper-Pearson upper limit above zero for an event that never occurred", () => {
     const figures = Array.from({ length: 10 }, (): Figure => ({ kind: "ratio", part: 0, whole: 50 }));
     // Clopper and Pearson, for 0 of 500.
     expect(createSampler(10).estimate(lost, figures)).toEqual({
@@ -88,7 +88,7 @@ describe("intervals over seeds", () => {
     });
   });
 
-  test("unseen runs may be as bad as the policy's own worst run", () => {
+  test("assume that unseen runs may be as bad as the policy's worst run", () => {
     const figures = Array.from({ length: 10 }, (_, run): Figure => ({
       kind: "ratio",
       part: run === 0 ? 40 : 50,
@@ -100,13 +100,13 @@ describe("intervals over seeds", () => {
 });
 
 describe("intervals of a sample", () => {
-  test("a share is between Wilson's bounds", () => {
+  test("shareInterval gives the Wilson score interval", () => {
     const { low, high } = shareInterval(10, 100, 0.95);
     expect(low).toBeCloseTo(0.0552, 4);
     expect(high).toBeCloseTo(0.1744, 4);
   });
 
-  test("a quantile is between two observed values", () => {
+  test("quantileInterval brackets the median of a sample", () => {
     const sorted = Array.from({ length: 1001 }, (_, index) => index);
     const { low, high } = quantileInterval(sorted, 0.5);
     expect(low).toBeLessThan(460);
@@ -114,7 +114,7 @@ describe("intervals of a sample", () => {
     expect(high).toBeGreaterThan(540);
   });
 
-  test("a sum of Poisson probabilities", () => {
+  test("atMost gives the cumulative Poisson probability", () => {
     expect(atMost(2, 1000, 0.003)).toBeCloseTo(0.4232, 3);
     expect(atMost(50, 50_000, 0)).toBe(1);
   });
@@ -126,13 +126,13 @@ describe("a bound", () => {
     ["stale-hits < 1.1%", 11 / 1000, false],
     ["recovery < 4.03s", 4030, false],
     ["recovery <= 2.01s", 2010, true],
-  ])("has exactly the limit that it says: %s", (text, value, isMet) => {
+  ])("is compared with its exact limit, without rounding error: %s", (text, value, isMet) => {
     const bound = parseBound(text);
     if ("problem" in bound) throw new Error(bound.problem);
     expect(meets(bound, value)).toBe(isMet);
   });
 
-  test("is met by values on its side, and by none that was not measured", () => {
+  test("is met by a value at its limit, but not by a worse or missing value", () => {
     const bound = parseBound("availability >= 99.5% in crash", {
       word: "in",
       what: "faults",

@@ -9,7 +9,7 @@ function reportIn(folder: string): StudyReport {
   return JSON.parse(readFileSync(join(folder, "small.json"), "utf8"));
 }
 
-test("a study that is stopped by Ctrl-C, keeps the seeds that it has", async () => {
+test("a study stopped by Ctrl-C keeps the results of its finished seeds", async () => {
   const cwd = folderWith(SMALL_STUDY);
   const words = [bin, "explore", "small.yaml", "--seeds", "100000", "--out", "out"];
   // One signal, as a terminal sends it: without this flag `timeout` sends two.
@@ -28,7 +28,7 @@ test("a study that is stopped by Ctrl-C, keeps the seeds that it has", async () 
   expect(reportIn(join(cwd, "asked"))).toEqual({ ...part, isInterrupted: false });
 });
 
-test("of two studies, the one that was not begun is told of", async () => {
+test("Ctrl-C during the first of two studies reports that only one was run", async () => {
   const cwd = folderWith(SMALL_STUDY);
   const words = [bin, "explore", "small.yaml", "small.yaml", "--seeds", "100000"];
   const after = ["--foreground", "--preserve-status", "--signal", "INT", "8"];
@@ -37,7 +37,7 @@ test("of two studies, the one that was not begun is told of", async () => {
   expect(stderr).toContain("interrupted after 1 of 2 studies\n");
 });
 
-test("a validation that is stopped by Ctrl-C, says how much was done", async () => {
+test("a validation stopped by Ctrl-C reports how many parts were done", async () => {
   const after = ["--foreground", "--preserve-status", "--signal", "INT", "5"];
   const { code, stderr } = await execute("timeout", [
     ...after,
@@ -51,7 +51,7 @@ test("a validation that is stopped by Ctrl-C, says how much was done", async () 
   expect(stderr).toMatch(/^interrupted after \d+ of \d+ parts\n$/);
 });
 
-test("says what it could not write, and shows the study all the same", async () => {
+test("a study prints its results and exits with 2 if it cannot write its output folder", async () => {
   const cwd = folderWith(SMALL_STUDY);
   writeFileSync(join(cwd, "file"), "");
   const { code, stdout, stderr } = await cli(["explore", "small.yaml", "--seeds", "2", "--out", "file"], {
@@ -62,7 +62,7 @@ test("says what it could not write, and shows the study all the same", async () 
   expect(linesOf(stderr)).toEqual(["cannot write file: a part of the path is not a folder"]);
 });
 
-test("lets clients act after a recorded trace, whose rows that say nothing are counted", async () => {
+test("a study can replay a recorded request trace, and counts its unusable rows", async () => {
   const rows = Array.from({ length: 90 }, (_, i) => `${i},${i % 3 === 0 ? "set" : "get"},k${i % 5}`);
   const trace = "trace: { file: requests.csv, columns: { time: at, operation: op, key: key } }";
   const cwd = folderWith(SMALL_STUDY.replace("keys: 3", trace));
@@ -80,7 +80,7 @@ test("lets clients act after a recorded trace, whose rows that say nothing are c
   });
 });
 
-test("ends when the intervals are narrow enough, and else says how far it got", async () => {
+test("--precision stops a study when the intervals are narrow enough, or reports the precision reached", async () => {
   const cwd = folderWith(SMALL_STUDY.replace("[read-p50, availability, messages]", "[messages]"));
   const wide = await cli(["explore", "small.yaml", "--seeds", "1000", "--precision", "40%"], { cwd });
   expect(wide).toMatchObject({ code: 0 });
@@ -92,7 +92,7 @@ test("ends when the intervals are narrow enough, and else says how far it got", 
 });
 
 describe("cache-sim validate", () => {
-  test("shows no progress where there is no terminal, and names its tables", async () => {
+  test("prints no progress without a terminal, and suggests a table name for a typo", async () => {
     const { code, stdout, stderr } = await cli(["validate", "placement"]);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect(stdout).toMatch(/published numbers agree, 0 differ/);

@@ -29,7 +29,7 @@ sweeps:
     plots: [availability]
 `;
 
-test("sweeps give figures by point and by region, and plots with units", async () => {
+test("a sweep reports figures for each point and region, and labels its plots with units", async () => {
   const loaded = loadStudy(STUDY, "s.yaml", knownNames);
   if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
   const report = await explore(loaded.value, {
@@ -61,7 +61,7 @@ test.each([
   [", eu: { asia: 200ms }", "", /:16:.*no round-trip time between "eu" and "asia"/],
   ["wide: {", "wide: { cluster: { machines: 2 },", /:16:.*3 regions need as many machines/],
   ["wide: {", "wide: { cluster: { zones: 3 },", /:16:.*cluster.zones has z1, z2, z3/],
-])("%s changed to %s is reported at its line", (from, to, problem) => {
+])("a sweep with %s changed to %s is rejected with the line number", (from, to, problem) => {
   const loaded = loadStudy(STUDY.replace(from, to), "s.yaml", knownNames);
   expect(loaded.ok ? [] : loaded.problems.map(renderProblem)).toEqual([expect.stringMatching(problem)]);
 });

@@ -27,11 +27,11 @@ const report: StudyReport = {
 };
 const terminal = renderStudy(report, "s.yaml", plainPage).join("\n");
 
-test("an interval has its own ends, so it reaches neither below 0 nor above 100%", () => {
+test("a table shows an interval by its two ends, which stay within 0 and 100%", () => {
   expect(terminal).toMatch(/^abd +71\.6ms \[30ms, 165ms\] +99\.7% \[99\.3%, 99\.9%\]$/m);
 });
 
-test("tables for people have no empty columns, and those for programs keep every measure", () => {
+test("terminal, Markdown and HTML tables omit empty columns, while CSV keeps every measure", () => {
   expect(terminal).toMatch(/^ +read-p99 +availability$/m);
   const markdown = studyMarkdown(report, "s.yaml");
   expect(markdown).toContain("\n| policy | promises | verdict |\n");

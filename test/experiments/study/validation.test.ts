@@ -19,7 +19,7 @@ afterAll(() => letGo());
 const trials = Array.from({ length: 120 }, (_, trial) => trial);
 
 describe("the cache under the model of Bailis et al.", () => {
-  test.runIf(isFull)("finds what was just written as often as published, R = W = 1", async () => {
+  test.runIf(isFull)("with R = W = 1, reads the latest write as often as published", async () => {
     const setting = { model: disk, read: 1, write: 1, seed: 1 };
     const atOnce = await runTrials(cacheSystem, setting, trials, () => 0);
     const count = atOnce.consistent.filter(Boolean).length;
@@ -38,7 +38,7 @@ describe("the cache under the model of Bailis et al.", () => {
     expect(stale / trials.length).toBe(staleAfter(visibility, visibility.fromMs));
   });
 
-  test("always does when R + W > N", async () => {
+  test("always reads the latest write when R + W > N", async () => {
     const { consistent } = await runTrials(
       cacheSystem,
       { model: disk, read: 2, write: 2, seed: 1 },
@@ -49,7 +49,7 @@ describe("the cache under the model of Bailis et al.", () => {
   });
 });
 
-test("the interval of a quantile has no upper end where the sample has no observation beyond it", () => {
+test("a quantile's interval has no upper end if the sample is too small", () => {
   const sample = Array.from({ length: 10_000 }, (_, index) => index);
   const few = quantileInterval(sample.slice(0, 2000), 0.999);
   expect(few.high).toBe(Infinity);

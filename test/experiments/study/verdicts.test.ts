@@ -60,7 +60,7 @@ const slowIn =
     "failover-gap": value(policy === "quorum" && seeds.includes(seed) ? 280 + seed : 10),
   });
 
-test("a worst case must meet its bound in every run", async () => {
+test("a worst-case measure must meet its bound in every run", async () => {
   expect(textOf(await reportOn(GAP, slowIn(3, 11)))).toContain(
     'quorum misses "failover-gap < 150ms": it fails in 2 of 20 runs, at worst 291ms with seed 11 (crash).',
   );
@@ -79,7 +79,7 @@ test("a run that never recovers shows in tables, CSV and plots", async () => {
 });
 
 test.each([["abd"], ["abd", "quorum"], ["quorum", "abd"]])(
-  "rivals do not change a verdict: %s %s",
+  "a policy's verdict does not depend on the other candidates: %s %s",
   async (...policies) => {
     const { search } = await reportOn({ policies, bounds: ["availability >= 99.9%"] }, (_, { policy }) => ({
       availability: ratio(policy === "abd" ? 300 : 3, 300),
@@ -88,7 +88,7 @@ test.each([["abd"], ["abd", "quorum"], ["quorum", "abd"]])(
   },
 );
 
-test("a bound that no condition of a candidate can check is not met", async () => {
+test("a bound that cannot be measured under any of a candidate's conditions is not met", async () => {
   const settings = { plain: {}, backed: { origin: { concurrency: 1, serviceTime: "1ms" } } };
   const scenario = { workload: { rate: 5, mix: { get: 1 } } };
   const report = await reportOn({ scenario, settings, bounds: ["origin-load < 5"] }, () => ({
@@ -98,14 +98,14 @@ test("a bound that no condition of a candidate can check is not met", async () =
   expect(textOf(report)).toContain('quorum (plain) has no evidence for "origin-load < 5"');
 });
 
-describe("a winner", () => {
-  test("gives way to the next candidate if a fresh seed refutes it", async () => {
+describe("a study's recommended policy", () => {
+  test("is replaced by the next candidate if it misses a bound on a fresh seed", async () => {
     const report = await reportOn(GAP, slowIn(40));
     expect(report.search).toMatchObject({ cheapest: "abd", isConfirmed: true });
     expect(textOf(report)).toMatch(/not recommended. On the fresh seeds 21 to 40, it misses .* with seed 40/);
   });
 
-  test("is refuted by one outage that takes its availability below the bound", async () => {
+  test("is withdrawn if one outage on a fresh seed takes its availability below the bound", async () => {
     const { search } = await reportOn({ bounds: ["availability > 99%"] }, (seed) => ({
       availability: ratio(seed === 30 ? 50 : 100, 100),
     }));
@@ -143,19 +143,22 @@ describe("availability over a year", () => {
       seconds,
     );
 
-  test.each([10, 600])("has 24 times 5 s of downtime, from runs of %i s", async (seconds) => {
-    const report = await yearOf({}, seconds);
-    expect(report.rows[0]?.yearly?.["availability"]?.value).toBeCloseTo(1 - 120 / 31_536_000, 12);
-    expect(report.search?.cheapest).toBe("quorum");
-    expect(textOf(report)).toContain("| 2 min |");
-  });
+  test.each([10, 600])(
+    "is based on 24 outages of 5 s, independent of the run length of %i s",
+    async (seconds) => {
+      const report = await yearOf({}, seconds);
+      expect(report.rows[0]?.yearly?.["availability"]?.value).toBeCloseTo(1 - 120 / 31_536_000, 12);
+      expect(report.search?.cheapest).toBe("quorum");
+      expect(textOf(report)).toContain("| 2 min |");
+    },
+  );
 
   test.each([
     ["frequent incidents", { frequencies: { crash: "1/hour" } }, value(0), "missed"],
     ["a bound on the incident itself", { bounds: ["availability > 90% in crash"] }, value(0), "missed"],
     ["an incident that never ends", {}, NEVER, "missed"],
     ["an unknown recovery", {}, NOTHING, "no-evidence"],
-  ])("does not excuse %s", async (_, fields, recovery, verdict) => {
+  ])("does not meet its bound with %s", async (_, fields, recovery, verdict) => {
     const { search } = await yearOf(fields, 10, recovery);
     expect(search?.candidates[0]?.bounds).toMatchObject([{ verdict }]);
   });
@@ -165,7 +168,7 @@ describe("availability over a year", () => {
     [{ frequencies: { crsh: "1/day" } }, "crash"],
     [{ faults: { crash: CRASH } }, "no condition is left"],
     [{ faults: { ...YEAR.faults, other: CRASH } }, '"other" has faults or rate changes but no frequency'],
-  ])("rejects %j", async (fields, message) => {
+  ])("rejects the invalid study fields %j", async (fields, message) => {
     await expect(yearOf(fields)).rejects.toThrow(message);
   });
 });

@@ -99,13 +99,13 @@ for (const index of [1, 2, 3]) {
   shards.push({ file: `${index}.json`, document: await documentFor({ index, count: 3 }) });
 }
 
-describe("the reports of all shards", () => {
-  test("make the report of one machine, to the last byte, in whatever order they come", () => {
+describe("merging the reports of shards", () => {
+  test("gives the same report as an unsharded run, in any order", () => {
     expect(textWithoutTimings(mergeDocuments(shardsOf(shards)))).toBe(textWithoutTimings(whole));
     expect(textWithoutTimings(mergeDocuments(shardsOf(shards.toReversed())))).toBe(textWithoutTimings(whole));
   });
 
-  test("are put together without one that is missing, which is named", () => {
+  test("gives a partial report that names a missing shard", () => {
     const [one, , three] = shards as [(typeof shards)[0], (typeof shards)[0], (typeof shards)[0]];
     const merged = mergeDocuments(shardsOf([one, three]));
     expect(merged).toMatchObject({ isComplete: false, stoppedBy: "signal", missingShards: [2] });
@@ -114,16 +114,13 @@ describe("the reports of all shards", () => {
     expect(markdownSummary(merged, compareWith(merged, null))).toContain("(partial: no report of shard 2)");
   });
 
-  test.each(["html"] as const)(
-    "are merged into a report in %s that names the version of cache-sim",
-    (format) => {
-      const merged = mergeDocuments(shardsOf(shards));
-      const text = renderOutput(format, merged, compareWith(merged, null), { linkOf: () => null, checkout });
-      expect(text).toContain(`cache-sim ${packageVersion()}`);
-    },
-  );
+  test.each(["html"] as const)("gives a report in %s that names the cache-sim version", (format) => {
+    const merged = mergeDocuments(shardsOf(shards));
+    const text = renderOutput(format, merged, compareWith(merged, null), { linkOf: () => null, checkout });
+    expect(text).toContain(`cache-sim ${packageVersion()}`);
+  });
 
-  test("count once for a shard that ran twice, whichever report is first", () => {
+  test("counts a shard that ran twice only once, using its complete report", () => {
     const [one, two, three] = shards as [(typeof shards)[0], (typeof shards)[0], (typeof shards)[0]];
     const [row] = two.document.rows;
     // The job was killed in its first scenario, and started again.
@@ -144,7 +141,7 @@ describe("the reports of all shards", () => {
     }
   });
 
-  test("contradict each other when two complete ones of a shard differ, except in timings", () => {
+  test("flags two complete reports of one shard that differ in more than timings", () => {
     const [one] = shards as [(typeof shards)[0]];
     const again = { ...one.document, timings: { workers: 9, elapsedMs: 9, busyMs: [] } };
     const other = {
@@ -157,7 +154,7 @@ describe("the reports of all shards", () => {
     expect(contradicts(other)).toBe(true);
   });
 
-  test("are refused when the campaigns differ, with what differs, or when one is of a whole campaign", () => {
+  test("rejects reports of different campaigns, naming the difference, and unsharded reports", () => {
     const [one, two, three] = shards as [(typeof shards)[0], (typeof shards)[0], (typeof shards)[0]];
     const { campaign } = two.document;
     const [job] = campaign.jobs as [JobIdentity];
@@ -188,7 +185,7 @@ describe("the reports of all shards", () => {
   });
 });
 
-test("the published schema is that of the code, and a report obeys it", async () => {
+test("the published JSON schema matches the code, and a report validates against it", async () => {
   expect(documentSchema.safeParse(JSON.parse(documentText(whole))).error).toBeUndefined();
   const { $schema, ...schema } = z.toJSONSchema(documentSchema, { target: "draft-7" });
   const published = { $schema, title: "A report of cache-sim", ...schema };
@@ -196,10 +193,10 @@ test("the published schema is that of the code, and a report obeys it", async ()
   await expect(text).toMatchFileSnapshot(SCHEMA);
 });
 
-describe("what is made of a report", () => {
+describe("report output formats", () => {
   const comparison = compareWith(whole, null);
 
-  test("JUnit counts its cases, and has what was found", () => {
+  test("JUnit XML has correct totals and one failure or error for each finding", () => {
     const xml = junitXml(whole, comparison);
     const counted = (tag: string): number => xml.split(`<${tag} `).length - 1;
     expect(counted("testcase")).toBeGreaterThan(3);
@@ -210,7 +207,7 @@ describe("what is made of a report", () => {
     expect(root).toContain(`errors="${counted("error")}"`);
   });
 
-  test("control characters and markup of a message are harmless", () => {
+  test("control characters and markup in a message are escaped", () => {
     const rows = whole.rows.map((row) => ({
       ...row,
       tally: {
@@ -249,16 +246,13 @@ describe("what is made of a report", () => {
     ["api failed an assertion: as in gone.js:2 (app/(shop) v2/seats.ts:12:1)", "app/(shop) v2/seats.ts", 12],
     ['the test "books" failed: expected 1 at seats.mjs:30:5', "seats.mjs", 30],
     ["api did not catch 1 error: closed at node_modules/pg/client.js:9:1", "package.json", 1],
-  ])(
-    "an annotation stands at the line of the repository that its message names: %s",
-    (summary, path, line) => {
-      const files = new Set(["package.json", "seats.mjs", "app/(shop) v2/seats.ts"]);
-      const own = { ...checkout, pathOf: (file: string) => (files.has(file) ? file : null) };
-      const document = saying(summary);
-      const found = placedFindings(document, compareWith(document, null), own);
-      expect(found.map(({ place }) => place)).toEqual([{ path, line }]);
-    },
-  );
+  ])("an annotation points to the repository line that its message names: %s", (summary, path, line) => {
+    const files = new Set(["package.json", "seats.mjs", "app/(shop) v2/seats.ts"]);
+    const own = { ...checkout, pathOf: (file: string) => (files.has(file) ? file : null) };
+    const document = saying(summary);
+    const found = placedFindings(document, compareWith(document, null), own);
+    expect(found.map(({ place }) => place)).toEqual([{ path, line }]);
+  });
 
   test.each([
     [
@@ -266,7 +260,7 @@ describe("what is made of a report", () => {
       String.raw`see \[x\](https://example.com) and \\\[y\](1)`,
     ],
     ["rows[0] is {}", "rows[0] is {{}}"],
-  ])("SARIF makes neither a link nor a placeholder of %s", (summary, shown) => {
+  ])("SARIF escapes link and placeholder syntax in %s", (summary, shown) => {
     const document = saying(summary);
     const log = renderOutput("sarif", document, compareWith(document, null), {
       linkOf: () => null,
@@ -275,7 +269,7 @@ describe("what is made of a report", () => {
     expect(JSON.parse(log).runs[0].results[0].message.text.split("\n")[0]).toBe(shown);
   });
 
-  test("a TAP parser reads it, and counts what was found as failures, and what was known as to do", () => {
+  test("TAP output parses, with new findings as failures and known findings as TODO", () => {
     const failed = casesOf(whole, comparison).filter(({ status }) => status === "failed");
     const fresh = readTap(tapText(whole, comparison));
     expect(failed.length).toBeGreaterThan(0);
@@ -293,7 +287,7 @@ describe("what is made of a report", () => {
     expect(readTap(tapText(partial, comparison)).skip).toBeGreaterThan(0);
   });
 
-  test("a kept plan that fails is a failure in all of them, though no seed is", () => {
+  test("a failing saved plan is a failure in every format, even if all seeds pass", () => {
     const rows = whole.rows.map((row) => ({ ...row, tally: { ...row.tally, errors: [], violations: [] } }));
     const keptPlans: KeptPlan[] = [
       {
@@ -333,7 +327,7 @@ describe("what is made of a report", () => {
     }
   });
 
-  test("kept plans go through files and shards, each once; earlier reports name only regressions", () => {
+  test("failing saved plans are merged without duplicates, and read from older reports' regressions", () => {
     const keptPlans: KeptPlan[] = [{ from: "corpus", file: "corpus/a.plan.json", summary: "It broke." }];
     const parts = shards.map(({ file, document }) => ({ file, document: { ...document, keptPlans } }));
     const merged = mergeDocuments(shardsOf(parts));
@@ -349,7 +343,7 @@ describe("what is made of a report", () => {
     expect(isFailure(read, compareWith(read, read))).toBe(true);
   });
 
-  test("a report is read as editors and chats leave it, and what is wrong with it has its line", () => {
+  test("a report is read despite a BOM, UTF-16 or code fences, and an invalid report gets a precise error", () => {
     const file = join(mkdtempSync(join(tmpdir(), "documents-")), "report.json");
     onTestFinished(() => rmSync(dirname(file), { recursive: true }));
     const text = documentText(whole);
@@ -384,7 +378,7 @@ describe("what is made of a report", () => {
     }
   });
 
-  test("the JSON lists each failure once, with its command, and the same in all shards together", () => {
+  test("JSON lists each failure once with its replay command, the same for merged shards", () => {
     const textOf = (document: CampaignDocument): string =>
       renderOutput("json", document, compareWith(document, null), { linkOf: () => null, checkout });
     const { findings } = JSON.parse(textOf(whole));
@@ -395,13 +389,13 @@ describe("what is made of a report", () => {
     expect(documentSchema.safeParse(JSON.parse(textOf(whole))).error).toBeUndefined();
   });
 
-  test("a summary stays below what GitHub shows", () => {
+  test("the Markdown summary of 3000 rows stays below GitHub's 1 MiB limit", () => {
     const rows = Array.from({ length: 3000 }, (_, at) => ({ ...whole.rows[0], scenario: `scenario ${at}` }));
     const large = { ...whole, rows } as CampaignDocument;
     expect(Buffer.byteLength(markdownSummary(large, compareWith(large, null)))).toBeLessThan(1_048_576);
   });
 
-  test("however much there is to say, texts stay within what GitHub takes, and end with the line that replays", () => {
+  test("huge messages are truncated to GitHub's limits, and keep their replay command", () => {
     const much = "😀 <b>&| ".repeat(200_000);
     const problems = <Example>(list: readonly ProblemKind<Example>[], to: (example: Example) => Example) =>
       Array.from({ length: 30 }, (_, at) =>
@@ -438,7 +432,7 @@ describe("what is made of a report", () => {
     expect(summary.match(/^ {2}npx cache-sim replay .*$/gm)).toHaveLength(shownCount);
   });
 
-  test("a finding of the baseline is new in another scenario, and known by reports without fingerprints", () => {
+  test("a baseline finding is new in another scenario, and still matches a baseline without fingerprints", () => {
     const moved = { ...whole, rows: whole.rows.map((row) => ({ ...row, scenario: "another" })) };
     expect(compareWith(moved, whole).news).toHaveLength(comparison.news.length);
     const plain = whole.rows.map((row) => ({
@@ -452,7 +446,7 @@ describe("what is made of a report", () => {
     expect(compareWith(whole, { ...whole, rows: plain }).news).toEqual([]);
   });
 
-  test("with a baseline only what is new fails, and what is gone is named", () => {
+  test("with a baseline, only new findings fail, and vanished findings are listed", () => {
     const same = compareWith(whole, whole);
     expect({ news: same.news, known: same.known.length }).toEqual({
       news: [],

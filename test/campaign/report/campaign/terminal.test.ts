@@ -64,7 +64,7 @@ function report(rows: readonly DocumentRow[], isFull = false): string {
   return renderCampaign(options, { width: 120, style: plainStyle }).join("\n");
 }
 
-test("a report begins with what was not expected, and ends with the command that shrinks it", () => {
+test("a terminal report begins with unexpected problems, and ends with the shrink command", () => {
   const text = report([row("naive", [lost]), row("abd", [problem("linearizable", lostWrite, 9)])]);
   expect(text).toMatch(/^\n1 UNEXPECTED problem\n\nstormy, abd: linearizable {2}4 of 20 seeds, first 9\n/);
   expect(text).toMatch(
@@ -72,7 +72,7 @@ test("a report begins with what was not expected, and ends with the command that
   );
 });
 
-test("of the expected violations, it shows the shortest counterexample, and with --full a command for each", () => {
+test("a terminal report shows the shortest expected counterexample, and with --full a command for each", () => {
   const rows = [row("naive", [problem("audit-complete", [], 1), lost])];
   expect(report(rows)).toMatch(
     /survive broke\.\n.*\n {2}c1#1 .*\n {2}c1#2 .*\n {2}npx cache-sim replay .* --seed 3\n/,
@@ -81,7 +81,7 @@ test("of the expected violations, it shows the shortest counterexample, and with
   expect(report(rows, true).match(/cache-sim replay/g)).toHaveLength(2);
 });
 
-test("many scenarios are summed up for each policy, unless --full asks for every row", () => {
+test("a terminal report sums many scenarios per policy, unless --full is given", () => {
   const skipped = { name: "skipped", seedCount: 20, seed: 1, example: "All were skipped" };
   const idle = row("abd", [], "idle");
   const rows = [

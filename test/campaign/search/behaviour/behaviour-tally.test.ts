@@ -20,7 +20,7 @@ function tallyOf(seed: number, transitions: readonly number[]): BehaviourTally {
   });
 }
 
-test("every transition is told with the lowest seed that shows it, in whatever order seeds come", () => {
+test("merged tallies record the lowest seed for each transition, in any merge order", () => {
   fc.assert(
     fc.property(runs, fc.infiniteStream(fc.nat(1000)), (list, numbers) => {
       const tallies = list.map((transitions, index) => tallyOf(index + 1, transitions));
@@ -40,7 +40,7 @@ test("every transition is told with the lowest seed that shows it, in whatever o
   );
 });
 
-test("more than are kept make the same sample, however they are put together", () => {
+test("merged tallies keep the same sample of transitions over the limit, in any merge order", () => {
   const many = Array.from({ length: 12 }, (_, run) =>
     tallyOf(
       run + 1,
@@ -58,7 +58,7 @@ test("more than are kept make the same sample, however they are put together", (
   expect(JSON.stringify(halves)).toBe(JSON.stringify(forth));
 });
 
-test("novelty counts what each tenth of the seeds was the first to show", () => {
+test("noveltyOf counts the transitions first seen in each tenth of the seeds", () => {
   const tally = [
     [1, [10, 20, 30]],
     [11, [20, 40]],

@@ -35,17 +35,20 @@ function reachableOf(file: string, policy: string): string[] {
 }
 
 /** Names that a policy was not declared to come to would be missing from what a campaign should have seen. */
-test.each(policyNames)("all that %s comes to is declared", async (policy) => {
-  for (const file of ["worst-moment.yaml", "ttl-expiry.yaml", "replace-dead-node.yaml"]) {
-    const job = jobOf(file, policy);
-    const plan = planOf(registry, job, 3);
-    const { behaviour } = await run(plan, { system: cacheSystem, invariants: [] });
-    const hooks = behaviour.features.filter((feature) => /^(probe|detour|crash point)\//.test(feature));
-    expect(reachableOf(file, policy)).toEqual(expect.arrayContaining(hooks));
-  }
-});
+test.each(policyNames)(
+  "every probe, detour and crash point that %s hits is declared as reachable",
+  async (policy) => {
+    for (const file of ["worst-moment.yaml", "ttl-expiry.yaml", "replace-dead-node.yaml"]) {
+      const job = jobOf(file, policy);
+      const plan = planOf(registry, job, 3);
+      const { behaviour } = await run(plan, { system: cacheSystem, invariants: [] });
+      const hooks = behaviour.features.filter((feature) => /^(probe|detour|crash point)\//.test(feature));
+      expect(reachableOf(file, policy)).toEqual(expect.arrayContaining(hooks));
+    }
+  },
+);
 
-test("probes of other policies, and those for which the scenario has nothing, are not missed", () => {
+test("probes of other policies, or that the scenario cannot trigger, do not count as reachable", () => {
   const abd = reachableOf("partition-heal.yaml", "abd");
   expect(abd).toContain("probe/answers-differ");
   expect(abd).not.toContain("probe/hint-kept");
@@ -58,7 +61,7 @@ test("probes of other policies, and those for which the scenario has nothing, ar
   expect(reachableOf("partition-heal.yaml", "naive").filter((name) => name.startsWith("probe/"))).toEqual([]);
 });
 
-test("what was never met is told by name, and what was met is counted", async () => {
+test("the coverage report names the probes that were never hit, and counts the rest", async () => {
   const job = jobOf("partition-heal.yaml", "abd");
   const seeds = { first: 1, last: 2 };
   const outcomes = [];
@@ -82,7 +85,7 @@ test("what was never met is told by name, and what was met is counted", async ()
   expect(lines.find((line) => line.startsWith("  abd"))).toMatch(/1 of 1 .* \d+ of \d+/);
 });
 
-test("an operation of a user's own system that never succeeded is told by name", () => {
+test("a warning names an operation of a user's system that never succeeded", () => {
   const answer = (f: string, result: string) => ({ f, result });
   const featuresOf = (...history: readonly object[]) =>
     withAnswers({

@@ -67,8 +67,8 @@ for (const index of [1, 2]) {
   shards.push({ file: `${index}.json`, document });
 }
 
-describe("the bounds of a campaign", () => {
-  test("fail it in every output when they are crossed", () => {
+describe("the expect bounds of a campaign", () => {
+  test("fail the campaign in every output format when they are violated", () => {
     expect(crossedBounds(whole)).toEqual([CROSSED, OF_RUN]);
     const comparison = compareWith(whole, null);
     expect(isFailure(whole, comparison)).toBe(true);
@@ -87,7 +87,7 @@ describe("the bounds of a campaign", () => {
     expect(lines.find((line) => line.includes(MET))).toContain("met");
   });
 
-  test("stand in reports that can be read again, of shards too", () => {
+  test("appear as findings in schema-valid JSON reports, also of shards", () => {
     for (const document of [whole, ...shards.map((shard) => shard.document)]) {
       const json = renderOutput("json", document, compareWith(document, null), options);
       const { data, error } = documentSchema.safeParse(JSON.parse(json));
@@ -96,20 +96,20 @@ describe("the bounds of a campaign", () => {
     }
   });
 
-  test("let it pass when they are met", async () => {
+  test("let the campaign pass when they are met", async () => {
     const document = await documentFor([MET]);
     expect(crossedBounds(document)).toEqual([]);
     expect(isFailure(document, compareWith(document, null))).toBe(false);
   });
 
-  test("are judged over all shards as on one machine, and before that only run by run", () => {
+  test("give the same result for merged shards, while one shard checks only per-run bounds", () => {
     const timeless = (document: CampaignDocument): string =>
       documentText({ ...document, timings: { workers: 0, elapsedMs: 0, busyMs: [] } });
     expect(timeless(mergeDocuments(shardsOf(shards)))).toBe(timeless(whole));
     for (const { document } of shards) expect(crossedBounds(document)).toEqual([OF_RUN]);
   });
 
-  test("end a campaign that allows no failure with the first run beyond one, not for what is about all runs", async () => {
+  test("trigger failuresMax for a per-run bound, but not for an aggregate bound", async () => {
     expect((await documentFor([CROSSED], null, 1)).isComplete).toBe(true);
     const stopped = await documentFor([OF_RUN], null, 1);
     expect(stopped.rows[0]?.tally.seedCount).toBe(1);
@@ -117,7 +117,7 @@ describe("the bounds of a campaign", () => {
   });
 });
 
-test("the measures that say so have one value a run, and the others have not", async () => {
+test("a measure gives one value per run exactly if it is marked isOfRun", async () => {
   const plan = drawPlan(toyScenario("one"), { seed: 1, policy, system: toySystem, invariants: [] });
   const outcome = await run(plan, { system: toySystem, invariants: [] });
   for (const { name, figure, isOfRun, quantile } of measures) {

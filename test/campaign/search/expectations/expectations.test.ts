@@ -47,7 +47,7 @@ const sampleRuns = fc
   );
 
 describe("a bound over all runs", () => {
-  test("of a quantile is met exactly when the quantile of all values together meets it", () => {
+  test("on a quantile is met exactly when the quantile of the pooled values meets it", () => {
     fc.assert(
       fc.property(sampleRuns, operator, fc.nat(40), (figures, sign, limit) => {
         const text = `read-p90 ${sign} ${limit}ms`;
@@ -60,7 +60,7 @@ describe("a bound over all runs", () => {
     );
   });
 
-  test("of a share counts every operation once", () => {
+  test("on a ratio weights every operation equally, not every run", () => {
     const figures: Figure[] = [
       { kind: "ratio", part: 1, whole: 10 },
       { kind: "ratio", part: 998, whole: 990 + 9 },
@@ -85,7 +85,7 @@ describe("a bound over all runs", () => {
     expect(rowFindings(row, () => false, "whole")).toMatchObject([{ kind: "bound", seedCount: 2, seed: 7 }]);
   });
 
-  test("is missed without evidence", () => {
+  test("fails as unmeasured when there are no samples", () => {
     const nothing: Figure[] = [{ kind: "samples", values: [] }];
     for (const bound of ["read-p99 < 20ms", "stale-age-p99 < 20ms"]) {
       expect(judgeExpectation(tally(bound, nothing)).verdict).toBe("unmeasured");
@@ -96,7 +96,7 @@ describe("a bound over all runs", () => {
     );
   });
 
-  test("is crossed by a quantile among the failures", () => {
+  test("is violated when its quantile falls among failed operations", () => {
     const half: Figure[] = [{ kind: "samples", values: [1, Infinity] }];
     expect(judgeExpectation(tally("write-p50 < 10ms", half)).verdict).toBe("met");
     expect(missedExpectations([tally("write-p90 < 10ms", half)], "whole")[0]?.example).toContain(
@@ -113,7 +113,7 @@ describe("a bound on each run", () => {
   const tallyWith = (each: Expectation, figure: Figure, seed: number) =>
     tallyExpectations(seed, figure as unknown as Outcome, [each]);
 
-  test("is crossed by one run, and names the worst", () => {
+  test("is violated by a single run, and names the worst seed", () => {
     const merged = figures
       .map((figure, index) => tallyWith(calm, figure, index + 1))
       .reduce<readonly ExpectationTally[]>(mergeExpectations, []);
@@ -127,20 +127,20 @@ describe("a bound on each run", () => {
     ]);
   });
 
-  test("is crossed by a run that never recovered, which is worse than any other", () => {
+  test("is violated by a run that never recovered, which ranks as the worst", () => {
     const never = tallyWith(endless, { kind: "value", value: null }, 9);
     const merged = mergeExpectations(tallyWith(calm, { kind: "value", value: 8000 }, 3), never);
     expect(missedExpectations(merged, "runs")[0]).toMatchObject({ seedCount: 2, seed: 9 });
   });
 
-  test("is not missed by one run without evidence, but by a campaign without any", () => {
+  test("tolerates a run without a measurement, but not a whole campaign without one", () => {
     expect(missedExpectations(tallyWith(calm, { kind: "value", value: 3000 }, 1), "whole")).toEqual([]);
     expect(missedExpectations(tallyWith(calm, { kind: "value", value: null }, 1), "runs")).toEqual([]);
     expect(missedExpectations(tallyWith(calm, { kind: "value", value: null }, 1), "whole")).toHaveLength(1);
   });
 });
 
-test("tallies add up to the same, to the last byte, in whatever order they come", () => {
+test("expectation tallies merge to identical JSON in any order", () => {
   fc.assert(
     fc.property(sampleRuns, fc.infiniteStream(fc.nat(1000)), (figures, numbers) => {
       const expectation = expectationWith("read-p90 < 20ms");
@@ -160,7 +160,7 @@ test("tallies add up to the same, to the last byte, in whatever order they come"
   );
 });
 
-describe("in a scenario's file", () => {
+describe("expect bounds in a scenario file", () => {
   const load = (text: string) =>
     loadScenario(
       `name: mine\nstory: Mine.\n${text}`,
@@ -172,7 +172,7 @@ describe("in a scenario's file", () => {
     return loaded.ok ? [] : loaded.problems.map(({ position, message }) => `${position?.line}: ${message}`);
   };
 
-  test("mistakes are told with their lines", () => {
+  test("each invalid bound is reported with its line number", () => {
     const problems = problemsIn(`policies: [abd]
 expect:
   - read-p98 < 20ms
@@ -200,11 +200,11 @@ expect:
     ["lost-writes < 1", /^3: lost-writes is a share, not a count: "1" means 100%/],
     ["lost-writes <= 1", /^3: lost-writes is a share, not a count/],
     ["hit-ratio > 101%", /^3: hit-ratio is a share: expected at most 100%, got "101%"/],
-  ])("a share is no count, and no more than the whole: %s", (bound, expected) => {
+  ])("a ratio written as a count or above 100% is rejected: %s", (bound, expected) => {
     expect(problemsIn(`expect: [${bound}]\n`)).toEqual([expect.stringMatching(expected)]);
   });
 
-  test("a share may be a plain fraction", () => {
+  test("a ratio may be written as a plain fraction", () => {
     const bounds =
       "stale-hits < 0.05, lost-writes = 0, availability = 1, availability >= 1, hit-ratio < 100%";
     expect(problemsIn(`expect: [${bounds}]\n`)).toEqual([]);
@@ -218,7 +218,7 @@ expect:
     },
   );
 
-  test("bounds are for all policies, for one, or for one with its parameters", () => {
+  test("a bound applies to all policies, to one policy, or to one policy with given parameters", () => {
     const loaded = load(`faults: [{ kind: crash }]
 policies: [abd, "quorum(read=1)", quorum]
 expect: [messages < 60, recovery < 2s for abd, read-p99 < 9ms for quorum, "read-p50 < 4ms for quorum(read=1)"]
