@@ -55,6 +55,7 @@ export function setupOf(
     ([name, value]) => [name, isSecret(app, name) ? UNKNOWN : value] as const,
   );
   const variables = { ...Object.fromEntries(own), ...env, ...account };
+  const secrets = Object.values({ ...env, ...account });
   const [schema, other] = setup.map((each) => resolve(root, each)).filter(hasSql);
   if (other !== undefined) throw new InitError("--setup takes one SQL file: for several, name their folder");
   const commands = setup.filter((each) => resolve(root, each) !== schema);
@@ -65,7 +66,12 @@ export function setupOf(
       throw new InitError(
         `${where}: ${unset} is not known: give --account, or --from with a recording that signs in`,
       );
-    const { launches, others, leftOut } = follow(command, { folder: root, variables, isSetup: true });
+    const { launches, others, leftOut } = follow(command, {
+      folder: root,
+      variables,
+      secrets,
+      isSetup: true,
+    });
     const found = launches.length > 0 ? launches : others;
     const skipped = leftOut
       .map((each) => (/^the script |does not exist$/.test(each) ? each : (each.split(/[ =]/)[0] ?? "")))

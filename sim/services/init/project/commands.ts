@@ -91,7 +91,7 @@ function unknown(follower: Follower, words: readonly string[], shell: Shell): vo
 
 export function follow(command: Command, place: Place): Started {
   const follower = new Follower(place, { run, knows: (name) => handlerOf(name) !== undefined });
-  const shell = newShell(place.folder, { ...place.variables });
+  const shell = { ...newShell(place.folder, { ...place.variables }), secrets: place.secrets };
   if (typeof command === "string") runScript(command, shell, follower);
   else follower.run(command, shell);
   return follower.found;

@@ -25,6 +25,8 @@ export interface Place {
   readonly prefersBuild?: boolean;
   /** Whether the user supplied the command with `--setup`. */
   readonly isSetup?: boolean;
+  /** The secrets that `variables` contain as plain text, because a `--setup` command may pass them on. */
+  readonly secrets?: readonly string[];
 }
 
 export interface Started {

@@ -4,18 +4,28 @@
  */
 import {
   type AndOr,
+  type Assignment,
+  type Command,
   type CommandArgument,
+  type CompoundList,
   parse,
   type PipelineNode,
   type Statement,
-  type TestExpression,
-  type Word,
-  type WordPart,
 } from "unbash";
+import { printedBy } from "../../workloads/recorded/formats/curl/bash-output.ts";
+import { conditionOf, testOf } from "../../workloads/recorded/formats/curl/bash-tests.ts";
+import {
+  fieldsOf,
+  listed,
+  patternOf,
+  type Scope,
+  textOf,
+} from "../../workloads/recorded/formats/curl/bash-words.ts";
+import { UNREAD } from "../../workloads/recorded/formats/curl/options.ts";
 import type { Variables } from "../draft.ts";
 
 /** A marker for text that is unknown or must not be written out, such as a command's output or a secret. */
-export const UNKNOWN = "\0";
+export const UNKNOWN = UNREAD;
 
 export interface Shell {
   /** The working directory, as a path on this computer. */
@@ -29,6 +39,8 @@ export interface Shell {
   /** The positional parameters: `$1`, `$2` and so on. */
   args: readonly string[];
   readonly stdin?: readonly string[];
+  /** The secrets that `variables` may contain as plain text. */
+  readonly secrets?: readonly string[] | undefined;
 }
 
 export interface Commands {
@@ -41,8 +53,7 @@ export interface Commands {
   readonly takesInput?: boolean;
 }
 
-type Compound =
-  PipelineNode | AndOr | { readonly type: "CompoundList"; readonly commands: readonly Statement[] };
+type Compound = PipelineNode | AndOr | CompoundList;
 
 const CALLS_MAX = 100;
 
@@ -72,75 +83,51 @@ export function wordsOf(text: string): string[] | undefined {
   return words;
 }
 
-function expanded(word: Word, shell: Pick<Shell, "variables" | "args">): string {
-  function valueOf(name: string): string | undefined {
-    if (name === "@" || name === "*") return shell.args.join(" ");
-    if (name === "#") return String(shell.args.length);
-    return /^[1-9]$/.test(name)
-      ? shell.args[Number(name) - 1]
-      : /^[A-Za-z_]/.test(name)
-        ? shell.variables[name]
-        : UNKNOWN;
-  }
-  function textOf(part: WordPart): string {
-    if (part.type === "DoubleQuoted" || part.type === "LocaleString") return part.parts.map(textOf).join("");
-    if (part.type === "SimpleExpansion") return valueOf(part.text.slice(1)) ?? "";
-    if (part.type === "ParameterExpansion") {
-      const { parameter, operation, prefix } = part;
-      const value = valueOf(parameter);
-      if (prefix !== undefined) return UNKNOWN;
-      if (operation === undefined) return value ?? "";
-      if (operation.type !== "Default") return value === undefined ? "" : UNKNOWN;
-      const isSet = value !== undefined && (value !== "" || !operation.operator.startsWith(":"));
-      if (operation.operator.endsWith("+")) return isSet ? expanded(operation.operand, shell) : "";
-      if (isSet) return value;
-      if (operation.operator.endsWith("?")) return UNKNOWN;
-      const other = expanded(operation.operand, shell);
-      if (operation.operator.endsWith("=")) shell.variables[parameter] = other;
-      return other;
-    }
-    return "value" in part ? part.value : part.type === "BraceExpansion" ? part.text : UNKNOWN;
-  }
-  return word.parts === undefined ? word.value : word.parts.map(textOf).join("");
+/** Expands an unset variable to nothing, as bash does, and anything that only a real run could show to `UNKNOWN`. */
+function scopeOf({ variables, args, secrets = [] }: Shell): Scope {
+  const unknown = (): string => UNKNOWN;
+  return {
+    variables: {
+      get(name) {
+        if (!/^[A-Za-z_]/.test(name) || name === "RANDOM") return listed([UNKNOWN]);
+        return Object.hasOwn(variables, name) ? listed([variables[name] ?? ""]) : undefined;
+      },
+      set: (name, value) => (variables[name] = value.get("0") ?? ""),
+    },
+    tables: new Set(),
+    args,
+    unset: () => "",
+    unknown,
+    outputOf: unknown,
+    fileOf: unknown,
+    missing: UNKNOWN,
+    hasSecret: (text) => secrets.some((secret) => secret !== "" && text.includes(secret)),
+  };
 }
+
+/** Expands a word or an assigned value to one text. Arrays are not followed. */
+const expanded = (value: Assignment["value"], shell: Shell): string =>
+  value.type === "Word" ? textOf(value, scopeOf(shell)) : UNKNOWN;
 
 /** Splits a Dockerfile line into words, removing quotes and expanding variables. */
 export function expandedWords(text: string, variables: Variables): string[] {
   const [{ command } = {}] = parse(`: ${text}`).commands;
   if (command?.type !== "Command") return [];
-  return command.args.flatMap((word) =>
-    word.type === "Word" ? expanded(word, { variables, args: [] }) : [],
+  const shell = newShell("", variables);
+  return command.args.flatMap((word) => (word.type === "Word" ? expanded(word, shell) : []));
+}
+
+function argumentsOf(words: readonly CommandArgument[], shell: Shell): string[] {
+  return words.flatMap((word) =>
+    word.type === "Word" ? fieldsOf(word, scopeOf(shell)) : `${word.name}=${expanded(word.value, shell)}`,
   );
 }
 
-/** Expands a word into fields. An unquoted variable is split at whitespace, so it may yield any number of them. */
-function fieldsOf(word: CommandArgument, shell: Shell): readonly string[] {
-  if (word.type === "Assignment")
-    return [`${word.name}=${word.value.type === "Word" ? expanded(word.value, shell) : UNKNOWN}`];
-  if (/^"?\$(?:@|\{@\})"?$/.test(word.text)) return shell.args;
-  const text = expanded(word, shell);
-  return word.parts?.length === 1 && word.text.startsWith("$") && !word.text.startsWith("$'")
-    ? text.split(/\s+/).filter(Boolean)
-    : [text];
-}
-
 /** Returns the lines that `echo` or `printf` would print, or undefined for other commands. */
-function printedBy(
-  { name, args }: Extract<PipelineNode, { type: "Command" }>,
-  shell: Shell,
-): string[] | undefined {
-  const words = args.flatMap((each) => fieldsOf(each, shell));
-  const unescaped = (text: string): string => text.replaceAll("\\n", "\n");
-  const [first = "", ...rest] = words;
-  if (name?.value === "echo") {
-    const text = (/^-[ne]+$/.test(first) ? rest : words).join(" ");
-    return (/^-n?e/.test(first) ? unescaped(text) : text).split("\n");
-  }
-  if (name?.value !== "printf") return undefined;
-  let text = "";
-  do text += unescaped(first).replaceAll("%s", () => rest.shift() ?? "");
-  while (rest.length > 0 && first.includes("%s"));
-  return text.replace(/\n$/, "").split("\n");
+function linesPrintedBy({ name, args }: Command, shell: Shell): string[] | undefined {
+  if (name?.value !== "echo" && name?.value !== "printf") return undefined;
+  const text = printedBy([name.value, ...argumentsOf(args, shell)], () => undefined);
+  return text?.replace(/\n$/, "").split("\n");
 }
 
 export const newShell = (folder: string, variables: Variables, args: readonly string[] = []): Shell => ({
@@ -172,46 +159,17 @@ export function runScript(
   const inherited = new Set(Object.keys(start.variables));
   let [isOver, exportsAll, calls] = [false, false, 0];
 
-  function compare(words: readonly string[], shell: Shell): boolean {
-    const [first = "", second = "", third = ""] = words;
-    for (const joint of ["-o", "-a"]) {
-      const at = words.indexOf(joint, 1);
-      if (at < 0) continue;
-      const [left, right] = [compare(words.slice(0, at), shell), compare(words.slice(at + 1), shell)];
-      return joint === "-o" ? left || right : left && right;
-    }
-    if (first === "!") return !compare(words.slice(1), shell);
-    if (words.length === 3) {
-      const order = Math.sign(Number(first) - Number(third));
-      const byOperator: Record<string, boolean> = {
-        "-eq": order === 0,
-        "-ne": order !== 0,
-        "-gt": order > 0,
-        "-ge": order >= 0,
-        "-lt": order < 0,
-        "-le": order <= 0,
-      };
-      return byOperator[second] ?? matches(third, first) === (second !== "!=");
-    }
-    if (first === "-z") return second === "";
-    return first === "-n"
-      ? second !== ""
-      : words.length === 2
+  /** Looks for files on this computer, and assumes that an unknown value differs from any known one. */
+  const guessIn =
+    (shell: Shell) =>
+    ([first = "", second = "", third]: readonly string[]): boolean =>
+      third === undefined
         ? commands.exists(second, shell)
-        : first !== "";
-  }
-
-  function test(node: TestExpression, shell: Shell): boolean {
-    if (node.type === "TestUnary") return compare([node.operator, expanded(node.operand, shell)], shell);
-    if (node.type === "TestBinary")
-      return compare([expanded(node.left, shell), node.operator, expanded(node.right, shell)], shell);
-    if (node.type === "TestGroup") return test(node.expression, shell);
-    if (node.type === "TestNot") return test(node.operand, shell) === (node.negations.length % 2 === 0);
-    return node.operands[node.operator === "&&" ? "every" : "some"]((each) => test(each, shell));
-  }
+        : matches(third, first) !== ["!=", "-ne"].includes(second);
 
   function builtIn([name = "", ...rest]: readonly string[], shell: Shell): boolean | undefined {
-    if (name === "[" || name === "test") return compare(name === "[" ? rest.slice(0, -1) : rest, shell);
+    if (name === "[" || name === "test")
+      return testOf(name === "[" ? rest.slice(0, -1) : rest, guessIn(shell));
     if (name === "export" || name === "local" || name === "readonly") {
       for (const [key = "", value = shell.variables[key]] of rest.map((each) => each.split(/=(.*)/s))) {
         if (key.includes(UNKNOWN)) commands.run(["export", "$(…)"], shell);
@@ -228,14 +186,12 @@ export function runScript(
     return name !== "false";
   }
 
-  function simple(node: Extract<PipelineNode, { type: "Command" }>, outer: Shell): boolean {
-    const words = [...(node.name === undefined ? [] : [node.name]), ...node.args].flatMap((each) =>
-      fieldsOf(each, outer),
-    );
+  function simple(node: Command, outer: Shell): boolean {
+    const words = argumentsOf(node.name === undefined ? node.args : [node.name, ...node.args], outer);
     const assignments = node.prefix.filter((each) => each.type === "Assignment");
     const shell = words.length > 0 && assignments.length > 0 ? structuredClone(outer) : outer;
     for (const { name, value } of assignments) {
-      const given = value.type === "Word" ? expanded(value, shell) : UNKNOWN;
+      const given = expanded(value, shell);
       if (words.length > 0 || exportsAll || inherited.has(name) || name in shell.env)
         setVariable(shell, name, given);
       else shell.variables[name] = given;
@@ -283,7 +239,9 @@ export function runScript(
       case "Pipeline": {
         const [first, second] = node.commands;
         const stdin =
-          commands.takesInput === true && first?.type === "Command" ? printedBy(first, shell) : undefined;
+          commands.takesInput === true && first?.type === "Command"
+            ? linesPrintedBy(first, shell)
+            : undefined;
         if (stdin !== undefined && second !== undefined) return run(second, { ...shell, stdin });
         // Assume that the rest of a pipeline only formats the first command's output.
         const status = node.commands.slice(0, 1).every((each) => run(each, shell));
@@ -296,18 +254,17 @@ export function runScript(
       case "While":
         return run(node.clause, shell) !== (node.kind === "while") || run(node.body, shell);
       case "For":
-        shell.variables[node.name.value] =
-          node.wordlist?.flatMap((each) => fieldsOf(each, shell))[0] ?? UNKNOWN;
+        shell.variables[node.name.value] = argumentsOf(node.wordlist ?? [], shell)[0] ?? UNKNOWN;
         return run(node.body, shell);
       case "Case": {
         const word = expanded(node.word, shell);
         const item = node.items.find(({ pattern }) =>
-          pattern.some((each) => matches(expanded(each, shell), word)),
+          pattern.some((each) => new RegExp(`^${patternOf(each, scopeOf(shell))}$`).test(word)),
         );
         return item === undefined || run(item.body, shell);
       }
       case "TestCommand":
-        return test(node.expression, shell);
+        return conditionOf(node.expression, scopeOf(shell), guessIn(shell)) === true;
       case "Function":
         functions.set(node.name.value, node.body);
         return true;

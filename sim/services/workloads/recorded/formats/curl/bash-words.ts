@@ -1,4 +1,4 @@
-/** Bash word expansion: variables, arrays, arithmetic and braces. */
+/** Bash word expansion: variables, arrays, arithmetic and braces. Used for curl scripts, and by `init` for start commands. */
 import type { ArithmeticExpression, ParameterExpansionPart, ParsedScript, Word, WordPart } from "unbash";
 import { hasUnknown } from "../recorded-request.ts";
 import { UNREAD } from "./options.ts";
@@ -7,7 +7,10 @@ import { UNREAD } from "./options.ts";
 export type Variable = ReadonlyMap<string, string>;
 
 export interface Scope {
-  readonly variables: Map<string, Variable>;
+  readonly variables: {
+    get(name: string): Variable | undefined;
+    set(name: string, value: Variable): unknown;
+  };
   /** The names of associative arrays. */
   readonly tables: ReadonlySet<string>;
   /** `$1`, `$2` and so on. Undefined outside a function, because the script's own arguments are unknown. */
@@ -19,6 +22,10 @@ export interface Scope {
   outputOf(script: ParsedScript | undefined): string;
   /** Returns the name of a virtual file that holds the script's output, for `<(...)`. */
   fileOf(script: ParsedScript | undefined): string;
+  /** The result of `${NAME:?}` where bash would stop with an error. By default the variable expands as `$NAME` does. */
+  readonly missing?: string;
+  /** Whether the text contains a secret. A secret is not cut or changed, since the result would not be recognized as one. */
+  hasSecret?(text: string): boolean;
 }
 
 export const listed = (items: readonly string[]): Variable =>
@@ -46,12 +53,13 @@ export function fieldsOf(word: Word, scope: Scope): string[] {
     return itemsInBraces(braces.text.slice(1, -1)).flatMap((value) =>
       fieldsOf({ ...word, parts: word.parts?.with(at, { ...braces, type: "Literal", value }) }, scope),
     );
-  const separators = scope.variables.get("IFS")?.get("0") ?? " \t\n";
+  const separators = scope.variables.get("IFS")?.get("0")?.replaceAll(UNREAD, "") ?? " \t\n";
   const fields: (string | undefined)[] = [undefined];
   const append = (text: string): void => void fields.push((fields.pop() ?? "") + text);
   for (const piece of piecesOf(word, scope, false)) {
     if (piece === null) fields.push(undefined);
     else if (typeof piece === "string") append(piece);
+    else if (word.parts?.length !== 1 && scope.hasSecret?.(piece.loose) === true) append(piece.loose);
     else
       for (const [index, text] of piece.loose.split(new RegExp(`[${escaped(separators)}]`)).entries()) {
         if (index > 0) fields.push(undefined);
@@ -149,7 +157,11 @@ function parameter(expansion: Expansion, scope: Scope, isQuoted: boolean): Piece
       isQuoted ? text : { loose: text },
     ]);
   const found = itemsOf(expansion, scope);
-  if (prefix === "!" && spread === undefined) return [UNREAD];
+  const isUnreadArray =
+    index !== undefined &&
+    scope.variables.get(name)?.get("0") === UNREAD &&
+    scope.variables.get(name)?.size === 1;
+  if (isUnreadArray || (prefix === "!" && spread === undefined)) return [UNREAD];
   if (operation?.type === "Default") {
     const { operator, operand } = operation;
     const isSet =
@@ -161,8 +173,10 @@ function parameter(expansion: Expansion, scope: Scope, isQuoted: boolean): Piece
     }
     if (operator.endsWith(isSet ? "+" : "-")) return piecesOf(operand, scope, isQuoted, true);
     if (operator.endsWith("+")) return piecesFrom([""]);
+    if (!isSet && scope.missing !== undefined) return [scope.missing];
   }
-  const isKnownEmpty = scope.variables.has(name) || (/^[1-9]/.test(name) && scope.args !== undefined);
+  const isKnownEmpty =
+    scope.variables.get(name) !== undefined || (/^[1-9]/.test(name) && scope.args !== undefined);
   const items = found ?? [isKnownEmpty ? "" : scope.unset(name)];
   if (prefix === "#" && spread !== undefined) return [String(items.length)];
   if (prefix === "#") return [items.some(isOpen) ? scope.unknown() : String(items[0]?.length)];
@@ -191,6 +205,7 @@ function changed(text: string, operation: Operation, scope: Scope): string {
       return text.replace(/\/$/, "");
     return /^\d+$/.test(text) ? scope.unknown() : UNREAD;
   }
+  if (scope.hasSecret?.(text) === true) return UNREAD;
   if (operation.type === "Slice") return sliced(Array.from(text), operation, scope)?.join("") ?? UNREAD;
   if (operation.type === "CaseModification" && operation.operand === undefined)
     return text.replace(operation.operator.length === 1 ? /^./s : /^.*/s, (part) =>
@@ -205,11 +220,12 @@ function changed(text: string, operation: Operation, scope: Scope): string {
       "%": `^([^]*)${pattern}$`,
       "%%": `^([^]*?)${pattern}$`,
     };
-    return text.replace(new RegExp(sources[operator]), "$1");
+    return pattern.includes(UNREAD) ? UNREAD : text.replace(new RegExp(sources[operator]), "$1");
   }
   if (operation.type !== "Replace") return UNREAD;
   const { operator, pattern, replacement } = operation;
   const source = `${operator === "/#" ? "^" : ""}${patternOf(pattern, scope)}${operator === "/%" ? "$" : ""}`;
+  if (source.includes(UNREAD)) return UNREAD;
   return text.replace(new RegExp(source, operator === "//" ? "g" : ""), () => textOf(replacement, scope));
 }
 
@@ -250,7 +266,10 @@ function wordNumber(text: string, scope: Scope): number | undefined {
     : at
       ? scope.args?.[Number(at) - 1]
       : text;
-  return value !== undefined && /^\s*(?:-?[1-9]\d*|0|)\s*$/.test(value) && !isOpen(value)
+  return value !== undefined &&
+    /^\s*(?:-?[1-9]\d*|0|)\s*$/.test(value) &&
+    !isOpen(value) &&
+    scope.hasSecret?.(value) !== true
     ? Number(value)
     : undefined;
 }
