@@ -102,16 +102,12 @@ export function connectVariables(draft: Draft): void {
       const backend =
         backendAt(draft, address) ??
         (isMeant && kind !== undefined ? addBackend(draft, kind, kind) : undefined);
+      if (backend === undefined || !isServer(backend.kind)) continue;
       // A value that the user supplied is never overwritten, so forward its localhost address to the backend instead.
-      if (
-        backend !== undefined &&
-        isServer(backend.kind) &&
-        isFixed(app, variable) &&
-        address.host === "localhost"
-      )
+      if (isFixed(app, variable) && address.host === "localhost")
         app.forward[`${address.host}:${address.port || usualPort(backend.kind)}`] ??=
           `${backend.name}:${usualPort(backend.kind)}`;
-      if (backend !== undefined && isServer(backend.kind)) point(app, address, backend);
+      point(app, address, backend);
     }
   }
 }
@@ -142,15 +138,8 @@ export function connectTarget(draft: Draft, app: App, target: Target): void {
   }
   if (backend === undefined) {
     const isNameless = host === "localhost" || isIP(host) !== 0 || secret !== undefined;
-    backend = addBackend(
-      draft,
-      kind,
-      isServer(kind)
-        ? kind
-        : isNameless
-          ? (addresses[0]?.variable.replace(/_[A-Z]+$/, "") ?? `${kind}-${port}`)
-          : host,
-    );
+    const name = isNameless ? (addresses[0]?.variable.replace(/_[A-Z]+$/, "") ?? `${kind}-${port}`) : host;
+    backend = addBackend(draft, kind, isServer(kind) ? kind : name);
     backend.aliases.push(`${host}:${port}`);
     if (kind === "http")
       backend.standsFor =

@@ -61,11 +61,8 @@ const OF_CONTAINER = { PATH: "/usr/local/bin:/usr/bin:/bin", PWD: ".", USER: "no
 function dataFolders(app: App): string[] {
   const named = Object.entries(publicVariables(app)).flatMap(([name, value]) => {
     const path = value.replace(/^(?:file|sqlite):(?:\/\/)?/, "");
-    return /\.(?:db|sqlite3?)$/.test(path)
-      ? dirname(path)
-      : /(?:DATA|DB)\w*_(?:DIR|PATH|FOLDER)$/.test(name)
-        ? path
-        : [];
+    if (/\.(?:db|sqlite3?)$/.test(path)) return dirname(path);
+    return /(?:DATA|DB)\w*_(?:DIR|PATH|FOLDER)$/.test(name) ? path : [];
   });
   return (named.length > 0 ? named : ["data", "db"]).map((each) =>
     resolve(app.launch.cwd ?? app.folder, each),
@@ -317,21 +314,15 @@ const BACKEND_RULES: readonly Rule<{ backend: Backend; calls: readonly Call[] }>
   },
   {
     name: "MongoDB gets the users that it has refused",
-    apply({
-      draft: {
-        apps: [app],
-      },
-      backend: { kind, settings, users },
-      calls,
-    }) {
+    apply({ draft: { apps }, backend: { kind, settings, users }, calls }) {
       if (
         kind !== "mongodb" ||
         settings.replicaSet !== undefined ||
         !hasError(calls, /Authentication ?failed/i)
       )
         return;
-      const [user] = publicValues(app, /(?:MONGO|DB|DATABASE).*USER/);
-      const [password] = publicValues(app, /(?:MONGO|DB|DATABASE).*PASS/);
+      const [user] = publicValues(apps[0], /(?:MONGO|DB|DATABASE).*USER/);
+      const [password] = publicValues(apps[0], /(?:MONGO|DB|DATABASE).*PASS/);
       settings.users = { ...users, ...(user && password && { [user]: password }) };
     },
   },

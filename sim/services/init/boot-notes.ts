@@ -13,6 +13,7 @@ import type { Api } from "./observe/explore-api.ts";
 import { KEY_PAIR_VARIABLE, placeholder } from "./placeholders.ts";
 import { readManifest } from "./project/manifest.ts";
 import { basename } from "../nodejs/host/paths.ts";
+import { sortedBy } from "./ranking.ts";
 
 const ERRORS_MAX = 3;
 const ERROR_LENGTH_MAX = 250;
@@ -49,11 +50,8 @@ export function loggedErrorsIn({ record, logs }: Boot<Api>): Map<string, string>
       ? []
       : { route, error, hasWorked: calls.some(({ answer }) => answer?.status.startsWith("2")) };
   });
-  return new Map(
-    errors
-      .toSorted((a, b) => Number(a.hasWorked) - Number(b.hasWorked))
-      .map(({ route, error }) => [route, error]),
-  );
+  const sorted = sortedBy(errors, ({ hasWorked }) => [hasWorked]);
+  return new Map(sorted.map(({ route, error }) => [route, error]));
 }
 
 export function whyDown(name: string, { record, logs }: Boot<Api>): string {

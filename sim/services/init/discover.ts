@@ -1,7 +1,5 @@
 /** Repeatedly boots the draft configuration and corrects it, until a boot reveals nothing new. */
 import { isDeepStrictEqual } from "node:util";
-import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
-import { ProgramError } from "../nodejs/program/program-error.ts";
 import { SET_UP_PATHS } from "../workloads/request-names.ts";
 import { type Answered, createExplorer } from "./explorer.ts";
 import { amend } from "./amend.ts";
@@ -15,6 +13,7 @@ import { createExploringBudget } from "./observe/exploring-budget.ts";
 import { withBodyReads } from "./observe/body-reads.ts";
 import { type Boot, boot, type Setting, troubleOf } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
+import { sortedBy } from "./ranking.ts";
 import { wantedBy } from "./variable-rules.ts";
 import { basename } from "../nodejs/host/paths.ts";
 
@@ -40,21 +39,8 @@ export interface Discovery {
 const BOOTS_MAX = 15;
 const NAMES_MAX = 15;
 
+/** @throws ProgramError, SystemFileError if a program or the machine file cannot be loaded */
 export async function discover(
-  draft: Draft,
-  setting: Setting,
-  answered: Answered,
-  onBoot: (count: number) => void,
-): Promise<Discovery> {
-  try {
-    return await bootUntilSettled(draft, setting, answered, onBoot);
-  } catch (error) {
-    if (!(error instanceof ProgramError || error instanceof SystemFileError)) throw error;
-    return { draft, api: undefined, problem: error.message, isUnloadable: true };
-  }
-}
-
-async function bootUntilSettled(
   draft: Draft,
   setting: Setting,
   answered: Answered,
@@ -176,7 +162,7 @@ function unsetIn({ seen }: Boot<Api>): string[] {
   const names = first === undefined ? [] : wantedBy(first);
   const isLikely = (name: string): boolean =>
     kindOfVariable(name, "postgres") !== undefined || SECRET_VARIABLE.test(name) || URL_VARIABLE.test(name);
-  return [...names.filter(isLikely), ...names.filter((name) => !isLikely(name))].slice(0, NAMES_MAX);
+  return sortedBy(names, (name) => [!isLikely(name)]).slice(0, NAMES_MAX);
 }
 
 /** Drops a startup step that failed because it runs an external command, such as `git`. Returns whether it dropped one. */

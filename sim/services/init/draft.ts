@@ -1,6 +1,7 @@
 /** The draft is `init`'s current model of the user's system. It is built from the project's files and corrected after each boot. */
 import { statSync } from "node:fs";
 import { readEnvFile } from "../../engine/files/env-file.ts";
+import { filterFields } from "../workloads/openapi/json.ts";
 import type { Question } from "./questions.ts";
 import { relative } from "../nodejs/host/paths.ts";
 
@@ -160,6 +161,4 @@ export function freeName(wanted: string, taken: readonly { readonly name: string
 }
 
 export const publicVariables = (app: App): Record<string, string> =>
-  Object.fromEntries(
-    Object.entries(variablesOf(app)).filter(([name, value]) => value !== "" && !isSecret(app, name)),
-  );
+  filterFields(variablesOf(app), (value, name) => value !== "" && !isSecret(app, name));

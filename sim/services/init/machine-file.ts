@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { isRandom } from "../../engine/text/secret-names.ts";
 import { givenSecrets } from "../../engine/text/secrets.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
+import { filterFields } from "../workloads/openapi/json.ts";
 import {
   block,
   Code,
@@ -68,11 +69,7 @@ export function machineFile(file: string, discovery: Discovery, mayShare = true)
     };
     if (!isShared || !hasShared(own)) return call("program", quoted(program), literal(own));
     const unlike = (fields: object, common: object = {}): object =>
-      Object.fromEntries(
-        Object.entries(fields).filter(
-          ([name, value]) => !isDeepStrictEqual(value, Reflect.get(common, name)),
-        ),
-      );
+      filterFields({ ...fields }, (value, name) => !isDeepStrictEqual(value, Reflect.get(common, name)));
     const rest = unlike(own, shared);
     // Spread the shared `env`, so that variables added to it later, such as the first account, also reach the seed scripts.
     if (isSetup && "env" in rest && shared.env !== undefined)

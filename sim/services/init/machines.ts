@@ -2,6 +2,7 @@
 import { serverProblem } from "../backends/installed/software.ts";
 import { NEEDS } from "../backends/needs.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
+import { mapFields } from "../workloads/openapi/json.ts";
 import {
   type App,
   type Backend,
@@ -20,14 +21,14 @@ export function settingsOf(
   { folder, launch, envFiles, env, forward, expose }: App,
 ): Omit<ServiceProgram, "program"> {
   const [file, ...others] = envFiles.map((each) => pathFrom(root, each));
-  const typed = Object.entries(env).map(
-    ([name, value]) => [name, /^[1-9]\d{0,8}$/.test(value) ? Number(value) : value] as const,
+  const typed = mapFields(env, (value) =>
+    /^[1-9]\d{0,8}$/.test(String(value)) ? Number(value) : String(value),
   );
   const { cwd = folder } = launch;
   return {
     ...((cwd !== root || cwd !== dirname(launch.program)) && { cwd: pathFrom(root, cwd) }),
     ...(file !== undefined && { envFile: others.length === 0 ? file : [file, ...others] }),
-    ...(typed.length > 0 && { env: Object.fromEntries(typed) }),
+    ...(Object.keys(env).length > 0 && { env: typed }),
     ...(Object.keys(forward).length > 0 && { forward }),
     ...(expose && { expose }),
   };

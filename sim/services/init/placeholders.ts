@@ -51,12 +51,8 @@ export function placeholder(name: string, database?: Kind): string {
   if (CHOICE_VARIABLE.test(name))
     return (kind ?? "postgres") === "postgres" && name.endsWith("CLIENT") ? "pg" : (kind ?? "postgres");
   if (name.endsWith("PORT")) return String(kind === undefined ? 3000 : usualPort(kind));
-  if (HOST_VARIABLE.test(name))
-    return kind !== undefined
-      ? "localhost"
-      : /^(?:APP_|SERVER_|HTTP_|API_)?HOST/.test(name)
-        ? "0.0.0.0"
-        : host;
+  if (HOST_VARIABLE.test(name) && kind !== undefined) return "localhost";
+  if (HOST_VARIABLE.test(name)) return /^(?:APP_|SERVER_|HTTP_|API_)?HOST/.test(name) ? "0.0.0.0" : host;
   if (URL_VARIABLE.test(name)) return isServer(kind) ? `${kind}://localhost` : `${kind ?? "http"}://${host}`;
   return BY_NAME.find(([test]) => test.test(name))?.[1] ?? "app";
 }

@@ -1,8 +1,10 @@
 /** Explores a project, starting from its machine file if it has one, and returns the file's proposed text without writing it. */
 import { readdirSync } from "node:fs";
 import { readUserText } from "../../engine/files/env-file.ts";
+import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { givenSecrets } from "../../engine/text/secrets.ts";
 import { forgetOwnCode } from "../nodejs/program/module-code.ts";
+import { ProgramError } from "../nodejs/program/program-error.ts";
 import { WorkloadError } from "../workloads/generated-workload.ts";
 import { matching } from "../workloads/openapi/load-openapi.ts";
 import type { Route } from "../workloads/openapi/routes.ts";
@@ -71,10 +73,7 @@ export async function propose(request: Request): Promise<Proposal> {
     : { existing: undefined, draft: project as Draft };
   // After a build, the project's entry point may be a different file.
   if (answers.build !== undefined && project !== undefined)
-    draft.apps[0] = {
-      ...draft.apps[0],
-      launch: { ...draft.apps[0].launch, program: project.apps[0].launch.program },
-    };
+    draft.apps[0].launch = { ...draft.apps[0].launch, program: project.apps[0].launch.program };
   const [app] = draft.apps;
   requireInstalled(app.folder);
   if (answers.account !== undefined)
@@ -96,7 +95,12 @@ export async function propose(request: Request): Promise<Proposal> {
       ? undefined
       : (await import("./example-request.ts")).exampleOf(answers.curl, sourcesOfDraft(draft));
   const setting = { file: path, cache, existing, port: answers.port };
-  const found = await discover(draft, setting, { ...answered, example }, onBoot);
+  const found = await discover(draft, setting, { ...answered, example }, onBoot).catch(
+    (error: unknown): Discovery => {
+      if (!(error instanceof ProgramError || error instanceof SystemFileError)) throw error;
+      return { draft, api: undefined, problem: error.message, isUnloadable: true };
+    },
+  );
   const { discovery, requests, variables } = await withRecording(found, answers.from, file, existing);
   const { discovery: plain, secrets } = withoutSecrets(discovery, answers, {
     ofRecording: variables,

@@ -1,7 +1,7 @@
 /** Keeps the passwords and tokens that the user gave to `init` out of the machine file, which only refers to them by name. */
 import { isSetting } from "../../engine/text/secret-names.ts";
 import { mapLeaves } from "../../engine/text/secrets.ts";
-import { mapFields } from "../workloads/openapi/json.ts";
+import { filterFields, mapFields } from "../workloads/openapi/json.ts";
 import { EMAIL, GENERIC } from "../workloads/recorded/script/stand-ins.ts";
 import { secretReference } from "./code-text.ts";
 import type { Discovery } from "./discover.ts";
@@ -15,10 +15,9 @@ import { isSecretArgument } from "./setup-answer.ts";
 const isGeneric = (user: string): boolean => GENERIC.test(user.replace(/@example\.com$/, ""));
 
 export const secretVariables = ({ env = {}, account }: Answers): Variables =>
-  Object.fromEntries(
-    Object.entries(env).filter(
-      ([name, value]) => !isSetting(name, value) || (value === account?.user && !isGeneric(value)),
-    ),
+  filterFields(
+    env,
+    (value, name) => !isSetting(name, value) || (value === account?.user && !isGeneric(value)),
   );
 
 interface Known {

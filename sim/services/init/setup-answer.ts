@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { givenSecrets } from "../../engine/text/secrets.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
-import { fieldsOf } from "../workloads/openapi/json.ts";
+import { fieldsOf, mapFields } from "../workloads/openapi/json.ts";
 import {
   type Draft,
   InitError,
@@ -51,10 +51,8 @@ export function setupOf(
 ): Setup {
   const { root, apps, notes } = draft;
   const [app] = apps;
-  const own = Object.entries(variablesOf(app)).map(
-    ([name, value]) => [name, isSecret(app, name) ? UNKNOWN : value] as const,
-  );
-  const variables = { ...Object.fromEntries(own), ...env, ...account };
+  const own = mapFields(variablesOf(app), (value, name) => (isSecret(app, name) ? UNKNOWN : String(value)));
+  const variables = { ...own, ...env, ...account };
   const secrets = Object.values({ ...env, ...account });
   const [schema, other] = setup.map((each) => resolve(root, each)).filter(hasSql);
   if (other !== undefined) throw new InitError("--setup takes one SQL file: for several, name their folder");

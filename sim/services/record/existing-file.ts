@@ -48,8 +48,8 @@ export function recordedIn(
   const call = code.field("operations");
   const [source, options] =
     call?.type === "CallExpression" ? call.arguments.map((each) => code.resolve(each)) : [];
-  const port = options?.type === "ObjectExpression" ? code.property(options, "port")?.value : undefined;
-  const exclude = options?.type === "ObjectExpression" ? code.property(options, "exclude")?.value : undefined;
+  const port = code.property(options, "port")?.value;
+  const exclude = code.property(options, "exclude")?.value;
   return {
     ...(exclude?.type === "ArrayExpression" && {
       exclude: exclude.elements.flatMap((each) => (each?.type === "Literal" ? String(each.value) : [])),

@@ -18,6 +18,7 @@ import { namesOf } from "../init/project/starts.ts";
 import { isInside, join, resolve } from "../nodejs/host/paths.ts";
 import { isLoopback, plainHost } from "../nodejs/net/addressing.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
+import { mapFields } from "../workloads/openapi/json.ts";
 import type { RecordedProgram } from "./programs.ts";
 import { FILES, folderOf, type Recording, TESTS } from "./recording.ts";
 import { addressOf, type Peer, serverKey } from "../databases/live/peer.ts";
@@ -25,7 +26,7 @@ import { storeMachineOf } from "./stores/store-machine.ts";
 import { withoutTls } from "./stores/without-tls.ts";
 import { usualPort } from "../init/kinds.ts";
 
-export interface Setting {
+export interface MachineTextInputs {
   readonly root: string;
   /** The paths of the machine file and the other files to commit, relative to `root`. */
   readonly file: string;
@@ -66,7 +67,7 @@ const isHostName = (host: string): boolean =>
 
 function backendsOf(
   { programs, copies, tests, late = [] }: Recording,
-  setting: Setting,
+  inputs: MachineTextInputs,
   taken: { name: string }[],
   notes: string[],
 ): Backend[] {
@@ -77,7 +78,7 @@ function backendsOf(
   }
   for (const same of groupBy(copies, ({ peer }) => serverKey(peer)).values()) {
     const machine = storeMachineOf(
-      same.map(({ peer, file }) => ({ peer, file: `${folderOf(setting.file)}/${file}` })),
+      same.map(({ peer, file }) => ({ peer, file: `${folderOf(inputs.file)}/${file}` })),
     );
     const ports = new Map(machine.addresses.map((address) => [address, machine.port]));
     // Disable MongoDB's TTL expiry: its clock is not reset for each restored state, so it would delete earlier tests' fixtures.
@@ -95,7 +96,7 @@ function backendsOf(
     ...reached.flatMap((each) => (each.kind === "smtp" ? { ...each, isTls: each.port === 465 } : [])),
   ];
   const missing = NEEDS.smtp.packages.filter(
-    (each) => findPackage(each, join(setting.root, setting.file)) === null,
+    (each) => findPackage(each, join(inputs.root, inputs.file)) === null,
   );
   if (mail.length > 0 && missing.length > 0)
     notes.push(
@@ -107,12 +108,12 @@ function backendsOf(
       options: {},
       ports: new Map(mail.map((peer) => [plainAddress(peer), peer.isTls ? 465 : 25])),
     });
-  for (const origin of setting.origins) {
+  for (const origin of inputs.origins) {
     const { hostname, port, protocol } = new URL(origin);
     const own = protocol === "https:" ? 443 : 80;
     add(isHostName(hostname) ? hostname : "provider", {
       call: "http",
-      options: { recorded: `./${setting.providersFile}`, origin },
+      options: { recorded: `./${inputs.providersFile}`, origin },
       ports: new Map([[`${plainHost(hostname)}:${port || own}`, own]]),
     });
   }
@@ -152,13 +153,10 @@ function backendsOf(
   return backends;
 }
 
-export function machineTextOf(recording: Recording, setting: Setting): MachineText {
-  const { root, file, isPublic } = setting;
-  const [secrets, notes, named] = [
-    {} as Variables,
-    [] as string[],
-    [] as (RecordedProgram & { name: string })[],
-  ];
+type NamedProgram = RecordedProgram & { readonly name: string };
+
+function namePrograms(recording: Recording, { root, file }: MachineTextInputs): NamedProgram[] {
+  const named: NamedProgram[] = [];
   for (const program of recording.programs) {
     const names = namesOf(
       { launch: { program: resolve(root, program.entry) }, folder: resolve(root, program.cwd) },
@@ -172,7 +170,33 @@ export function machineTextOf(recording: Recording, setting: Setting): MachineTe
         : names.find((each) => !named.some(({ name }) => name === each));
     named.push({ ...program, name: freeName(wanted ?? "worker", named) });
   }
-  const backends = backendsOf(recording, setting, named, notes);
+  return named;
+}
+
+function forwardOf(
+  { name, peers }: NamedProgram,
+  named: readonly NamedProgram[],
+  backends: readonly Backend[],
+): Variables {
+  const called = named.filter((other) => other.name !== name);
+  const own = peers.flatMap(({ host, port }) => {
+    const other = isLoopback(host) ? called.find(({ ports }) => ports.includes(port)) : undefined;
+    return other === undefined ? [] : [[`localhost:${port}`, `${other.name}:${port}`]];
+  });
+  // Forward to all backends, since a program may use one in the simulator that it did not use during the recording.
+  const others = backends.flatMap((backend) =>
+    [...backend.ports].map(([from, port]) => [from, `${backend.name}:${port}`]),
+  );
+  return Object.fromEntries([...others, ...own].filter(([from, to]) => from !== to)) as Variables;
+}
+
+export function machineTextOf(recording: Recording, inputs: MachineTextInputs): MachineText {
+  const { root, file, isPublic } = inputs;
+  const secrets: Variables = {};
+  const notes: string[] = [];
+  const named = namePrograms(recording, inputs);
+
+  const backends = backendsOf(recording, inputs, named, notes);
   const envFileOf = (name: string): string => `${folderOf(file)}/${name}.env`;
 
   function refer(wanted: string, value: string): string {
@@ -181,26 +205,13 @@ export function machineTextOf(recording: Recording, setting: Setting): MachineTe
     return secretReference(name);
   }
 
-  function forwardOf({ name, peers }: (typeof named)[number]): Variables {
-    const called = named.filter((other) => other.name !== name);
-    const own = peers.flatMap(({ host, port }) => {
-      const other = isLoopback(host) ? called.find(({ ports }) => ports.includes(port)) : undefined;
-      return other === undefined ? [] : [[`localhost:${port}`, `${other.name}:${port}`]];
-    });
-    // Forward to all backends, since a program may use one in the simulator that it did not use during the recording.
-    const others = backends.flatMap((backend) =>
-      [...backend.ports].map(([from, port]) => [from, `${backend.name}:${port}`]),
-    );
-    return Object.fromEntries([...others, ...own].filter(([from, to]) => from !== to)) as Variables;
-  }
-
-  /** @param isFixed whether to omit the settings that a new recording may change */
-  function settingsOf(program: (typeof named)[number], isFixed: boolean): object {
+  /** Returns the options of `program()`. With `isFixed`, omits those that a new recording may change. */
+  function settingsOf(program: NamedProgram, isFixed: boolean): object {
     const { name, cwd, nodeOptions, ports } = program;
     const args = program.args.map((word, at) =>
       isPublic(word) ? word : refer(`${name}_argument_${at + 1}`, word),
     );
-    const forward = forwardOf(program);
+    const forward = forwardOf(program, named, backends);
     const commands = Object.entries(program.commands)
       .filter(([line]) => line.split(/\s+/).every(isPublic))
       .map(([line, output], at) => [
@@ -232,10 +243,10 @@ export function machineTextOf(recording: Recording, setting: Setting): MachineTe
         (each) => `${keyOf(each.name)}: ${call(each.call, literal(each.options))}`,
       ),
     ];
-    const variables = Object.fromEntries(setting.variables.map((name) => [name, secretReference(name)]));
+    const variables = Object.fromEntries(inputs.variables.map((name) => [name, secretReference(name)]));
     const options = isFixed
       ? {}
-      : { port: recording.port, ...(setting.variables.length > 0 && { variables }) };
+      : { port: recording.port, ...(inputs.variables.length > 0 && { variables }) };
     // Round up to a whole second, so that the copied data predates the start of the run.
     const startsAt = new Date(Math.ceil(recording.startsAtMs / 1000) * 1000)
       .toISOString()
@@ -244,7 +255,7 @@ export function machineTextOf(recording: Recording, setting: Setting): MachineTe
       ...(isFixed ? [] : [`startsAt: ${quoted(startsAt)}`]),
       `machines: ${block(machines)}`,
       recording.tests === undefined
-        ? `operations: ${call("recorded", quoted(`./${setting.requestsFile}`), literal(options))}`
+        ? `operations: ${call("recorded", quoted(`./${inputs.requestsFile}`), literal(options))}`
         : `operations: ${call("recordedTests", quoted(`${folderOf(file)}/${TESTS}`))}`,
     ]);
   }
@@ -257,7 +268,7 @@ export function machineTextOf(recording: Recording, setting: Setting): MachineTe
     envFiles: new Map(
       named.map(({ name, variables }) => [
         envFileOf(name),
-        Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, withoutTls(value)])),
+        mapFields(variables, (value) => withoutTls(String(value))),
       ]),
     ),
     summary: [

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { isFile, pathFrom, type Variables } from "../init/draft.ts";
+import { type Rank, sortedBy } from "../init/ranking.ts";
 import { isAbsolute, isInside, resolve, simulatedPath } from "../nodejs/host/paths.ts";
 import { isLoopback } from "../nodejs/net/addressing.ts";
 import { parseNodeOptions } from "../nodejs/program/node-options.ts";
@@ -77,17 +78,15 @@ export function choosePrograms(all: readonly SeenProcess[]): Starts[] {
   }
   const groups = [...groupBy(started, keyOf).values()] as unknown as Starts[];
   // Prefer programs that handle writes and use a database. A front-end server only forwards requests and stores nothing.
-  function rankOf(starts: Starts): number[] {
+  function rankOf(starts: Starts): Rank {
     const writes = new Set(servedBy(starts).flatMap(({ label, isWrite }) => (isWrite ? label : []))).size;
     const isProxy = groups.some((other) => calls(starts, other));
-    return [writes > 0, peersOf(starts).some(isStore), writes, !isProxy, servedBy(starts).length].map(Number);
+    return [writes === 0, !peersOf(starts).some(isStore), -writes, isProxy, -servedBy(starts).length];
   }
-  const [main] = groups
-    .filter((starts) => servedBy(starts).length > 0)
-    .map((starts) => ({ starts, rank: rankOf(starts) }))
-    .sort((a, b) => b.rank.map((each, at) => each - (a.rank[at] as number)).find(Boolean) ?? 0);
+  const serving = groups.filter((starts) => servedBy(starts).length > 0);
+  const [main] = sortedBy(serving, rankOf);
   if (main === undefined) return [];
-  const lastMs = (servedBy(main.starts).at(-1) as Served).atMs;
+  const lastMs = (servedBy(main).at(-1) as Served).atMs;
   // Keep only programs that were running at the last request. Migrations and scripts have exited by then.
   const lasting = groups.filter((starts) =>
     starts.some(({ startMs, endMs = Infinity }) => startMs <= lastMs && endMs >= lastMs),
@@ -96,7 +95,7 @@ export function choosePrograms(all: readonly SeenProcess[]): Starts[] {
     ...peersOf(starts).filter(isStore).map(serverKey),
     ...writtenBy(starts),
   ];
-  const chosen = new Set([main.starts]);
+  const chosen = new Set([main]);
   for (const known of chosen)
     for (const other of lasting)
       if (calls(known, other) || stateOf(other).some((each) => stateOf(known).includes(each)))

@@ -33,119 +33,93 @@ const GENERATORS = /^(?:routes|openapi|graphql|trpc|recorded)$/;
 const TABLES = new Set(["routes", "variables", "bodies", "ids"]);
 
 export function merge(file: string, versions: Versions): { text: string; changes: Change[] } {
-  const own = new Source(file, versions.own);
-  const [base, next] = [new Source(file, versions.base), new Source(file, versions.next)];
-  const changes: Change[] = [];
-  const edits = new Map<number, Edit>();
+  const merger = new Merger(file, versions);
+  const { own, next, changes } = merger;
+  const edits = merger.findEdits();
+  if (edits.length === 0) return { text: versions.own, changes };
+  const edited = new Source(file, withEdits(own.text, edits));
+  return { text: withEdits(edited.text, declarationsFor(edited, own, next)), changes };
+}
+
+/** Walks the three versions together. In its methods, `mine` is a node of `own`, `before` of `base`, and `now` of `next`. */
+class Merger {
+  readonly own: Source;
+  readonly next: Source;
+  readonly changes: Change[] = [];
+  private readonly base: Source;
+  private readonly replaced: Versions["replaced"];
+  private readonly edits = new Map<number, Edit>();
   /** The properties to add to each object. They are keyed by name to avoid duplicates when machines share an object. */
-  const additions = new Map<ObjectNode, Map<string, string>>();
+  private readonly additions = new Map<ObjectNode, Map<string, string>>();
 
-  const unindented = (node: Node, start = node.start): string =>
-    next.codeOf({ start, end: node.end }).replaceAll(`\n${next.indentAt(node.start)}`, "\n");
-  const withComments = (property: PropertyNode): string =>
-    unindented(property, next.commentsAbove(property)[0]?.start);
-  const note = (action: Change["action"], path: Path, node: Node): void =>
-    void changes.push({ action, place: path.join("."), code: unindented(node) });
-  const put = (start: number, end: number, code: string): void =>
-    void edits.set(start, [start, end, code.replaceAll("\n", `\n${own.indentAt(start)}`)]);
-  const isSame = (before: Node | undefined, now: Node): boolean =>
-    before !== undefined &&
-    base.codeOf(before).replaceAll(/^ +/gm, "") === next.codeOf(now).replaceAll(/^ +/gm, "");
-
-  function replace(mine: PropertyNode, now: PropertyNode, path: Path, isKept: boolean): void {
-    if (own.codeOf(mine.value).replaceAll(/\s/g, "") === next.codeOf(now.value).replaceAll(/\s/g, "")) return;
-    const todo = own.commentsAbove(mine).find(({ value }) => value.startsWith(" TODO: list the routes"));
-    const old = own.codeOf(mine).replaceAll(`\n${own.indentAt(mine.start)}`, "\n");
-    const kept = isKept ? `${old.replaceAll(/^/gm, "// ")},\n` : "";
-    put((todo ?? mine).start, mine.end, kept + (todo === undefined ? unindented(now) : withComments(now)));
-    note("replace", path, now.value);
+  constructor(file: string, { own, base, next, replaced }: Versions) {
+    this.own = new Source(file, own);
+    this.base = new Source(file, base);
+    this.next = new Source(file, next);
+    this.replaced = replaced;
   }
 
-  function mergeObject(mine: ObjectNode, before: Node | undefined, now: ObjectNode, path: Path): void {
+  findEdits(): Edit[] {
+    const [mine, before, now] = [this.own.system(), this.base.system(), this.next.system() as ObjectNode];
+    if (mine !== undefined) this.mergeObject(mine, before, now, []);
+    else if (!this.isSame(before, now)) this.note("by-hand", ["system"], now);
+    return [
+      ...this.edits.values(),
+      ...[...this.additions].flatMap(([object, codes]) => insertions(this.own, object, [...codes.values()])),
+    ];
+  }
+
+  private mergeObject(mine: ObjectNode, before: Node | undefined, now: ObjectNode, path: Path): void {
     for (const property of now.properties) {
       const key = property.type === "Property" ? keyOf(property) : undefined;
       if (property.type !== "Property" || key === undefined) continue;
-      const [inner, found] = [[...path, key], own.property(mine, key)];
-      const old = before?.type === "ObjectExpression" ? base.property(before, key)?.value : undefined;
+      const [inner, found] = [[...path, key], this.own.property(mine, key)];
+      const old = this.base.property(before, key)?.value;
       const isOperations = inner.join() === "operations";
-      if (versions.replaced.includes(inner.join(".")) && found !== undefined) {
-        replace(found, property, inner, !/^routes\(\{\s*"GET \/": null,?\s*\}/.test(own.codeOf(found.value)));
-      } else if (isSame(old, property.value)) continue;
-      else if (found === undefined) add(mine, property, inner, old);
+      if (this.replaced.includes(inner.join(".")) && found !== undefined) {
+        this.replace(
+          found,
+          property,
+          inner,
+          !/^routes\(\{\s*"GET \/": null,?\s*\}/.test(this.own.codeOf(found.value)),
+        );
+      } else if (this.isSame(old, property.value)) continue;
+      else if (found === undefined) this.add(mine, property, inner, old);
       else if (key === "setup" && property.value.type === "ArrayExpression")
-        append(found, property.value, inner);
-      else if (isOperations) mergeOperations(found.value, old, property.value);
+        this.append(found, property.value, inner);
+      else if (isOperations) this.mergeOperations(found.value, old, property.value);
       else if (
         (path[0] === "operations" && !TABLES.has(key)) ||
         !/^(?:Object|Call|Array)Expression$/.test(property.value.type)
       ) {
-        const isData = [...own.usedNames([found.value])].every(
+        const isData = [...this.own.usedNames([found.value])].every(
           (name) => name === SECRETS || name === "passwordLogin",
         );
         if (isData || key === "login" || path[0] !== "operations")
-          replace(found, property, inner, !isData || key === "login");
-        else note("by-hand", inner, property.value);
-      } else mergeValue(found.value, old, property.value, inner);
+          this.replace(found, property, inner, !isData || key === "login");
+        else this.note("by-hand", inner, property.value);
+      } else this.mergeValue(found.value, old, property.value, inner);
     }
   }
 
-  /** Appends new `setup` steps after the existing ones. */
-  function append(
-    { value, shorthand }: PropertyNode,
-    now: Extract<Node, { type: "ArrayExpression" }>,
-    path: Path,
-  ): void {
-    const mine = own.resolve(value);
-    const codes = now.elements.flatMap((each) => (each === null ? [] : unindented(each)));
-    const last = mine.type === "ArrayExpression" ? mine.elements.at(-1) : undefined;
-    if (last) put(last.end, last.end, codes.map((code) => `,\n${code}`).join(""));
-    else if (shorthand) return note("by-hand", path, now);
-    else if (mine.type === "ArrayExpression") put(value.start, value.end, unindented(now));
-    else {
-      const first = `${calleeOf(mine) === "program" ? "" : "..."}${own.codeOf(value)}`;
-      put(value.start, value.end, `[${[first, ...codes].join(", ")}]`);
-    }
-    note("add", path, now);
-  }
-
-  function add(mine: ObjectNode, property: PropertyNode, path: Path, old: Node | undefined): void {
-    const key = path.at(-1) ?? "";
-    const inside = own.comments.filter(({ start, end }) => start > mine.start && end < mine.end);
-    // Do not add back a route that the user has commented out.
-    if (
-      key.includes(" ") &&
-      inside.some(({ value }) => value.includes(`${key}"`) || value.includes(`${key}'`))
-    )
-      return;
-    const isHidden = old !== undefined && mine.properties.some(({ type }) => type === "SpreadElement");
-    if (isHidden) return note("by-hand", path, property.value);
-    const todo = key === "login" ? inside.findIndex(({ value }) => value.trim() === LOGIN_TODO) : -1;
-    const last = inside.slice(todo + 1).find(({ value }) => /^ (?:login: .*|\})\),$/.test(value));
-    if (todo >= 0 && last !== undefined)
-      put(own.text.slice(0, inside[todo]?.start).trimEnd().length, last.end, "");
-    const added = additions.get(mine) ?? new Map<string, string>();
-    if (!added.has(key)) note("add", path, property.value);
-    additions.set(mine, added.set(key, withComments(property)));
-  }
-
-  function mergeValue(given: Node, before: Node | undefined, now: Node, path: Path): void {
-    const mine = own.resolve(given);
-    if (isSame(before, now)) return;
+  private mergeValue(given: Node, before: Node | undefined, now: Node, path: Path): void {
+    const mine = this.own.resolve(given);
+    if (this.isSame(before, now)) return;
     if (mine.type === "ObjectExpression" && now.type === "ObjectExpression")
-      mergeObject(mine, before, now, path);
+      this.mergeObject(mine, before, now, path);
     else if (
       mine.type === "CallExpression" &&
       now.type === "CallExpression" &&
       calleeOf(mine) === calleeOf(now)
     )
-      for (const at of now.arguments.keys()) mergeArgument(mine, before, now, at, path);
+      for (const at of now.arguments.keys()) this.mergeArgument(mine, before, now, at, path);
     else if (mine.type === "Literal" && now.type === "Literal") {
-      put(mine.start, mine.end, unindented(now));
-      note("replace", path, now);
-    } else note("by-hand", path, now);
+      this.put(mine.start, mine.end, this.unindented(now));
+      this.note("replace", path, now);
+    } else this.note("by-hand", path, now);
   }
 
-  function mergeArgument(
+  private mergeArgument(
     mine: CallNode,
     before: Node | undefined,
     now: CallNode,
@@ -154,48 +128,103 @@ export function merge(file: string, versions: Versions): { text: string; changes
   ): void {
     const [given, value] = [mine.arguments[at], now.arguments[at]];
     const old = before?.type === "CallExpression" ? before.arguments[at] : undefined;
-    if (value === undefined || isSame(old, value)) return;
-    if (given !== undefined) return mergeValue(given, old, value, path);
+    if (value === undefined || this.isSame(old, value)) return;
+    if (given !== undefined) return this.mergeValue(given, old, value, path);
     const isNew = (each: ObjectNode["properties"][number]): each is PropertyNode =>
-      each.type === "Property" &&
-      !isSame(
-        old?.type === "ObjectExpression" ? base.property(old, keyOf(each) ?? "")?.value : undefined,
-        each.value,
-      );
+      each.type === "Property" && !this.isSame(this.base.property(old, keyOf(each) ?? "")?.value, each.value);
     const added = value.type === "ObjectExpression" ? value.properties.filter(isNew) : [];
     if (added.length === 0) return;
-    for (const each of added) note("add", [...path, keyOf(each) ?? ""], each.value);
-    const code = `{\n${added.map((each) => `${withComments(each)},`.replaceAll(/^/gm, "  ")).join("\n")}\n}`;
+    for (const each of added) this.note("add", [...path, keyOf(each) ?? ""], each.value);
+    const code = `{\n${added.map((each) => `${this.withComments(each)},`.replaceAll(/^/gm, "  ")).join("\n")}\n}`;
     const end = mine.arguments.at(-1)?.end ?? mine.end - 1;
-    put(end, end, `${mine.arguments.length > 0 ? ", " : ""}${code}`);
+    this.put(end, end, `${mine.arguments.length > 0 ? ", " : ""}${code}`);
   }
 
   /** Merges the options (the second argument) of `routes()`, `openapi()` and the like. Hand-written operations are left alone. */
-  function mergeOperations(given: Node, before: Node | undefined, now: Node): void {
+  private mergeOperations(given: Node, before: Node | undefined, now: Node): void {
     const [mine, made] = [generatorIn(own, given), generatorIn(next, now)];
     const old = before && generatorIn(base, before);
     if (mine === undefined || made === undefined) return;
     if (calleeOf(mine) === "routes" && calleeOf(made) === "routes")
-      mergeArgument(mine, old, made, 0, ["operations"]);
-    mergeArgument(mine, old, made, 1, ["operations"]);
+      this.mergeArgument(mine, old, made, 0, ["operations"]);
+    this.mergeArgument(mine, old, made, 1, ["operations"]);
   }
 
-  const [mine, now] = [own.system(), next.system() as ObjectNode];
-  if (mine === undefined)
-    return {
-      text: versions.own,
-      changes: isSame(base.system(), now)
-        ? []
-        : [{ action: "by-hand", place: "system", code: unindented(now) }],
-    };
-  mergeObject(mine, base.system(), now, []);
-  const all = [
-    ...edits.values(),
-    ...[...additions].flatMap(([object, codes]) => insertions(own, object, [...codes.values()])),
-  ];
-  if (all.length === 0) return { text: versions.own, changes };
-  const edited = new Source(file, withEdits(own.text, all));
-  return { text: withEdits(edited.text, declarationsFor(edited, own, next)), changes };
+  private replace(mine: PropertyNode, now: PropertyNode, path: Path, isKept: boolean): void {
+    if (
+      this.own.codeOf(mine.value).replaceAll(/\s/g, "") === this.next.codeOf(now.value).replaceAll(/\s/g, "")
+    )
+      return;
+    const todo = this.own.commentsAbove(mine).find(({ value }) => value.startsWith(" TODO: list the routes"));
+    const old = this.own.codeOf(mine).replaceAll(`\n${this.own.indentAt(mine.start)}`, "\n");
+    const kept = isKept ? `${old.replaceAll(/^/gm, "// ")},\n` : "";
+    this.put(
+      (todo ?? mine).start,
+      mine.end,
+      kept + (todo === undefined ? this.unindented(now) : this.withComments(now)),
+    );
+    this.note("replace", path, now.value);
+  }
+
+  /** Appends new `setup` steps after the existing ones. */
+  private append(
+    { value, shorthand }: PropertyNode,
+    now: Extract<Node, { type: "ArrayExpression" }>,
+    path: Path,
+  ): void {
+    const mine = this.own.resolve(value);
+    const codes = now.elements.flatMap((each) => (each === null ? [] : this.unindented(each)));
+    const last = mine.type === "ArrayExpression" ? mine.elements.at(-1) : undefined;
+    if (last) this.put(last.end, last.end, codes.map((code) => `,\n${code}`).join(""));
+    else if (shorthand) return this.note("by-hand", path, now);
+    else if (mine.type === "ArrayExpression") this.put(value.start, value.end, this.unindented(now));
+    else {
+      const first = `${calleeOf(mine) === "program" ? "" : "..."}${this.own.codeOf(value)}`;
+      this.put(value.start, value.end, `[${[first, ...codes].join(", ")}]`);
+    }
+    this.note("add", path, now);
+  }
+
+  private add(mine: ObjectNode, property: PropertyNode, path: Path, old: Node | undefined): void {
+    const key = path.at(-1) ?? "";
+    const inside = this.own.comments.filter(({ start, end }) => start > mine.start && end < mine.end);
+    // Do not add back a route that the user has commented out.
+    if (
+      key.includes(" ") &&
+      inside.some(({ value }) => value.includes(`${key}"`) || value.includes(`${key}'`))
+    )
+      return;
+    const isHidden = old !== undefined && mine.properties.some(({ type }) => type === "SpreadElement");
+    if (isHidden) return this.note("by-hand", path, property.value);
+    const todo = key === "login" ? inside.findIndex(({ value }) => value.trim() === LOGIN_TODO) : -1;
+    const last = inside.slice(todo + 1).find(({ value }) => /^ (?:login: .*|\})\),$/.test(value));
+    if (todo >= 0 && last !== undefined)
+      this.put(this.own.text.slice(0, inside[todo]?.start).trimEnd().length, last.end, "");
+    const added = this.additions.get(mine) ?? new Map<string, string>();
+    if (!added.has(key)) this.note("add", path, property.value);
+    this.additions.set(mine, added.set(key, this.withComments(property)));
+  }
+
+  private unindented(node: Node, start = node.start): string {
+    return this.next.codeOf({ start, end: node.end }).replaceAll(`\n${this.next.indentAt(node.start)}`, "\n");
+  }
+
+  private withComments(property: PropertyNode): string {
+    return this.unindented(property, this.next.commentsAbove(property)[0]?.start);
+  }
+
+  private note(action: Change["action"], path: Path, node: Node): void {
+    this.changes.push({ action, place: path.join("."), code: this.unindented(node) });
+  }
+
+  private put(start: number, end: number, code: string): void {
+    this.edits.set(start, [start, end, code.replaceAll("\n", `\n${this.own.indentAt(start)}`)]);
+  }
+
+  private isSame(before: Node | undefined, now: Node): boolean {
+    const plain = (code: string): string => code.replaceAll(/^ +/gm, "");
+    return before !== undefined && plain(this.base.codeOf(before)) === plain(this.next.codeOf(now));
+  }
 }
 
 /** Returns the source code of a machine file's `login` property. */
@@ -203,8 +232,7 @@ export function loginCodeOf(file: string, text: string): string | undefined {
   const source = new Source(file, text);
   const operations = source.field("operations");
   const given = operations && generatorIn(source, operations)?.arguments[1];
-  const options = given && source.resolve(given);
-  const login = options?.type === "ObjectExpression" ? source.property(options, "login") : undefined;
+  const login = source.property(given && source.resolve(given), "login");
   return login && source.codeOf(login).replaceAll(`\n${source.indentAt(login.start)}`, "\n");
 }
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { fieldsOf, isObject } from "../../workloads/openapi/json.ts";
+import { definedFields, fieldsOf, isObject, mapFields } from "../../workloads/openapi/json.ts";
 
 /**
  * Applies the differences between `base` and `next` to the user's value `own`. This does for a boot's machine settings what
@@ -8,12 +8,8 @@ import { fieldsOf, isObject } from "../../workloads/openapi/json.ts";
 export function overlay(own: unknown, base: unknown, next: unknown): unknown {
   if (typeof base === "function" || isDeepStrictEqual(base, next)) return own;
   if (!isObject(next) || !isObject(own)) return next;
-  const changed = Object.entries(next).map(
-    ([name, value]) =>
-      [
-        name,
-        name === "setup" ? [own[name] ?? [], value].flat() : overlay(own[name], fieldsOf(base)[name], value),
-      ] as const,
+  const changed = mapFields(next, (value, name) =>
+    name === "setup" ? [own[name] ?? [], value].flat() : overlay(own[name], fieldsOf(base)[name], value),
   );
-  return { ...own, ...Object.fromEntries(changed.filter(([, value]) => value !== undefined)) };
+  return { ...own, ...definedFields(changed) };
 }

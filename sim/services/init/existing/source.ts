@@ -60,17 +60,17 @@ export class Source {
 
   /** Returns the resolved value of a field of the `defineSystem` argument. */
   field(name: string): Node | undefined {
-    const system = this.system();
-    const property = system && this.property(system, name);
+    const property = this.property(this.system(), name);
     return property && this.resolve(property.value);
   }
 
   /** Finds a property by name, also inside spreads. As in JavaScript, the last one wins. */
-  property(object: ObjectNode, name: string): PropertyNode | undefined {
+  property(object: Node | undefined, name: string): PropertyNode | undefined {
+    if (object?.type !== "ObjectExpression") return undefined;
     for (const each of object.properties.toReversed()) {
       if (each.type === "Property" && keyOf(each) === name) return each;
-      const spread = each.type === "SpreadElement" ? this.resolve(each.argument) : undefined;
-      const found = spread?.type === "ObjectExpression" ? this.property(spread, name) : undefined;
+      const found =
+        each.type === "SpreadElement" ? this.property(this.resolve(each.argument), name) : undefined;
       if (found !== undefined) return found;
     }
     return undefined;

@@ -1,5 +1,5 @@
 /** Finds the routes for sign-up, email confirmation and sign-in, and the request bodies that they take. */
-import { fieldsOf, isObject, leavesOf, mapFields } from "../../workloads/openapi/json.ts";
+import { definedFields, fieldsOf, isObject, leavesOf, mapFields } from "../../workloads/openapi/json.ts";
 import { fullPath, type Route, routesOf, SLOT } from "../../workloads/openapi/routes.ts";
 import { createSchemaCheck } from "../../workloads/openapi/schema-check.ts";
 import type { PasswordLoginSettings } from "../../workloads/password-login.ts";
@@ -110,7 +110,7 @@ export function asAccount(body: unknown, account: KnownAccount, keepsOthers = fa
     if (key === "name" && !keepsOthers) return name ?? email;
     return keepsOthers || /type|strategy|method/i.test(key) ? field : undefined;
   });
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+  return definedFields(fields);
 }
 
 export interface KnownAccount {
@@ -148,7 +148,7 @@ export function asSignedUp(signIn: object, account: KnownAccount, signUp: object
     // Do not copy a constant such as a grant type from the sign-up, because it is specific to each route.
     return usual[key] === field && field !== PASSWORD ? field : (given.get(key) ?? usual[key]);
   });
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+  return definedFields(fields);
 }
 
 /** Learns the sign-up body using the real account in every attempt, because the first user created is often the administrator. */
@@ -206,11 +206,8 @@ export async function findConfirmations(
       ...new Set([...Object.keys(Object(shapeOf(route.body?.media["schema"])) as object), ...reads]),
     ];
     const body = Object.fromEntries(names.map((name) => [name, /mail/i.test(name) ? email : "*"]));
-    found.push(
-      ...(names.length > 0
-        ? [[path, body] as const]
-        : [[query, {}] as const, [path, { token: "*" }] as const]),
-    );
+    if (names.length > 0) found.push([path, body]);
+    else found.push([query, {}], [path, { token: "*" }]);
   }
   return found;
 }

@@ -3,7 +3,7 @@
  * `JSON.parse`, so that function is patched to return a proxy for any text that ends with `MARK`.
  */
 import { replaceMethod } from "../../nodejs/replacement.ts";
-import type { Fields } from "../../workloads/openapi/json.ts";
+import { type Fields, mapFields } from "../../workloads/openapi/json.ts";
 import { schemaAt } from "./schema-shape.ts";
 
 /** Appended to a JSON request body so that the patched `JSON.parse` recognizes it. It is whitespace, so the body stays valid. */
@@ -88,47 +88,56 @@ function watched(value: unknown, prefix: string): unknown {
   if (typeof value === "string" && value.length >= DISTINCT_LENGTH && !prefix.includes(PROBE))
     prefixes.set(value, prefix);
   if (typeof value !== "object" || value === null) return value;
+  const noteMissing = (name: string): void => void (NO_FIELD.test(name) || noteRead(prefix + name));
   const result = Array.isArray(value)
     ? value.map((each) => watched(each, `${prefix}0.`))
-    : new Proxy(
-        Object.fromEntries(
-          Object.entries(value).map(([name, each]) => [name, watched(each, `${prefix}${name}.`)]),
-        ),
-        {
-          get(target, name): unknown {
-            if (typeof name === "string" && !(name in target) && !NO_FIELD.test(name))
-              noteRead(prefix + name);
-            return Reflect.get(target, name);
-          },
-        },
+    : watchMissingFields(
+        mapFields(value, (each, name) => watched(each, `${prefix}${name}.`)),
+        noteMissing,
       );
   prefixes.set(result, prefix);
   return result;
 }
 
-export async function withBodyReads<T>(work: (watch: RequestWatch) => Promise<T>): Promise<T> {
+/** Returns a proxy for `fields` that reports each read of a field that does not exist. */
+export function watchMissingFields(fields: Fields, noteMissing: (name: string) => void): Fields {
+  return new Proxy(fields, {
+    get(target, name): unknown {
+      if (typeof name === "string" && !(name in target)) noteMissing(name);
+      return Reflect.get(target, name);
+    },
+  });
+}
+
+/** Runs `work`, during which `change` can replace each result of `JSON.parse`. */
+export async function withParseHook<T>(
+  change: (value: unknown, text: unknown) => unknown,
+  work: () => Promise<T>,
+): Promise<T> {
   const replacement = replaceMethod<typeof JSON.parse>(
     JSON,
     "parse",
     (parse) =>
-      (text: unknown, reviver): unknown => {
-        const value: unknown = parse(text as string, reviver);
-        return String(text).endsWith(MARK) ? watched(value, "") : value;
-      },
+      (text, reviver): unknown =>
+        change(parse(text, reviver), text),
   );
-  const clear = (): void => void (request = newRequest());
   replacement.install();
   try {
-    return await work({
-      clear,
-      observed: () => ({
-        reads: [...request.reads],
-        schemas: [...request.schemas],
-        hasUnknownInput: request.hasUnknownInput,
-      }),
-    });
+    return await work();
   } finally {
     replacement.remove();
-    clear();
   }
+}
+
+export function withBodyReads<T>(work: (watch: RequestWatch) => Promise<T>): Promise<T> {
+  const clear = (): void => void (request = newRequest());
+  const observed = (): Observed => ({
+    reads: [...request.reads],
+    schemas: [...request.schemas],
+    hasUnknownInput: request.hasUnknownInput,
+  });
+  return withParseHook(
+    (value, text) => (String(text).endsWith(MARK) ? watched(value, "") : value),
+    () => work({ clear, observed }),
+  ).finally(clear);
 }

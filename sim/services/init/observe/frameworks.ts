@@ -1,5 +1,6 @@
 /** Collects the routes that a program registers with Express, Fastify, Koa, Hono, AdonisJS or Next.js, also through NestJS. */
 import type * as channels from "node:diagnostics_channel";
+import { pushTo } from "../../../engine/kernel/collections.ts";
 import type { CommonModule, ModuleClass } from "../../nodejs/program/common-modules.ts";
 import type { Modules } from "../../nodejs/program/module-access.ts";
 import { wrapMethod } from "../../nodejs/replacement.ts";
@@ -86,10 +87,7 @@ export function watchFrameworks(
     ) as [string, { prototype: object }];
     onCall(prototype, "add", (router: object, method: string, path: string, handler: unknown) => {
       const library = registrarOf(innermost([handler].flat()[0]));
-      added.set(router, [
-        ...(added.get(router) ?? []),
-        { method, path: path.replaceAll(/\{[^/]*\}/g, ""), library },
-      ]);
+      pushTo(added, router, { method, path: path.replaceAll(/\{[^/]*\}/g, ""), library });
     });
     onCall(prototype, "match", (router: object) => (honoRoot ??= router));
   }

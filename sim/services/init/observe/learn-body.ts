@@ -3,8 +3,16 @@
  * validates by hand, it adds the fields that the program reads or demands, and varies those that are rejected.
  */
 import { REFERENCE } from "../../workloads/openapi/ids.ts";
-import { fieldsOf, isObject, listOf, mapFields, plainName } from "../../workloads/openapi/json.ts";
+import {
+  definedFields,
+  fieldsOf,
+  isObject,
+  listOf,
+  mapFields,
+  plainName,
+} from "../../workloads/openapi/json.ts";
 import { hasFields, type Shape } from "../../workloads/route-table.ts";
+import { sortedBy } from "../ranking.ts";
 import {
   type ObservedResponse,
   choicesIn,
@@ -70,7 +78,7 @@ function withField(
   if (name === undefined) return field;
   if (Array.isArray(shape) || name === "0") return [withField(listOf(shape)[0] as Shape, rest, field) ?? {}];
   const fields = { ...fieldsOf(shape), [name]: withField(fieldsOf(shape)[name] as Shape, rest, field) };
-  return Object.fromEntries(Object.entries(fields).filter(([, each]) => each !== undefined)) as Shape;
+  return definedFields(fields) as Shape;
 }
 
 /** Adds a field that the program tried to read. A read such as `items.map` means that `items` must be an array. */
@@ -116,16 +124,20 @@ export function shapeOf(schema: unknown): Shape {
 /** Returns the response text without numbers and generated strings, so that error messages can be compared. */
 const saidIn = ({ answer }: Attempt): string => plain(answer).replaceAll(/\d+|\b[a-z]{8}\b/g, "");
 
-type Ask = (shape: Shape) => Promise<ObservedResponse>;
+type SendBody = (shape: Shape) => Promise<ObservedResponse>;
 
 /**
  * Like `learnBody`, but also adds the optional fields that the service accepts.
  *
  * @param earlier the previous result for this route. It is reused if the service accepts it or responds as it did before
  */
-export async function learnAgain(earlier: Attempt | undefined, start: Shape, ask: Ask): Promise<Attempt> {
+export async function learnAgain(
+  earlier: Attempt | undefined,
+  start: Shape,
+  send: SendBody,
+): Promise<Attempt> {
   if (earlier !== undefined) {
-    const now = { ...earlier, answer: await ask(earlier.shape) };
+    const now = { ...earlier, answer: await send(earlier.shape) };
     if (
       now.answer.status === earlier.answer.status &&
       (isAccepted(now.answer) || saidIn(now) === saidIn(earlier))
@@ -133,11 +145,11 @@ export async function learnAgain(earlier: Attempt | undefined, start: Shape, ask
       return now;
   }
   const optional: Optional[] = [];
-  return withOptional(await learnBody(start, ask, optional), optional, ask);
+  return withOptional(await learnBody(start, send, optional), optional, send);
 }
 
 /** Adds the optional fields. Each is tested against the service first, because a schema does not show every rule. */
-async function withOptional(least: Attempt, all: readonly Optional[], ask: Ask): Promise<Attempt> {
+async function withOptional(least: Attempt, all: readonly Optional[], send: SendBody): Promise<Attempt> {
   const open = all.filter(
     ([path]) =>
       shapeAt(least.shape, path) === undefined && hasFields(shapeAt(least.shape, path.slice(0, -1))),
@@ -151,13 +163,13 @@ async function withOptional(least: Attempt, all: readonly Optional[], ask: Ask):
       least.shape,
     );
   if (open.length === 0) return least;
-  let [kept, answer] = [open, await ask(withAll(open, true))];
+  let [kept, answer] = [open, await send(withAll(open, true))];
   if (!isAccepted(answer)) {
     // The request failed for a reason other than its body, such as a missing resource, so the fields cannot be tested.
     if (!isAboutBody(answer) && !isAccepted(least.answer)) return { shape: withAll(open, false), answer };
     [kept, answer] = [[], least.answer];
     for (const each of open.slice(0, OPTIONAL_MAX)) {
-      const next = await ask(withAll([...kept, each], true));
+      const next = await send(withAll([...kept, each], true));
       if (isAccepted(next)) [kept, answer] = [[...kept, each], next];
     }
   }
@@ -193,7 +205,7 @@ export interface Attempt {
 }
 
 /** Finds a body that the route accepts, beginning with `start` (null for no body). Optional fields go into `optional`, unsent. */
-export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = []): Promise<Attempt> {
+export async function learnBody(start: Shape, send: SendBody, optional: Optional[] = []): Promise<Attempt> {
   let requests = 0;
   const known = new Set(pathsIn(start));
   const varied = new Set<string>();
@@ -240,12 +252,12 @@ export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = [
     const marked = open
       .filter((prefix) => prefix !== "$query." || shape === null || hasFields(shape))
       .reduce((all: Shape, prefix) => withField(all, [...namesOf(prefix), PROBE], `/${prefix}`) ?? {}, shape);
-    return asDescribed(shape, await ask(marked));
+    return asDescribed(shape, await send(marked));
   }
 
   async function attempt(shape: Shape = {}): Promise<Attempt> {
     requests++;
-    const now = { shape, answer: await ask(shape) };
+    const now = { shape, answer: await send(shape) };
     const described = asDescribed(shape, now.answer) ?? (await probe(now));
     if (described === undefined || JSON.stringify(described) === JSON.stringify(shape)) return now;
     for (const path of pathsIn(described)) known.add(path);
@@ -315,15 +327,7 @@ export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = [
     if (!isAboutBody(answer) || path === undefined) break;
     varied.add(path);
     const isNamed = mentions(answer, path);
-    // If the error does not name the field, try only the likeliest shapes. A body's only field is often a wrapper object.
-    for (const field of [
-      ...choicesIn(answer),
-      ...(REFERENCE.test(lastName(path))
-        ? OF_IDS
-        : isNamed
-          ? OTHERS
-          : ["integer", ...(paths.length === 1 ? [{}] : []), undefined]),
-    ]) {
+    for (const field of [...choicesIn(answer), ...shapesToTry(path, isNamed, paths.length === 1)]) {
       const schemaCount = schemas.size;
       const next = await attempt(withField(shape, path.split("."), field));
       const isSolved =
@@ -342,7 +346,13 @@ export async function learnBody(start: Shape, ask: Ask, optional: Optional[] = [
       }
     }
   }
-  return accepted ?? (schemas.has("") ? undefined : await withFewestFields(now, ask)) ?? now;
+  return accepted ?? (schemas.has("") ? undefined : await withFewestFields(now, send)) ?? now;
+}
+
+/** If the error does not name the field, only the likeliest shapes are tried. A body's only field is often a wrapper object. */
+function shapesToTry(path: string, isNamed: boolean, isOnlyField: boolean): typeof OTHERS {
+  if (REFERENCE.test(lastName(path))) return OF_IDS;
+  return isNamed ? OTHERS : ["integer", ...(isOnlyField ? [{}] : []), undefined];
 }
 
 const REQUIRED_MAX = 6;
@@ -353,7 +363,7 @@ const REQUIRED_MAX = 6;
  */
 async function withFewestFields(
   { shape: full, answer }: Attempt,
-  ask: (body: Shape) => Promise<ObservedResponse>,
+  send: SendBody,
 ): Promise<Attempt | undefined> {
   if (![400, 422].includes(answer.status)) return undefined;
   const [only, ...others] = Object.keys(fieldsOf(full));
@@ -361,14 +371,14 @@ async function withFewestFields(
   const open = new Map(Object.entries(fieldsOf(outer.length === 0 ? full : fieldsOf(full)[only ?? ""])));
   if ([...open.keys()].every((name) => REFERENCE.test(name))) return undefined;
   let requests = 0;
-  const attempt = async (shape: Shape = {}) => (requests++, { shape, answer: await ask(shape) });
+  const attempt = async (shape: Shape = {}) => (requests++, { shape, answer: await send(shape) });
   let now = await attempt(withField({}, outer, {}));
   for (let count = 0; count < REQUIRED_MAX && !isAccepted(now.answer); count++) {
     const before = now;
     for (const name of complaintsIn(now.answer).map(lastName))
       if (!pathsIn(now.shape).map(lastName).includes(name)) open.set(name, open.get(name) ?? guess(name));
     const rank = (name: string): number => (mentions(before.answer, name) ? 0 : 1);
-    for (const name of [...open.keys()].toSorted((a, b) => rank(a) - rank(b))) {
+    for (const name of sortedBy([...open.keys()], (each) => [rank(each)])) {
       if (requests >= REQUESTS_MAX) return undefined;
       const withValue = (field: unknown) =>
         attempt(withField(before.shape, [...outer, name], field as Shape));
@@ -381,14 +391,10 @@ async function withFewestFields(
       // Most wrong values cause the same error and the right one causes a different error, so prefer the rarest response.
       const rarity = (each: Attempt): number =>
         tried.filter((other) => saidIn(other) === saidIn(each)).length;
-      const [next = before] = tried
-        .filter(
-          (each) => each.answer.status !== 0 && each.answer.status < 500 && saidIn(each) !== saidIn(before),
-        )
-        .toSorted(
-          (a, b) =>
-            Number(mentions(a.answer, name)) - Number(mentions(b.answer, name)) || rarity(a) - rarity(b),
-        );
+      const changed = tried.filter(
+        (each) => each.answer.status !== 0 && each.answer.status < 500 && saidIn(each) !== saidIn(before),
+      );
+      const [next = before] = sortedBy(changed, (each) => [mentions(each.answer, name), rarity(each)]);
       now = tried.find((each) => isAccepted(each.answer)) ?? next;
       if (now !== before) break;
     }

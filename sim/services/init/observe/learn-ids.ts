@@ -9,6 +9,7 @@ import { canGiveIds, overrideOf, type Overrides, requestOf } from "../../workloa
 import type { Route } from "../../workloads/openapi/routes.ts";
 import type { Shape } from "../../workloads/route-table.ts";
 import { isOnSocket } from "../../workloads/sockets/methods.ts";
+import { compareRanks, type Rank } from "../ranking.ts";
 import { isAboutAccounts } from "./account-routes.ts";
 import { mentions } from "./answer.ts";
 import type { Caller, Explored } from "./caller.ts";
@@ -235,17 +236,19 @@ function ranked(sources: readonly Source[], call: Explored, name: string, value:
   const isLookedIn = ({ tables }: Source): boolean => tables.some((table) => lookedIn.has(plainName(table)));
   const nearness = ({ route }: Source): number =>
     wordsOf(route.path).filter((word) => [noun, ...wordsOf(path).map(stemOf)].includes(stemOf(word))).length;
-  const rank = (each: Source): number[] =>
-    [isNamed(each) || isLookedIn(each), each.route.method === "POST", isNamed(each), nearness(each)].map(
-      Number,
-    );
+  const rank = (each: Source): Rank => [
+    isNamed(each) || isLookedIn(each),
+    each.route.method === "POST",
+    isNamed(each),
+    nearness(each),
+  ];
   const isTarget = name in (call.input.path ?? {}) && method !== "GET" && method !== "POST";
   const kindByName = slots.find((slot) => slot.name === name)?.kind;
   return sources
     .filter(({ route: { creates } }) => creates === undefined || creates.kind !== kindByName)
     .filter((each) => !(each.isNumeric && lookedIn.size > 0) || isNamed(each) || isLookedIn(each))
     .filter((each) => !(isTarget && each.hasOwnAccount))
-    .toSorted((a, b) => compare(rank(b), rank(a)))
+    .toSorted((a, b) => compareRanks(rank(b), rank(a)))
     .slice(0, SOURCES_MAX);
 }
 
@@ -270,8 +273,5 @@ function isFurther(call: Explored, before: Explored, name: string): boolean {
           Number(each.status !== 404),
           Number(!mentions(each.answer, name)),
         ];
-  return compare(progress(call), progress(before)) > 0;
+  return compareRanks(progress(call), progress(before)) > 0;
 }
-
-const compare = (a: readonly number[], b: readonly number[]): number =>
-  a.map((each, at) => each - (b[at] ?? 0)).find((difference) => difference !== 0) ?? 0;

@@ -1,5 +1,6 @@
 /** Calls each route repeatedly to find a body and ids that the service accepts. */
 import { isSuccess } from "../../workloads/openapi/exchange.ts";
+import { filterFields } from "../../workloads/openapi/json.ts";
 import {
   inputNames,
   overrideOf,
@@ -122,9 +123,7 @@ export async function learnRequests(
     if (!(request in ids) || request in ownIds) continue;
     // Drop the id sources of fields that have since been removed from the body.
     const names = inputNames(withShape(route, shapeFor(route)));
-    ids[request] = Object.fromEntries(
-      Object.entries(ids[request] ?? {}).filter(([name]) => names.includes(name)),
-    );
+    ids[request] = filterFields(ids[request] ?? {}, (_, name) => names.includes(name));
   }
   return { bodies, ids };
 }

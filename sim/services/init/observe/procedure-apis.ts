@@ -6,6 +6,7 @@ import type { Ask } from "../../workloads/openapi/served-description.ts";
 import { isMountedAt, trpcProcedures } from "../../workloads/trpc/trpc-procedures.ts";
 import { pathFrom } from "../draft.ts";
 import { findNamed } from "../project/own-files.ts";
+import { sortedBy } from "../ranking.ts";
 import type { Frameworks } from "./frameworks.ts";
 import { dirname } from "../../nodejs/host/paths.ts";
 
@@ -55,10 +56,7 @@ export async function findProcedureApi(ask: Ask, leads: Leads): Promise<Procedur
     ...(await trpcApis(ask, leads)),
     ...(leads.usesGraphql ? await graphqlApis(ask, leads) : []),
   ];
-  const [largest, ...others] = found.toSorted(
-    (a, b) =>
-      Number(b.path === leads.chosen) - Number(a.path === leads.chosen) || b.routes.length - a.routes.length,
-  );
+  const [largest, ...others] = sortedBy(found, ({ path, routes }) => [path !== leads.chosen, -routes.length]);
   const labelsOf = ({ routes }: ProcedureApi): string => routes.map(({ label }) => label).join();
   // A server may serve the same API at every path, so mention only APIs with different operations.
   for (const other of others.filter((each) => largest && labelsOf(each) !== labelsOf(largest)))

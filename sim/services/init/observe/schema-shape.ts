@@ -1,6 +1,13 @@
 /** Converts a JSON Schema to a shape, the short notation for request bodies that `routes()` uses. */
 import fc from "fast-check";
-import { type Fields, fieldsOf, isObject, listOf, mapFields } from "../../workloads/openapi/json.ts";
+import {
+  type Fields,
+  fieldsOf,
+  filterFields,
+  isObject,
+  listOf,
+  mapFields,
+} from "../../workloads/openapi/json.ts";
 import { numberOr, textArbitrary } from "../../workloads/openapi/scalar-arbitraries.ts";
 import { merged } from "../../workloads/openapi/schema-arbitrary.ts";
 import { applicable, isMarked, partsOf } from "../../workloads/openapi/schema-keywords.ts";
@@ -66,11 +73,9 @@ function objectShape({ properties, required }: Fields, depth: number, room: numb
   const count = Object.keys(all).length;
   const shapesOf = (isNeeded: boolean): Record<string, Shape> =>
     mapFields(
-      Object.fromEntries(
-        Object.entries(all).filter(
-          ([name, each]) =>
-            needed.includes(name) === isNeeded && each !== false && !isMarked(each, "readOnly"),
-        ),
+      filterFields(
+        all,
+        (each, name) => needed.includes(name) === isNeeded && each !== false && !isMarked(each, "readOnly"),
       ),
       (each, name) => shapeOf(each, name, depth + 1, room / count),
     );

@@ -1,8 +1,9 @@
 /** Finds seeded accounts by looking for stored rows that contain a hash which a program was observed to compute. */
-import { groupBy } from "../../../engine/kernel/collections.ts";
+import { countEach, groupBy } from "../../../engine/kernel/collections.ts";
 import { isRandom } from "../../../engine/text/secret-names.ts";
 import type { Description } from "../../stores/store.ts";
 import { type Hashed, MARK_LENGTH } from "../../nodejs/work/hash-watch.ts";
+import { sortedBy } from "../ranking.ts";
 import { IDENTITY, type KnownAccount } from "./account-routes.ts";
 
 const EMAIL = /^[\w.+-]+@[\w-]+(?:\.[\w-]+)*$/;
@@ -64,9 +65,7 @@ function accountsInRows(hashed: readonly Hashed[], rows: readonly Description[])
   function passwordIn(row: object): string | undefined {
     const stored = textsIn(row);
     const hashes = stored.flatMap((text) => hashIn(text) ?? []);
-    return hashes
-      .toSorted((a, b) => Number(b.isSlow) - Number(a.isSlow))
-      .flatMap((each) => passwordOf(each, stored) ?? [])[0];
+    return sortedBy(hashes, ({ isSlow }) => [!isSlow]).flatMap((each) => passwordOf(each, stored) ?? [])[0];
   }
   const users = groupBy<Description, unknown>(
     rows.filter(({ row, keyFields }) => keyFields.length === 1 && emailIn(row) !== undefined),
@@ -94,12 +93,9 @@ function accountsInRows(hashed: readonly Hashed[], rows: readonly Description[])
     });
   });
   // Group the accounts by shared values, such as a role. Return one from each group first, starting with the smallest group.
-  const holders = groupBy(
-    found.flatMap(({ traits }) => traits),
-    (trait) => trait,
-  );
+  const holders = countEach(found.flatMap(({ traits }) => traits));
   const kinds = groupBy(found, ({ traits }) =>
-    traits.filter((trait) => 10 * ((holders.get(trait)?.length ?? 0) - 1) >= found.length).join(),
+    traits.filter((trait) => 10 * ((holders.get(trait) ?? 0) - 1) >= found.length).join(),
   );
   return [...kinds.values()]
     .toSorted((a, b) => a.length - b.length)

@@ -1,6 +1,7 @@
 /** Detects fields that a program expects but does not find in a stub's responses, which are tagged with the stub's name. */
-import { replaceMethod } from "../../nodejs/replacement.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import { isObject } from "../../workloads/openapi/json.ts";
+import { watchMissingFields, withParseHook } from "./body-reads.ts";
 
 export const STAND_IN_FIELD = "$standIn";
 
@@ -9,23 +10,11 @@ export async function withStandInReads<T>(
   work: () => Promise<T>,
 ): Promise<{ value: T; reads: Map<string, Set<string>> }> {
   const reads = new Map<string, Set<string>>();
-  const replacement = replaceMethod<typeof JSON.parse>(JSON, "parse", (parse) => (text, reviver): unknown => {
-    const value: unknown = parse(text, reviver);
+  function watched(value: unknown): unknown {
     if (!isObject(value) || !Object.hasOwn(value, STAND_IN_FIELD)) return value;
     const { [STAND_IN_FIELD]: machine, ...fields } = value;
-    const missed = reads.get(String(machine)) ?? new Set();
-    reads.set(String(machine), missed);
-    return new Proxy(fields, {
-      get(target, name): unknown {
-        if (typeof name === "string" && !(name in target)) missed.add(name);
-        return Reflect.get(target, name);
-      },
-    });
-  });
-  replacement.install();
-  try {
-    return { value: await work(), reads };
-  } finally {
-    replacement.remove();
+    const missed = memoized(reads, String(machine), () => new Set());
+    return watchMissingFields(fields, (name) => missed.add(name));
   }
+  return { value: await withParseHook(watched, work), reads };
 }

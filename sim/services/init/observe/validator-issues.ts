@@ -53,12 +53,14 @@ export function demandsIn(text: string): Demand[] {
   return demands;
 }
 
+const demandFor = (path: readonly string[], shape: Shape | undefined): Demand[] =>
+  shape === undefined || path.length === 0 ? [] : [{ path, shape }];
+
 function demandsOf(issue: Fields): Demand[] {
   const path = listOf(issue["path"]).map((name) => (typeof name === "number" ? "0" : String(name)));
   if (issue["code"] === "unrecognized_keys")
     return listOf(issue["keys"]).map((key) => ({ path: [...path, String(key)], shape: undefined }));
-  const shape = shapeFor(issue);
-  return shape === undefined || path.length === 0 ? [] : [{ path, shape }];
+  return demandFor(path, shapeFor(issue));
 }
 
 /** Ajv 6 uses `dataPath`, in pointer or JavaScript syntax. Missing fields are skipped, as their shape is guessed from the name. */
@@ -70,19 +72,18 @@ function demandsOfAjv({ keyword, instancePath, dataPath, params }: Fields): Dema
   if (keyword === "additionalProperties")
     return [{ path: [...path, String(additionalProperty)], shape: undefined }];
   const bound = /^(?:exclusive)?(min|max)(imum|Length)$/i.exec(textOf(keyword));
-  const shape =
+  if (keyword === "format") return demandFor(path, formatShape(textOf(format)));
+  const issue =
     bound === null
-      ? keyword === "format"
-        ? formatShape(textOf(format))
-        : shapeFor({ code: "invalid_type", values: allowedValues, expected: String(type).split(",")[0] })
-      : shapeFor({
+      ? { code: "invalid_type", values: allowedValues, expected: String(type).split(",")[0] }
+      : {
           code: bound[1]?.toLowerCase() === "min" ? "too_small" : "too_big",
           origin: bound[2] === "Length" ? "string" : "number",
           minimum: limit,
           maximum: limit,
           inclusive: comparison !== ">" && comparison !== "<",
-        });
-  return shape === undefined || path.length === 0 ? [] : [{ path, shape }];
+        };
+  return demandFor(path, shapeFor(issue));
 }
 
 /** Returns the shape for a standard string format, or guesses it from the name of a custom format. */

@@ -1,4 +1,5 @@
 /** Observes the socket.io and `ws` servers in a running program, and what its socket.io handlers do. */
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { CommonModule } from "../../nodejs/program/common-modules.ts";
 import { onCall } from "../../workloads/watch-package.ts";
 import { MARK } from "./body-reads.ts";
@@ -45,10 +46,7 @@ export class SocketWatch {
     const hasMessage = new WeakSet<object>();
     onCall(prototype, "on", ({ nsp }: { nsp: { name: string } }, event: unknown, handler: () => void) => {
       if (typeof event !== "string" || RESERVED.has(event)) return;
-      this.handlers.set(
-        nsp.name,
-        (this.handlers.get(nsp.name) ?? new Map<string, number>()).set(event, handler.length),
-      );
+      memoized(this.handlers, nsp.name, () => new Map()).set(event, handler.length);
     });
     onCall(prototype, "dispatch", (socket: object, packet: unknown[]) => {
       hasMessage.add(socket);

@@ -4,7 +4,16 @@ import posix from "node:path/posix";
 import { isNode, parseDocument, visit } from "yaml";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
-import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "../../workloads/openapi/json.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
+import {
+  type Fields,
+  fieldsOf,
+  filterFields,
+  isObject,
+  listOf,
+  mapFields,
+  textOf,
+} from "../../workloads/openapi/json.ts";
 import { InitError, isFile, type Variables } from "../draft.ts";
 import type { Build, Mount } from "./dockerfile.ts";
 import type { MadeUpValues } from "./made-up-values.ts";
@@ -119,10 +128,7 @@ export function readCompose(
   madeUp: MadeUpValues,
 ): { services: ComposeService[]; missing: string[] } {
   const ignored = new Map<string, boolean>();
-  function isIgnored(file: string): boolean {
-    if (!ignored.has(file)) ignored.set(file, ignoredAmong([file]).has(file));
-    return ignored.get(file) === true;
-  }
+  const isIgnored = (file: string): boolean => memoized(ignored, file, () => ignoredAmong([file]).has(file));
   for (const file of files)
     if (!isIgnored(file)) madeUp.publicText += readUserText(file, relative(root, file));
   function documentOf(file: string): Fields {
@@ -275,11 +281,7 @@ function normalized(service: Fields, folder: string): Fields {
 }
 
 const textsIn = (fields: unknown): Variables =>
-  Object.fromEntries(
-    Object.entries(fieldsOf(fields)).filter(
-      (entry): entry is [string, string] => typeof entry[1] === "string",
-    ),
-  );
+  filterFields(fieldsOf(fields), (value) => typeof value === "string") as Variables;
 
 /** Converts a merged Compose service. `links` holds the `links` entries of all services, as pairs of service name and alias. */
 function serviceOf(
@@ -363,9 +365,7 @@ function serviceOf(
     restart: textOf(fieldsOf(fieldsOf(deploy)["restart_policy"])["condition"] ?? service["restart"]),
     unread: [
       ...Object.keys(service).filter((key) => !KNOWN.test(key)),
-      ...Object.keys(fieldsOf(deploy))
-        .filter((key) => key === "resources")
-        .map((key) => `deploy.${key}`),
+      ...("resources" in fieldsOf(deploy) ? ["deploy.resources"] : []),
       ...(Number.isInteger(replicas) ? [] : ["its number of replicas, which is not a number"]),
       ...(dockerfile_inline === undefined ? [] : ["dockerfile_inline"]),
       ...files.filter(({ source }) => source === "").map(({ target: path }) => path),

@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import posix from "node:path/posix";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
+import { mapFields } from "../../workloads/openapi/json.ts";
 import { isFile, type Kind, pathFrom, type Variables } from "../draft.ts";
 import { kindBy } from "../kinds.ts";
 import { follow } from "./commands.ts";
@@ -144,17 +145,14 @@ export function diskOf(container: Container, cwd: string, variables: Variables):
         (/DIR|PATH|FILE|ROOT|FOLDER/.test(name) || empty.some((each) => isIn(each, path)) || isFile(found)));
     return isPath ? pathFrom(cwd, found) : path;
   }
-  const env = Object.entries(variables).map(
-    ([name, value]) =>
-      [name, value.replace(/(?<=^|^file:)\/(?!\/)[^?]*/, (path) => here(name, path))] as const,
+  const env = mapFields(variables, (value, name) =>
+    String(value).replace(/(?<=^|^file:)\/(?!\/)[^?]*/, (path) => here(name, path)),
   );
-  const folders = empty.flatMap((path) =>
-    !isInWorkdir(path)
-      ? path
-      : existsSync(inProject(path)) && ignoredAmong([inProject(path)]).size === 0
-        ? []
-        : inProject(path),
-  );
+  const isCommitted = (path: string): boolean => existsSync(path) && ignoredAmong([path]).size === 0;
+  const folders = empty.flatMap((path) => {
+    if (!isInWorkdir(path)) return path;
+    return isCommitted(inProject(path)) ? [] : inProject(path);
+  });
   const isInPlace = ({ source, target }: Mount): boolean =>
     [inProject(target), join(cwd, posix.relative(workdir, target))].includes(source);
   const words = commandOf(container).flatMap((part) => part.split(/[\s;&"']+/));
@@ -171,7 +169,7 @@ export function diskOf(container: Container, cwd: string, variables: Variables):
   return {
     renamed,
     folders: [...new Set(folders)],
-    env: Object.fromEntries(env),
+    env,
     leftOut: given
       .filter(
         (each) =>

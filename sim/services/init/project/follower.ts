@@ -1,6 +1,7 @@
 /** Collects the programs that a shell command would start, and resolves the paths in it. `commands.ts` interprets each command. */
 import { existsSync } from "node:fs";
 import { isAbsolute, join } from "../../nodejs/host/paths.ts";
+import { filterFields } from "../../workloads/openapi/json.ts";
 import { isFile, type Launch, type Variables } from "../draft.ts";
 import { type Located, packageOf, pathInBuild } from "./locate.ts";
 import { type Commands, type Shell, UNKNOWN } from "./shell.ts";
@@ -107,9 +108,7 @@ export class Follower implements Commands {
     return {
       ...located,
       args: args.filter(isKept),
-      env: Object.fromEntries(
-        Object.entries(shell.env).filter(([name, value]) => isKnown(value) && name !== "PATH"),
-      ),
+      env: filterFields(shell.env, (value, name) => isKnown(value) && name !== "PATH"),
       cwd: isInBuild ? (packageOf(shell.folder) ?? this.place.folder) : shell.folder,
       envFiles: shell.envFiles,
       ...(shell.stdin?.every(isKnown) === true && { stdin: shell.stdin }),

@@ -1,6 +1,7 @@
 /** Builds the first draft from Compose, the Dockerfile, `package.json` and env files, and notes anything that it skips. */
 import { existsSync } from "node:fs";
 import { memoized } from "../../../engine/kernel/collections.ts";
+import { filterFields, mapFields } from "../../workloads/openapi/json.ts";
 import { addBackend, connectVariables } from "../addresses.ts";
 import { type App, type Draft, freeName, isFile, pathFrom, variablesOf } from "../draft.ts";
 import { isDatabase, isServer } from "../kinds.ts";
@@ -53,10 +54,10 @@ function readWith(root: string, entry: string | undefined, answers: Answers, pre
     const { fromFiles, secrets } = memoized(known, [folder, ...named].join("\n"), () =>
       envFilesOf(root, existsSync(folder) ? folder : root, named, hosts),
     );
-    const values = Object.entries(fromFiles).map(
-      ([name, value]) => [name, name in secrets && value !== "" ? UNKNOWN : value] as const,
+    const values = mapFields(fromFiles, (value, name) =>
+      name in secrets && value !== "" ? UNKNOWN : String(value),
     );
-    return { ...image.env, ...Object.fromEntries(values), ...service?.environment };
+    return { ...image.env, ...values, ...service?.environment };
   };
   const search = { root, answers, prefersBuild, variablesIn, notes, questions: [] as Question[] };
   const starts = findStarts(search, lasting, entry);
@@ -118,21 +119,14 @@ function appOf(
   const files = envFilesOf(root, folder, named, hosts);
   const { NODE_ENV, ...inline } = launch.env;
   // Env files override these defaults. They assume one NODE_ENV, and another often requires TLS or hides the API description.
-  const defaults = Object.entries({
-    ...imageVariables(container),
-    ...(NODE_ENV !== undefined && { NODE_ENV }),
-  }).filter(([key]) => !(key in files.fromFiles));
-  const paths = Object.entries(files.fromFiles).filter(
-    ([key, value]) => !(key in files.secrets) && /^(?:file:)?\//.test(value),
-  );
+  const defaults = { ...imageVariables(container), ...(NODE_ENV !== undefined && { NODE_ENV }) };
   const disk = diskOf(container, launch.cwd, {
-    ...Object.fromEntries([...defaults, ...paths]),
+    ...filterFields(defaults, (_, key) => !(key in files.fromFiles)),
+    ...filterFields(files.fromFiles, (value, key) => !(key in files.secrets) && /^(?:file:)?\//.test(value)),
     ...service?.environment,
     ...inline,
   });
-  const env = Object.entries(disk.env).filter(
-    ([key, value]) => key in files.secrets || files.fromFiles[key] !== value,
-  );
+  const env = filterFields(disk.env, (value, key) => key in files.secrets || files.fromFiles[key] !== value);
   const absent = named.filter(
     (file) =>
       !isFile(file) &&
@@ -161,25 +155,26 @@ function appOf(
     notes.add(
       `${name} runs the output of a build, ${relative(root, launch.program)}: build again after each change`,
     );
-  const restart = /^(?:no|none)$/.test(service?.restart ?? "")
-    ? "no"
-    : service?.restart.startsWith("on-failure") === true
-      ? "on-failure"
-      : undefined;
+
   return {
     name,
     folder,
     launch,
     ...files,
-    env: Object.fromEntries(env),
+    env,
     forward: {},
     expose: false,
     aliases: isFirst ? [service, ...start.repeats].flatMap((each) => each?.aliases ?? []) : [],
     healthPath: service?.healthPath,
     count: Math.min(count, COUNT_MAX),
     folders: [...new Set([...disk.folders, ...started.folders])],
-    restart,
+    restart: restartOf(service?.restart ?? ""),
   };
+}
+
+function restartOf(policy: string): App["restart"] {
+  if (policy === "no" || policy === "none") return "no";
+  return policy.startsWith("on-failure") ? "on-failure" : undefined;
 }
 
 /** Moves migrations and seeds into the database's setup, where they run once. Other steps run on their program's machine. */

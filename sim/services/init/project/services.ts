@@ -2,6 +2,7 @@
 import { isFile } from "../draft.ts";
 import { placeholder } from "../placeholders.ts";
 import type { Answers } from "../questions.ts";
+import { inDependencyOrder } from "../ranking.ts";
 import { type ComposeService, findComposeFiles, readCompose } from "./compose.ts";
 import { containerOf, kindOf, shortName } from "./container.ts";
 import { envFilesOf } from "./env-files.ts";
@@ -70,12 +71,9 @@ export function readServices(root: string, answers: Answers, notes: Set<string>)
   const isJob = ({ name }: ComposeService): boolean =>
     FILLS_DATABASE.test(name) ||
     started.some(({ dependsOn }) => dependsOn[name] === "service_completed_successfully");
-  return {
-    files,
-    hosts,
-    lasting: started.filter((each) => !isJob(each)),
-    jobs: inOrder(started.filter(isJob)),
-  };
+  const jobs = started.filter(isJob);
+  const inOrder = inDependencyOrder(jobs, (job) => jobs.filter(({ name }) => name in job.dependsOn));
+  return { files, hosts, lasting: started.filter((each) => !isJob(each)), jobs: inOrder };
 }
 
 /** Adds the build settings to a service whose image is built by another service, or is this project's published image. */
@@ -122,26 +120,11 @@ function startedAmong(
     const { name, replicas } = service;
     // Migration and seed services are needed even if their profile is not enabled.
     const isOff = !isEnabled(service) && !FILLS_DATABASE.test(name);
-    const why = isOff
-      ? `its profile is not enabled. Add it with --env COMPOSE_PROFILES=${service.profiles[0]}`
-      : replicas === 0
-        ? "it has no replicas"
-        : TESTS.test(name)
-          ? "it is for tests"
-          : undefined;
+    let why: string | undefined;
+    if (isOff) why = `its profile is not enabled. Add it with --env COMPOSE_PROFILES=${service.profiles[0]}`;
+    else if (replicas === 0) why = "it has no replicas";
+    else if (TESTS.test(name)) why = "it is for tests";
     if (why !== undefined) notes.add(`${name} is left out: ${why}`);
     return why === undefined;
   });
-}
-
-function inOrder(jobs: readonly ComposeService[]): ComposeService[] {
-  const [seen, sorted] = [new Set<ComposeService>(), [] as ComposeService[]];
-  function visit(job: ComposeService): void {
-    if (seen.has(job)) return;
-    seen.add(job);
-    for (const other of jobs.filter(({ name }) => name in job.dependsOn)) visit(other);
-    sorted.push(job);
-  }
-  for (const job of jobs) visit(job);
-  return sorted;
 }

@@ -5,6 +5,7 @@ import { ProgramError } from "../../nodejs/program/program-error.ts";
 import { ownSources } from "../../nodejs/program/sources.ts";
 import { freeName, InitError, isFile, pathFrom, type Variables } from "../draft.ts";
 import { type Answers, BlockedError } from "../questions.ts";
+import { sortedBy } from "../ranking.ts";
 import { type Command, follow } from "./commands.ts";
 import type { ComposeService } from "./compose.ts";
 import { commandOf, type Container, containerOf, kindOf, shortName, startedIn } from "./container.ts";
@@ -82,11 +83,7 @@ function listens({ launch: { program } }: Start): boolean {
 }
 
 export function placeIn({ prefersBuild, variablesIn }: Search, container: Container, folder: string): Place {
-  return {
-    folder,
-    variables: variablesIn(folder, container),
-    prefersBuild,
-  };
+  return { folder, variables: variablesIn(folder, container), prefersBuild };
 }
 
 /** Returns the long-running programs, each with the steps that precede it. Programs that listen on a port come first. */
@@ -120,15 +117,8 @@ function startsOf({ root }: Search, container: Container, started: Started): Sta
   for (const { folder } of all.filter(isLeftOut))
     started.leftOut.push(`the front end in ${pathFrom(root, folder)}`);
   const kept = all.filter((each) => !isLeftOut(each));
-  const rank = (start: Start): number =>
-    (listens(start) ? 0 : 2) +
-    (WORKER.test(start.launch.name ?? relative(root, start.launch.program)) ? 1 : 0);
-  return kept.length > 1
-    ? kept
-        .map((start) => ({ start, rank: rank(start) }))
-        .toSorted((a, b) => a.rank - b.rank)
-        .map(({ start }) => start)
-    : kept;
+  const isWorker = ({ launch }: Start): boolean => WORKER.test(launch.name ?? relative(root, launch.program));
+  return kept.length > 1 ? sortedBy(kept, (start) => [!listens(start), isWorker(start)]) : kept;
 }
 
 /** Combines a Procfile into one shell script: the `release` command first, then all other processes in parallel. */
@@ -234,7 +224,7 @@ function withoutRepeats({ notes }: Search, starts: readonly Start[]): Start[] {
   return kept;
 }
 
-function ask(root: string, problem: string, folders: readonly string[]): never {
+function askForPackage(root: string, problem: string, folders: readonly string[]): never {
   throw new BlockedError({
     problem,
     ways: ["package"],
@@ -247,7 +237,7 @@ function chosenPackage({ root, answers }: Search): string | undefined {
   const workspace = packagesBelow(root);
   const [folder = join(root, answers.package), ...others] = selectPackages(workspace, [answers.package]);
   if (others.length > 0 || !isFile(join(folder, "package.json")))
-    ask(root, `"${answers.package}" is not the name or the folder of one package`, [
+    askForPackage(root, `"${answers.package}" is not the name or the folder of one package`, [
       ...workspace.packages.values(),
     ]);
   return folder;
@@ -262,7 +252,7 @@ function startsOfRoot(search: Search, chosen: string | undefined, unbuilt: strin
     own.filter((each) => own.length === 1 || listens(each)).map(({ folder }) => folder),
   );
   if (chosen === undefined && serving.size > 1)
-    ask(root, "several packages serve requests: clients can call one of them", [...serving]);
+    askForPackage(root, "several packages serve requests: clients can call one of them", [...serving]);
   if (chosen === undefined ? own.length > 0 : own.some(({ folder }) => folder === chosen)) return own;
   if (chosen !== undefined) return startsIn(search, containerOf(chosen), unbuilt);
   const startable = packages
@@ -276,7 +266,7 @@ function startsOfRoot(search: Search, chosen: string | undefined, unbuilt: strin
   const servers = startable.filter(({ folder, starts }) => hasServer(folder) || starts.some(listens));
   const [only, ...others] = (servers.length > 0 ? servers : startable).map(({ folder }) => folder);
   if (only === undefined) return startsIn(search, containerOf(root), unbuilt);
-  if (others.length > 0) ask(root, "several packages could be the service", [only, ...others]);
+  if (others.length > 0) askForPackage(root, "several packages could be the service", [only, ...others]);
   const rest = startable.filter(({ folder }) => folder !== only).map(({ folder }) => relative(root, folder));
   if (rest.length > 0)
     notes.add(
@@ -339,20 +329,15 @@ export function findStarts(
   const chosen = chosenPackage(search);
   const isEnough =
     built.length > 0 && (chosen === undefined || built.some(({ folder }) => folder === chosen));
-  const all =
-    entry === undefined
-      ? isEnough
-        ? built
-        : [...startsOfRoot(search, chosen, unbuilt), ...built]
-      : namedStart(search, entry, built, containers);
+  let all = built;
+  if (entry !== undefined) all = namedStart(search, entry, built, containers);
+  else if (!isEnough) all = [...startsOfRoot(search, chosen, unbuilt), ...built];
   const preferred = entry === undefined ? (chosen ?? root) : undefined;
   const isPreferred = ({ folder }: Start): boolean =>
     folder === preferred &&
     (chosen !== undefined || all.some((each) => relative(root, each.folder).startsWith("..")));
-  const [first, ...others] = withoutRepeats(search, [
-    ...all.filter(isPreferred),
-    ...all.filter((each) => !isPreferred(each)),
-  ]);
+  const preferredFirst = sortedBy(all, (each) => [!isPreferred(each)]);
+  const [first, ...others] = withoutRepeats(search, preferredFirst);
   if (first === undefined && unbuilt[0] !== undefined)
     throw new BlockedError(buildQuestion(root, unbuilt[0]));
   if (first === undefined)
@@ -362,21 +347,11 @@ export function findStarts(
   const script = [...readManifest(first.folder).scripts.keys()].find(
     (name) => others.length === 0 && /^(?:start:|dev:)?workers?(?::start|:dev)?$/.test(name),
   );
-  const workers =
-    script === undefined
-      ? []
-      : startsOf(
-          search,
-          first.container,
-          follow(["npm", "run", script], placeIn(search, first.container, first.folder)),
-        );
-  return [
-    first,
-    ...others,
-    ...workers
-      .slice(0, 1)
-      .map((each) => ({ ...each, steps: [], count: 1, launch: { ...each.launch, name: "worker" } })),
-  ];
+  if (script === undefined) return [first, ...others];
+  const started = follow(["npm", "run", script], placeIn(search, first.container, first.folder));
+  const [worker] = startsOf(search, first.container, started);
+  if (worker === undefined) return [first];
+  return [first, { ...worker, steps: [], count: 1, launch: { ...worker.launch, name: "worker" } }];
 }
 
 /** Matches names that are too generic to identify a program. */

@@ -2,6 +2,7 @@
 import { readdirSync } from "node:fs";
 import { fieldsOf, listOf, textOf } from "../../workloads/openapi/json.ts";
 import { isFile } from "../draft.ts";
+import { inDependencyOrder } from "../ranking.ts";
 import { readJson, readManifest, readYaml } from "./manifest.ts";
 import { matches } from "./shell.ts";
 import { basename, dirname, join, relative, resolve } from "../../nodejs/host/paths.ts";
@@ -46,6 +47,9 @@ function foldersIn(folder: string): string[] {
   }
 }
 
+const byName = (folders: readonly string[]): Workspace["packages"] =>
+  new Map(folders.map((each) => [readManifest(each).wholeName || basename(each), each]));
+
 /** Returns the workspace that contains `folder`, or a workspace without packages if there is none. */
 export function workspaceOf(folder: string): Workspace {
   for (let root = folder; ; root = dirname(root)) {
@@ -63,10 +67,7 @@ export function workspaceOf(folder: string): Workspace {
       patterns.length > 0 &&
       (root === folder || folders.some((each) => `${folder}/`.startsWith(`${each}/`)))
     )
-      return {
-        root,
-        packages: new Map(folders.map((each) => [readManifest(each).wholeName || basename(each), each])),
-      };
+      return { root, packages: byName(folders) };
     if (root === dirname(root)) return { root: folder, packages: new Map() };
   }
 }
@@ -77,14 +78,7 @@ export function packagesBelow(root: string): Workspace {
   const inside = foldersAt(root, ["*"]).filter(
     (each) => !/^(?:build|out|docs?|tests?|e2e|examples?)$/.test(basename(each)),
   );
-  return {
-    root,
-    packages: new Map(
-      declared.length > 0
-        ? declared
-        : inside.map((each) => [readManifest(each).wholeName || basename(each), each]),
-    ),
-  };
+  return { root, packages: declared.length > 0 ? new Map(declared) : byName(inside) };
 }
 
 /** Returns the folders of the packages that match names, folders or globs, as `--filter` does. No filter selects all. */
@@ -133,15 +127,7 @@ export function commandIn(from: string, folder: string, command: string): string
 /** Returns the workspace packages that a package depends on, directly or indirectly, in dependency order. */
 export function siblingsOf(folder: string): string[] {
   const { packages } = workspaceOf(folder);
-  const [seen, sorted] = [new Set([folder]), [] as string[]];
-  function visit(from: string): void {
-    for (const other of readManifest(from).dependencies.flatMap((name) => packages.get(name) ?? [])) {
-      if (seen.has(other)) continue;
-      seen.add(other);
-      visit(other);
-      sorted.push(other);
-    }
-  }
-  visit(folder);
-  return sorted;
+  const dependenciesOf = (from: string): string[] =>
+    readManifest(from).dependencies.flatMap((name) => packages.get(name) ?? []);
+  return inDependencyOrder([folder], dependenciesOf).slice(0, -1);
 }

@@ -27,11 +27,8 @@ function useOf(flags: unknown): FileUse {
   const { O_APPEND, O_RDWR, O_WRONLY } = fs.constants;
   if (typeof flags === "number")
     return flags & O_APPEND ? "append" : flags & (O_RDWR | O_WRONLY) ? "write" : "read";
-  return typeof flags !== "string" || !/[wa+]/.test(flags)
-    ? "read"
-    : /^a[sx]?$/.test(flags)
-      ? "append"
-      : "write";
+  if (typeof flags !== "string" || !/[wa+]/.test(flags)) return "read";
+  return /^a[sx]?$/.test(flags) ? "append" : "write";
 }
 
 /** Reports a file access. `isForRequests` defaults to true from the first request until the process exits. */

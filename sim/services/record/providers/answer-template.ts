@@ -1,4 +1,5 @@
 /** Turns a recorded third-party response into a template, with placeholders for echoed request values and freshly generated ones. */
+import { pushTo } from "../../../engine/kernel/collections.ts";
 import { isSecret } from "../../../engine/text/secret-names.ts";
 import { type Id, isObject, plainName, textOf } from "../../workloads/openapi/json.ts";
 import { isIdName, looksLikeId, type Played } from "../../workloads/recorded/providers/history.ts";
@@ -17,7 +18,7 @@ import type { Privacy } from "./privacy.ts";
 
 export type ProviderResponse = Pick<Entry, "headers" | "json" | "form" | "text">;
 
-export interface Surroundings {
+export interface CallContext {
   readonly privacy: Privacy;
   readonly atMs: number;
   /** Whether the call creates an object. If so, timestamps that match those of earlier calls are a coincidence. */
@@ -44,6 +45,10 @@ export interface Template {
 /** Two forms of a value: one that is safe to commit, and one that still contains the recorded data. */
 type Pair = readonly [shown: unknown, recorded: unknown];
 
+const unchanged = (text: string): Pair => [text, text];
+const joined = (pairs: readonly Pair[]): Pair =>
+  [0, 1].map((side) => pairs.map((pair) => pair[side]).join("")) as [string, string];
+
 const ITEMS_MAX = 3;
 const DISTINCT_LENGTH_MIN = 4;
 const NEAR_S = 400 * 86_400;
@@ -59,32 +64,27 @@ const isPlainXml = (text: string): boolean =>
     .replaceAll(/<[^<>']*>/g, "")
     .trim() === "";
 
+/** The characters for a generated id. The first pattern that matches the recorded id decides. */
+const ALPHABETS = [
+  [/^\d+$/, "0"],
+  [/^[\da-f]+$/, "x"],
+  [/^(?=.*[a-z]).*[A-Z]/s, "aA0"],
+  [/[a-z]/, "a0"],
+] as const;
+
 /** Returns a pattern for generating similar ids. It reveals only length and alphabet, and is long enough to avoid collisions. */
 function formOf(text: string): string {
   if (UUID.test(text)) return "uuid";
-  const alphabet = /^\d+$/.test(text)
-    ? "0"
-    : /^[\da-f]+$/.test(text)
-      ? "x"
-      : /[a-z]/.test(text)
-        ? /[A-Z]/.test(text)
-          ? "aA0"
-          : "a0"
-        : "A0";
+  const [, alphabet = "A0"] = ALPHABETS.find(([pattern]) => pattern.test(text)) ?? [];
   return `like.${"".padEnd(Math.min(64, Math.max(8, text.length)), alphabet)}`;
 }
 
 /** Turns a timestamp near the call into a `{{now+N}}` placeholder. The offset is rounded to one significant digit. */
 function timeOf(value: Id, atMs: number): string | undefined {
   const [isText, fraction] = TIME.exec(String(value)) ?? [];
-  const unit =
-    isText === undefined
-      ? Number(value) < atMs / 100
-        ? ".seconds"
-        : ".ms"
-      : fraction === undefined
-        ? ".whole"
-        : "";
+  const numberUnit = Number(value) < atMs / 100 ? ".seconds" : ".ms";
+  const textUnit = fraction === undefined ? ".whole" : "";
+  const unit = isText === undefined ? numberUnit : textUnit;
   const ms = isText === undefined ? Number(value) * (unit === ".ms" ? 1 : 1000) : Date.parse(isText);
   const seconds = Math.round((ms - atMs) / 60_000) * 60;
   if (!(Math.abs(seconds) < NEAR_S)) return undefined;
@@ -92,104 +92,114 @@ function timeOf(value: Id, atMs: number): string | undefined {
   return `{{now${ahead}${unit}${isText === undefined && typeof value === "string" ? "|text" : ""}}}`;
 }
 
-export function templateOf(answer: ProviderResponse, surroundings: Surroundings): Template {
-  const { privacy, atMs, isCreation, sources, linkToMade, isOwn, isSentBack } = surroundings;
-  const makes: Record<string, string> = {};
-  const made = new Map<string, Id>();
-  const values: string[] = [];
-  let makesIds = false;
-  /** The values that the response may echo, keyed by their text. Route words and ordinary headers are excluded. */
-  const links = new Map<string, { link: string; value: Id }[]>();
-  function offer(link: string, value: Id): void {
-    for (const text of new Set([
-      String(value),
-      /^\d+\.\d+$/.test(String(value)) ? String(Number(value)) : String(value),
-    ]))
-      links.set(text, [...(links.get(text) ?? []), { link, value }]);
-  }
-  for (const { name, values: sent } of sources)
-    for (const [place, value] of sent) {
-      const isOfRoute = place.startsWith("path.") && privacy.isRouteWord(String(value));
-      if (
-        typeof value === "boolean" ||
-        value === "" ||
-        isOfRoute ||
-        (place.startsWith("header.") && !looksLikeId(value))
-      )
-        continue;
-      if (isCreation && name !== "" && timeOf(value, atMs)?.search(/[+-]/) === -1) continue;
-      offer(name === "" ? place : `${name}.${place}`, value);
-    }
+export function templateOf({ headers, ...body }: ProviderResponse, context: CallContext): Template {
+  const builder = new TemplateBuilder(context);
+  const shownBody = builder.visit(body, [], false) as ProviderResponse;
+  const shownHeaders = headers && (builder.visit({ headers }, [], false) as ProviderResponse);
+  const { makes, made, makesIds, values } = builder;
+  return {
+    answer: { ...(made.size > 0 && { makes }), ...shownHeaders, ...shownBody },
+    made,
+    makesIds,
+    values,
+  };
+}
 
-  function linkTo(value: Id, name: string): string | undefined {
+class TemplateBuilder {
+  readonly makes: Record<string, string> = {};
+  readonly made = new Map<string, Id>();
+  readonly values: string[] = [];
+  makesIds = false;
+  /** The values that the response may echo, keyed by their text. Route words and ordinary headers are excluded. */
+  private readonly links = new Map<string, { link: string; value: Id }[]>();
+  private readonly context: CallContext;
+  private readonly privacy: Privacy;
+
+  constructor(context: CallContext) {
+    const { privacy, atMs, isCreation, sources } = context;
+    this.context = context;
+    this.privacy = privacy;
+    for (const { name, values } of sources)
+      for (const [place, value] of values) {
+        if (typeof value === "boolean" || value === "") continue;
+        if (place.startsWith("path.") && privacy.isRouteWord(String(value))) continue;
+        if (place.startsWith("header.") && !looksLikeId(value)) continue;
+        if (isCreation && name !== "" && timeOf(value, atMs)?.search(/[+-]/) === -1) continue;
+        this.offer(name === "" ? place : `${name}.${place}`, value);
+      }
+  }
+
+  private offer(link: string, value: Id): void {
     const text = String(value);
-    const all = links.get(text) ?? [];
+    for (const form of new Set([text, /^\d+\.\d+$/.test(text) ? String(Number(value)) : text]))
+      pushTo(this.links, form, { link, value });
+  }
+
+  private linkTo(value: Id, name: string): string | undefined {
+    const text = String(value);
+    const all = this.links.get(text) ?? [];
     const [own, other] = [plainName(name), ({ link }: { link: string }) => plainName(nameAt(link))];
     // Small numbers and words from the source code often match by chance, so they are echoes only if the field names match.
-    const isCommon = isSmall(text) || text.length < 3 || privacy.stays(text);
+    const isCommon = isSmall(text) || text.length < 3 || this.privacy.stays(text);
     const isIdOfPath = ({ link }: { link: string }) => isIdName(name) && /(?:^|\.)(?:path|made)\./.test(link);
     const found =
       all.find((each) => other(each) === own) ??
       all.find((each) => !isCommon || own.includes(other(each)) || isIdOfPath(each));
-    if (found === undefined)
-      return isCommon ? undefined : linkToMade(text)?.concat(typeof value === "number" ? "|number" : "|text");
-    return (
-      found.link +
-      (typeof value === typeof found.value ? "" : typeof value === "number" ? "|number" : "|text")
-    );
+    const conversion = typeof value === "number" ? "|number" : "|text";
+    if (found === undefined) return isCommon ? undefined : this.context.linkToMade(text)?.concat(conversion);
+    return typeof value === typeof found.value ? found.link : found.link + conversion;
   }
 
-  function make(value: Id, path: readonly string[], template: string): string {
+  private make(value: Id, path: readonly string[], template: string): string {
     const base =
       path
         .slice(1)
-        .filter((name) => !/^\d+$/.test(name) && privacy.isName(name))
+        .filter((name) => !/^\d+$/.test(name) && this.privacy.isName(name))
         .slice(-2)
         .map(partOf)
         .join("-") || "value";
     let label = base;
-    for (let count = 2; Object.hasOwn(makes, label); count++) label = `${base}-${count}`;
-    makes[label] = template;
-    made.set(`made.${label}`, value);
-    offer(`made.${label}`, value);
+    for (let count = 2; Object.hasOwn(this.makes, label); count++) label = `${base}-${count}`;
+    this.makes[label] = template;
+    this.made.set(`made.${label}`, value);
+    this.offer(`made.${label}`, value);
     return `made.${label}`;
   }
 
   /** If the value is an id or token that the provider generated for this call, registers it and returns its placeholder path. */
-  function makeId(value: Id, path: readonly string[], name: string): string | undefined {
+  private makeId(value: Id, path: readonly string[], name: string): string | undefined {
     const text = String(value);
     // JWTs are excluded, because the service may decode them and a random string would fail.
     if (
       !/^[\w.:~+=|-]+$/.test(text) ||
       JWT.test(text) ||
-      (!/^\d+$/.test(text) && privacy.stays(text)) ||
-      !isOwn(text)
+      (!/^\d+$/.test(text) && this.privacy.stays(text)) ||
+      !this.context.isOwn(text)
     )
       return undefined;
     const isId = isIdName(name) && /\d/.test(text) && value !== 0;
-    if (!isId && !looksLikeId(value) && !isSentBack(text, name)) return undefined;
-    makesIds = true;
-    const prefix = isSecret(name, text) ? "" : privacy.prefixOf(text);
-    return make(
+    if (!isId && !looksLikeId(value) && !this.context.isSentBack(text, name)) return undefined;
+    this.makesIds = true;
+    const prefix = isSecret(name, text) ? "" : this.privacy.prefixOf(text);
+    return this.make(
       value,
       path,
       `${prefix}{{${formOf(text.slice(prefix.length))}${typeof value === "number" ? "|number" : ""}}}`,
     );
   }
 
-  const linked = (link: string, value: Id, name: string): Pair => [
-    privacy.isLink(link) ? `{{${link}}}` : privacy.shown(value, name),
-    `{{${link}}}`,
-  ];
+  private linked(link: string, value: Id, name: string): Pair {
+    return [this.privacy.isLink(link) ? `{{${link}}}` : this.privacy.shown(value, name), `{{${link}}}`];
+  }
 
   /** Replaces known values inside a string with placeholders. A URL or path may also introduce a new id. */
-  function ofText(text: string, path: readonly string[], name: string): Pair | undefined {
+  private ofText(text: string, path: readonly string[], name: string): Pair | undefined {
     const isAddress = ADDRESS.test(text);
     const known = new Map<string, string>();
-    for (const [value, [first]] of links) {
+    for (const [value, [first]] of this.links) {
       const isDistinct =
         value.length >= DISTINCT_LENGTH_MIN
-          ? !privacy.stays(value) || /\d/.test(value)
+          ? !this.privacy.stays(value) || /\d/.test(value)
           : isAddress && /(?:^|\.)(?:path|made)\./.test(first?.link ?? "");
       for (const form of isDistinct && !/\p{Cs}/u.test(value) ? [encodeURIComponent(value), value] : [])
         if (text.includes(form))
@@ -208,57 +218,61 @@ export function templateOf(answer: ProviderResponse, surroundings: Surroundings)
         : text.split(new RegExp(`(?<![A-Za-z\\d])(${forms.join("|")})(?![A-Za-z\\d])`));
     if (pieces.length === 1 && !isAddress) return undefined;
     const pairs = pieces.flatMap((piece, at): Pair[] => {
-      if (at % 2 === 1) return [linked(known.get(piece) as string, piece, name)];
-      if (/\s/.test(text)) return [[/[\p{L}\d]/u.test(piece) ? privacy.shown(piece, "") : piece, piece]];
+      if (at % 2 === 1) return [this.linked(known.get(piece) as string, piece, name)];
+      if (/\s/.test(text)) return [[/[\p{L}\d]/u.test(piece) ? this.privacy.shown(piece, "") : piece, piece]];
       // Split off the URL's host and port, so that they are not mistaken for ids.
       const [host = ""] = /^\w+:\/\/[^/?#]*/.exec(piece) ?? [];
       return [host, piece.slice(host.length)].flatMap((part, isPath) =>
         part.split(isPath ? (isAddress ? /([/?&=#]+)/ : /(_+)/) : /([:/.@]+)/).map((word, isSign): Pair => {
           if (isSign % 2 === 1 || word === "") return [word, word];
-          const link = isPath ? (linkToMade(word) ?? makeId(word, path, "")) : undefined;
-          return link === undefined ? [privacy.shownInAddress(word), word] : linked(link, word, "");
+          const link = isPath ? (this.context.linkToMade(word) ?? this.makeId(word, path, "")) : undefined;
+          return link === undefined ? [this.privacy.shownInAddress(word), word] : this.linked(link, word, "");
         }),
       );
     });
-    return [pairs.map(([shown]) => shown).join(""), pairs.map(([, recorded]) => recorded).join("")];
+    return joined(pairs);
   }
 
-  function ofValue(value: Id, path: readonly string[], name: string): Pair {
-    const time = timeOf(value, atMs);
+  private ofValue(value: Id, path: readonly string[], name: string): Pair {
+    const time = timeOf(value, this.context.atMs);
     const link =
-      linkTo(value, name) ?? (time === undefined || isIdName(name) ? undefined : make(value, path, time));
-    const inner = link === undefined && typeof value === "string" ? ofText(value, path, name) : undefined;
-    const id = link ?? (inner === undefined ? makeId(value, path, name) : undefined);
-    return inner ?? (id === undefined ? [privacy.shown(value, name), value] : linked(id, value, name));
+      this.linkTo(value, name) ??
+      (time === undefined || isIdName(name) ? undefined : this.make(value, path, time));
+    const inner =
+      link === undefined && typeof value === "string" ? this.ofText(value, path, name) : undefined;
+    const id = link ?? (inner === undefined ? this.makeId(value, path, name) : undefined);
+    return (
+      inner ?? (id === undefined ? [this.privacy.shown(value, name), value] : this.linked(id, value, name))
+    );
   }
 
-  function ofXml(text: string): Pair {
+  private ofXml(text: string): Pair {
     const pairs: Pair[] = [];
     let end = 0;
-    const markup = (piece: string): Pair => [piece, piece];
+
     for (const { 0: value, 1: tag, 2: attribute = "", index } of text.matchAll(XML_VALUE)) {
       const isOfXml = /^(?:xmlns|version$|encoding$)/.test(attribute);
       pairs.push(
-        markup(text.slice(end, index)),
-        isOfXml ? [value, value] : ofValue(value, ["text", tag ?? attribute], tag ?? attribute),
+        unchanged(text.slice(end, index)),
+        isOfXml ? [value, value] : this.ofValue(value, ["text", tag ?? attribute], tag ?? attribute),
       );
       end = index + value.length;
     }
-    pairs.push(markup(text.slice(end)));
-    return [pairs.map(([shown]) => shown).join(""), pairs.map(([, recorded]) => recorded).join("")];
+    pairs.push(unchanged(text.slice(end)));
+    return joined(pairs);
   }
 
-  /** @param isPrivate whether `data` is inside a field that the committed file omits */
-  function visit(data: unknown, path: readonly string[], isPrivate: boolean): unknown {
+  /** Returns `data` with placeholders. `isPrivate` is true inside a field that the committed file omits. */
+  visit(data: unknown, path: readonly string[], isPrivate: boolean): unknown {
     if (typeof data === "string" || typeof data === "number") {
       const name = path.findLast((each) => !/^\d+$/.test(each)) ?? "";
       const [shown, recorded] =
         path.join() === "text" && isPlainXml(String(data))
-          ? ofXml(String(data))
+          ? this.ofXml(String(data))
           : path.at(-1) === "content-type"
             ? [String(data).replace(/;(?! *charset).*/, ""), data]
-            : ofValue(data, path, name);
-      if (!isPrivate && shown !== recorded) values.push(JSON.stringify(path), JSON.stringify(recorded));
+            : this.ofValue(data, path, name);
+      if (!isPrivate && shown !== recorded) this.values.push(JSON.stringify(path), JSON.stringify(recorded));
       return isPrivate ? recorded : shown;
     }
     if (!Array.isArray(data) && !isObject(data)) return data;
@@ -274,23 +288,13 @@ export function templateOf(answer: ProviderResponse, surroundings: Surroundings)
       : keys.toSorted((a, b) => weight(data[a]) - weight(data[b]))) {
       const isShown = Array.isArray(data)
         ? Number(key) < ITEMS_MAX
-        : path.length === 0 || path[0] === "headers" || privacy.isName(key);
-      const value = visit(Reflect.get(data, key), [...path, key], isPrivate || !isShown);
+        : path.length === 0 || path[0] === "headers" || this.privacy.isName(key);
+      const value = this.visit(Reflect.get(data, key), [...path, key], isPrivate || !isShown);
       if (isPrivate || isShown) fields.set(key, value);
-      else values.push(`+${JSON.stringify([...path, key])}`, JSON.stringify(value));
+      else this.values.push(`+${JSON.stringify([...path, key])}`, JSON.stringify(value));
     }
     return Array.isArray(data)
       ? [...fields.values()]
       : Object.fromEntries(keys.filter((key) => fields.has(key)).map((key) => [key, fields.get(key)]));
   }
-
-  const { headers, ...body } = answer;
-  const shownBody = visit(body, [], false) as ProviderResponse;
-  const shownHeaders = headers && (visit({ headers }, [], false) as ProviderResponse);
-  return {
-    answer: { ...(made.size > 0 && { makes }), ...shownHeaders, ...shownBody },
-    made,
-    makesIds,
-    values,
-  };
 }

@@ -1,5 +1,6 @@
 /** Selects the few recorded calls that a provider stub needs: for each kind of request, the successive responses for one object. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
+import { type Rank, sortedBy } from "../../init/ranking.ts";
 import { leavesOf } from "../../workloads/openapi/json.ts";
 import type { LinkedCall } from "./link-calls.ts";
 
@@ -44,18 +45,12 @@ export function chooseCalls(calls: readonly LinkedCall[]): LinkedCall[] {
         all.filter((each, at) => at === 0 || answerOf(each) !== answerOf(all[at - 1] as LinkedCall)),
       );
       // Prefer the object whose calls progressed furthest. On a tie, take the last one.
-      const rank = (all: readonly LinkedCall[]) => [
-        Number(all.some(succeeds)),
+      const rank = (all: readonly LinkedCall[]): Rank => [
+        all.some(succeeds),
         all.length,
         literalCount(all.at(-1) as LinkedCall),
       ];
-      const best = sequences.reduce((one, other) =>
-        (rank(one)
-          .map((number, at) => number - (rank(other)[at] as number))
-          .find(Boolean) ?? 0) > 0
-          ? one
-          : other,
-      );
+      const best = sortedBy(sequences, rank).at(-1) as LinkedCall[];
       return best
         .toSpliced(ANSWERS_MAX - 1, best.length - ANSWERS_MAX)
         .map((each) => ({ ...each, entry: { ...each.entry, after: after || undefined } }));

@@ -1,6 +1,6 @@
 /** Walks through the recorded calls to one provider in the order that its stub will see them, and builds a file entry for each. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
-import { leavesOf } from "../../workloads/openapi/json.ts";
+import { leavesOf, textsIn } from "../../workloads/openapi/json.ts";
 import {
   callsAbout,
   isIdName,
@@ -30,11 +30,11 @@ export interface LinkedCall extends DecodedCall {
   readonly played: Played;
 }
 
+type Relations = ReturnType<typeof relate>;
+
 /** At most this many request fields are kept for matching. More would not distinguish requests any better. */
 const FIELDS_MAX = 12;
 const SIBLINGS_MAX = 4;
-
-const textsOf = ({ answer }: DecodedCall): string[] => leavesOf(answer).map(([, value]) => String(value));
 
 /**
  * Finds the request field that names the operation when several share a route. Its values must be words from the program's source
@@ -61,12 +61,46 @@ function operationPlace(same: readonly DecodedCall[], privacy: Privacy): string 
       typeof word === "string" &&
       /^[A-Za-z][\w.:-]*$/.test(word) &&
       privacy.stays(word) &&
-      !textsOf(each).includes(word);
+      !textsIn(each.answer).includes(word);
     return same.every((each) => isWord(each)) && new Set(worked.map(shapeOf)).size > 1;
   });
 }
 
-/** @param constants values that are not specific to one object, such as an account id */
+/** Returns what the provider file shows for one request value: a reference to a generated id, the value itself, or `*`. */
+function shownValue(
+  place: string,
+  call: SentCall,
+  { origins }: Relations,
+  privacy: Privacy,
+): string | boolean {
+  const [value = "", [origin, first = ""] = []] = [call.values.get(place), origins.get(place)];
+  if (first.startsWith("made.")) return `{{${origin?.name}.${first}}}`;
+  if (typeof value === "boolean") return value;
+  const isWord = typeof value === "string" && !place.startsWith("path.") && !/^[\d.]+$/.test(value);
+  return isWord && privacy.shown(value, nameAt(place)) === value ? value : ANY;
+}
+
+/** Returns the query or body fields by which the stub recognizes the call. */
+function matchedFields(
+  part: "query" | "sent",
+  call: SentCall,
+  relations: Relations,
+  privacy: Privacy,
+): object {
+  const places = [...call.values.keys()].filter(
+    (place) => place.startsWith(`${part}.`) && privacy.isPlace(place) && !/\.[1-9]\d*(?:\.|$)/.test(place),
+  );
+  const kept = places.toSorted((a, b) => a.split(".").length - b.split(".").length).slice(0, FIELDS_MAX);
+  return kept.length === 0
+    ? {}
+    : {
+        [part]: Object.fromEntries(
+          kept.map((place) => [place.slice(part.length + 1), shownValue(place, call, relations, privacy)]),
+        ),
+      };
+}
+
+/** Builds an entry for each call. `constants` are values that are not specific to one object, such as an account id. */
 export function linkCalls(
   calls: readonly DecodedCall[],
   privacy: Privacy,
@@ -83,7 +117,7 @@ export function linkCalls(
       same[0].call.operation === undefined ? operationPlace(same, privacy) : undefined,
     ]),
   );
-  const texts = new Map(calls.map((each) => [each, new Set(textsOf(each))]));
+  const texts = new Map(calls.map((each) => [each, new Set(textsIn(each.answer))]));
   /** For each value, the index of the last call that sends it, and whether it is sent as an id. */
   const sentLast = new Map<string, { at: number; isId: boolean }>();
   for (const [at, { call }] of calls.entries())
@@ -142,29 +176,10 @@ export function linkCalls(
       if (!template.answer.makes?.[place.slice(5)]?.startsWith("{{now") && !linksToMade.has(String(value)))
         linksToMade.set(String(value), `${name}.${place}`);
 
-    function shown(place: string): string | number | boolean {
-      const [value = "", [origin, first = ""] = []] = [call.values.get(place), relations.origins.get(place)];
-      if (first.startsWith("made.")) return `{{${origin?.name}.${first}}}`;
-      return typeof value === "boolean" ||
-        (typeof value === "string" &&
-          !place.startsWith("path.") &&
-          !/^[\d.]+$/.test(value) &&
-          privacy.shown(value, nameAt(place)) === value)
-        ? value
-        : ANY;
-    }
-    function fieldsOf(part: "query" | "sent") {
-      const places = [...call.values.keys()].filter(
-        (place) =>
-          place.startsWith(`${part}.`) && privacy.isPlace(place) && !/\.[1-9]\d*(?:\.|$)/.test(place),
-      );
-      const kept = places.toSorted((a, b) => a.split(".").length - b.split(".").length).slice(0, FIELDS_MAX);
-      return kept.length === 0
-        ? {}
-        : { [part]: Object.fromEntries(kept.map((place) => [place.slice(part.length + 1), shown(place)])) };
-    }
     const path = pathOf(
-      call.segments.map((segment, index) => (isOpen(segment) ? String(shown(`path.${index}`)) : segment)),
+      call.segments.map((segment, index) =>
+        isOpen(segment) ? String(shownValue(`path.${index}`, call, relations, privacy)) : segment,
+      ),
     );
     const after = callsAbout(relations, last).find((each) => !each.call.isRead && each.name !== name)?.name;
     last = played(name, call, relations, template.made, last);
@@ -172,8 +187,8 @@ export function linkCalls(
       name,
       request: [call.method, path, operation ?? []].flat().join(" "),
       after,
-      ...fieldsOf("query"),
-      ...fieldsOf("sent"),
+      ...matchedFields("query", call, relations, privacy),
+      ...matchedFields("sent", call, relations, privacy),
       ...(status !== 200 && { status }),
       ...template.answer,
     };

@@ -7,6 +7,7 @@ import { leavesOf, parsedJson } from "../../workloads/openapi/json.ts";
 import { nameAt } from "../../workloads/recorded/providers/sent-values.ts";
 import type { Sources } from "../../workloads/recorded/script/project-sources.ts";
 import { valuesText } from "../../workloads/recorded/script/values-file.ts";
+import type { ProviderResponse } from "./answer-template.ts";
 import { decodeRequest } from "./call-limit.ts";
 import { chooseCalls } from "./choose-calls.ts";
 import { type DecodedCall, linkCalls } from "./link-calls.ts";
@@ -59,14 +60,9 @@ function decoded(recorded: RecordedCall, { sources }: ProviderContext): DecodedC
         (!OF_TRANSPORT.test(name) &&
           (sources.has(name) || sources.has(name.replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase())))),
   );
-  const body =
-    json !== undefined
-      ? { json: json as never }
-      : isForm
-        ? { form: Object.fromEntries(new URLSearchParams(text)) }
-        : text === ""
-          ? {}
-          : { text };
+  let body: ProviderResponse = text === "" ? {} : { text };
+  if (json !== undefined) body = { json: json as never };
+  else if (isForm) body = { form: Object.fromEntries(new URLSearchParams(text)) };
   return {
     origin,
     atMs,

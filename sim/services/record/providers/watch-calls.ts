@@ -1,6 +1,7 @@
 /** Records a real process's outgoing HTTP calls. It runs inside the user's service, so it never changes traffic or throws. */
 import { subscribe } from "node:diagnostics_channel";
 import { ClientRequest, type IncomingMessage } from "node:http";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import { Body } from "../../wire/http-body.ts";
 import { lookBefore } from "../look-before.ts";
 
@@ -70,8 +71,7 @@ interface UndiciMessage {
 /** Calls `note` after each response of `node:http`, `node:https`, `fetch` and undici. `node:http2` is not covered. */
 export function watchCalls(note: (call: RecordedCall) => void): void {
   const calls = new WeakMap<object, Call>();
-  const callOf = (request: object): Call =>
-    calls.get(request) ?? (calls.set(request, new Call()).get(request) as Call);
+  const callOf = (request: object): Call => memoized(calls, request, () => new Call());
   const on = <Message>(channel: string, look: (message: Message) => void): void =>
     subscribe(channel, guarded(look) as (message: unknown) => void);
 

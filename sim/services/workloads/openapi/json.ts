@@ -16,6 +16,15 @@ export function mapFields<T>(value: unknown, change: (field: unknown, name: stri
   );
 }
 
+export function filterFields<T>(
+  fields: Readonly<Record<string, T>>,
+  keeps: (field: T, name: string) => boolean,
+): Record<string, T> {
+  return Object.fromEntries(Object.entries(fields).filter(([name, field]) => keeps(field, name)));
+}
+
+export const definedFields = (fields: Fields): Fields => filterFields(fields, (field) => field !== undefined);
+
 export const withLowerCaseNames = <T>(fields: Readonly<Record<string, T>>): Record<string, T> =>
   Object.fromEntries(Object.entries(fields).map(([name, value]) => [name.toLowerCase(), value]));
 
