@@ -6,12 +6,12 @@ import { amend } from "./amend.ts";
 import { endingsIn, loggedErrorsIn, missingTablesIn, notesOn, otherPortsIn, whyDown } from "./boot-notes.ts";
 import { type Draft, isFixed, variablesOf } from "./draft.ts";
 import { clearFirstAccount, fillFirstAccount } from "./first-account.ts";
-import { createHome } from "./home.ts";
+import { addHomes, withoutHome } from "./home.ts";
 import { firstDatabase } from "./machines.ts";
 import { kindOfVariable, SECRET_VARIABLE, URL_VARIABLE } from "./placeholders.ts";
 import { createExploringBudget } from "./observe/exploring-budget.ts";
 import { withBodyReads } from "./observe/body-reads.ts";
-import { type Boot, boot, type Setting, troubleOf } from "./observe/boot.ts";
+import { type Boot, boot, type BootInputs, troubleOf } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
 import { sortedBy } from "./ranking.ts";
 import { wantedBy } from "./variable-rules.ts";
@@ -42,13 +42,13 @@ const NAMES_MAX = 15;
 /** @throws ProgramError, SystemFileError if a program or the machine file cannot be loaded */
 export async function discover(
   draft: Draft,
-  setting: Setting,
+  inputs: BootInputs,
   answered: Answered,
   onBoot: (count: number) => void,
 ): Promise<Discovery> {
-  const { existing } = setting;
+  const { existing } = inputs;
   const [{ name }] = draft.apps;
-  const explorer = await createExplorer(draft, setting, answered);
+  const explorer = await createExplorer(draft, inputs, answered);
   const { script, user, collections } = explorer;
   const setsUp = script?.steps.some(
     ({ isSignIn, method, path }) =>
@@ -56,7 +56,7 @@ export async function discover(
   );
   if (setsUp === true && user === undefined) clearFirstAccount(draft.apps[0]);
   else if (existing === undefined || user !== undefined) fillFirstAccount(draft.apps[0], user !== undefined);
-  const home = createHome(existing === undefined ? draft.apps : []);
+  const unreadHomes = addHomes(existing === undefined ? draft.apps : []);
   return withBodyReads(async (reads) => {
     let failed: Discovery | undefined;
     /** The last result in which the program served requests. It is the fallback if a later correction breaks the program. */
@@ -69,14 +69,16 @@ export async function discover(
       onBoot(count);
       if (kept === undefined) notes = new Set();
       const explore = explorer.forNextBoot(reads, notes);
-      const booted = await boot(draft, { ...setting, recordedMs: script?.recordedMs }, (...running) =>
+      const booted = await boot(draft, { ...inputs, recordedMs: script?.recordedMs }, (...running) =>
         kept === undefined ? explore(...running) : Promise.resolve(kept),
       );
       const { working, result } = booted;
-      home.note(booted);
+      for (const [app, { readsHome }] of booted.seen) if (readsHome === true) unreadHomes.delete(app.name);
       const explored = (): Discovery => {
         const all = new Set([...working.notes, ...notes, ...notesOn(booted)]);
-        const apps = result === undefined ? working.apps : home.withoutUnread(working.apps);
+        const apps = working.apps.map((app) =>
+          result !== undefined && unreadHomes.has(app.name) ? withoutHome(app) : app,
+        ) as Draft["apps"];
         return {
           draft: { ...working, apps, notes: all, ...failedSetupIn(booted) },
           missingTables: missingTablesIn(booted),

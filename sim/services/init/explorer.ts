@@ -8,7 +8,7 @@ import { type App, type Draft, pathFrom, publicVariables, startVariables, type V
 import type { ExampleRequest } from "./example-request.ts";
 import { accountsInVariables } from "./first-account.ts";
 import type { RequestWatch } from "./observe/body-reads.ts";
-import type { Setting, Visit } from "./observe/boot.ts";
+import type { BootInputs, Visit } from "./observe/boot.ts";
 import { createCaller } from "./observe/caller.ts";
 import { choosePort } from "./observe/choose-port.ts";
 import { type Description, descriptionFiles, tryDescription } from "./observe/descriptions.ts";
@@ -41,8 +41,8 @@ function readSources(program: string, healthPath = "") {
   return { texts, paths, hasGraphql: isAbsolute(program) && mayUseGraphql(program) };
 }
 
-export async function createExplorer(draft: Draft, setting: Setting, answered: Answered) {
-  const { file, existing } = setting;
+export async function createExplorer(draft: Draft, inputs: BootInputs, answered: Answered) {
+  const { file, existing } = inputs;
   const [{ name, folder, healthPath }] = draft.apps;
   const descriptions: Description[] = [];
   for (const path of descriptionFiles(folder).map((each) => pathFrom(draft.root, each)))
@@ -90,7 +90,7 @@ export async function createExplorer(draft: Draft, setting: Setting, answered: A
     draft.notes.add(`${path} is a Postman collection: to send its requests, give it with --from`);
   const user = script && userOf(script);
   const isPortOpen =
-    setting.port === undefined && (existing?.operations === undefined || answered.recording !== undefined);
+    inputs.port === undefined && (existing?.operations === undefined || answered.recording !== undefined);
 
   /**
    * Returns the function that explores the API in the next boot. Reads the sources now, since a running simulation cannot wait

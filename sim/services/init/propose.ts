@@ -31,7 +31,7 @@ import { secretVariables, withoutSecrets } from "./secret-answers.ts";
 import { accountVariables, setupOf } from "./setup-answer.ts";
 import { join, resolve } from "../nodejs/host/paths.ts";
 
-export interface Request {
+export interface InitRequest {
   /** The folder that contains the machine file. */
   readonly root: string;
   /** The machine file's name. By default it is derived from the project's name. */
@@ -61,7 +61,7 @@ export interface Proposal {
  * Boots and explores the project, and returns the proposed machine file.
  * @throws InitError, BlockedError or UnreadableError; SystemFileError or ProgramError if the machine file cannot be read
  */
-export async function propose(request: Request): Promise<Proposal> {
+export async function propose(request: InitRequest): Promise<Proposal> {
   const { root, cache, onBoot } = request;
   let { answers } = request;
   forgetOwnCode();
@@ -127,7 +127,7 @@ export async function propose(request: Request): Promise<Proposal> {
 }
 
 /** Reads the project. If its files do not lead to a program, an existing machine file is enough to continue. */
-function locate({ root, file, entry, answers }: Request): {
+function locate({ root, file, entry, answers }: InitRequest): {
   file: string;
   project: Draft | undefined;
   read: string[];

@@ -39,9 +39,9 @@ export function withoutSecrets(
     secrets[name] = value;
     return secretReference(name);
   }
-  /** Returns an unused name for a secret. A login body may contain several, such as a password and an OAuth client secret. */
-  const freeName = (name: string, value: string): string =>
-    (secrets[name] ?? value) === value ? name : freeName(`${name}_2`, value);
+  /** Returns a name that holds no other secret, here or among `stored`. A login body may contain several secrets. */
+  const freeName = (name: string, value: string, stored: Readonly<Variables> = {}): string =>
+    (secrets[name] ?? stored[name] ?? value) === value ? name : freeName(`${name}_2`, value, stored);
   const variables = secretVariables(answers);
   const draft = structuredClone(discovery.draft);
   for (const [name, value] of Object.entries(variables)) draft.apps[0].env[name] = refer(name, value);
@@ -51,16 +51,14 @@ export function withoutSecrets(
     for (const [name, value] of Object.entries(variables))
       if (settings.password === value) settings.password = refer(name, value);
 
-  /** Also avoids the names of stored secrets, because a setup step from an earlier `init` may still need their values. */
-  const stepName = (name: string, value: string): string =>
-    (secrets[name] ?? kept[name] ?? value) === value ? name : stepName(`${name}_2`, value);
   function inStep(text: string, isSecret: boolean): string {
     const known = Object.entries({ ...variables, ...account }).filter(
       ([name, value]) => value !== "" && (name !== "CACHE_SIM_USER" || !isGeneric(value)),
     );
     if (!isSecret && !known.some(([, value]) => text.includes(value))) return text;
     const [name = "SETUP_SECRET"] = known.find(([, value]) => value === text) ?? [];
-    return refer(stepName(name, text), text);
+    // Avoid the names of stored secrets, because a setup step from an earlier `init` may still need their values.
+    return refer(freeName(name, text, kept), text);
   }
   draft.setup &&= {
     ...draft.setup,

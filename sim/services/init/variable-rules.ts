@@ -29,7 +29,7 @@ interface Signs {
   /** Whether the program's error output mentions the variable. */
   readonly isNamed: boolean;
   /** Whether the program failed to reach a backend of this `kind`. */
-  readonly isAstray: boolean;
+  readonly isUnreached: boolean;
   readonly isDown: boolean;
   /** Whether the program is down or has responded with a 5xx status. */
   readonly hasFailed: boolean;
@@ -41,19 +41,12 @@ interface Signs {
   /** Whether the variable is an account's user name or password, and the program read its counterpart too. */
   readonly isPaired: boolean;
   /** The program's error output. */
-  readonly said: string;
-}
-
-interface VariableRule {
-  readonly name: string;
-  readonly applies: (signs: Signs) => boolean;
-  /** Computes the variable's value. Defaults to `placeholder`. */
-  readonly value?: (variable: string) => string;
+  readonly errorText: string;
 }
 
 const isAddress = (name: string): boolean => URL_VARIABLE.test(name) || HOST_VARIABLE.test(name);
-const isOfLostServer = ({ name, kind, isAstray, isWanted }: Signs): boolean =>
-  isWanted && isServer(kind) && isAstray && !/TEST|SHADOW/.test(name);
+const isOfUnreachedServer = ({ name, kind, isUnreached, isWanted }: Signs): boolean =>
+  isWanted && isServer(kind) && isUnreached && !/TEST|SHADOW/.test(name);
 const isOwnSetting = ({ kind, isWanted }: Signs): boolean => isWanted && !isServer(kind);
 const mayHaveFailedFor = (signs: Signs): boolean =>
   isOwnSetting(signs) && signs.hasFailed && !signs.hasOtherCause && !hasDefault(signs.name, signs.readAt);
@@ -72,84 +65,58 @@ function longSecret(complaint: string): string {
   return "0123456789abcdef".repeat(64).slice(0, Number(length));
 }
 
-/** The first rule that applies supplies the variable's value. */
-const RULES: readonly VariableRule[] = [
-  {
-    name: "set the variables of the first account, if no login works",
-    applies: ({ name, lacksLogin, isPaired }) =>
-      lacksLogin && (FIRST_ACCOUNT.test(name) || isPaired) && !OF_OTHERS.test(name),
-    value: accountValue,
-  },
-  {
-    name: "set the password variable of a single-user server, if no login works",
-    applies: ({ name, lacksLogin, isWanted, readAt }) =>
-      lacksLogin && isWanted && isPassword(name) && !OF_OTHERS.test(name) && !hasDefault(name, readAt),
-    value: accountValue,
-  },
-  {
-    name: "set the API key variable, if no login works",
-    applies: ({ name, lacksLogin, isWanted }) => lacksLogin && isWanted && KEY_VARIABLE.test(name),
-  },
-  {
-    name: "turn off the TLS variable, if a simulated database rejected TLS",
-    applies: ({ name, kind, said }) =>
-      isServer(kind) &&
-      /(?:SSL|TLS)(?:_ENABLED?|_?MODE)?$/.test(name) &&
-      /does not support (?:SSL|secure)/.test(said),
-    value: (name) => (name.endsWith("MODE") ? "disable" : "false"),
-  },
-  { name: "an error names it", applies: ({ isNamed }) => isNamed },
-  {
-    name: "set the home folder variable, if a path was undefined",
-    applies: ({ name, isDown, said }) =>
-      name === "HOME" && isDown && /"paths?(?:\[\d\])?" argument/.test(said),
-  },
-  {
-    name: "set the address variable of a server that the program did not reach",
-    applies: (signs) => isOfLostServer(signs) && (isAddress(signs.name) || signs.name.endsWith("PORT")),
-  },
-  {
-    name: "set the name variable of a database that the program did not reach",
-    applies: (signs) =>
-      isOfLostServer(signs) &&
-      signs.kind !== "redis" &&
-      /(?:NAME|DATABASE|DB)$/.test(signs.name) &&
-      !signs.name.includes("USER"),
-  },
-  {
-    name: "set the login variables of an SQL database that the program did not reach",
-    applies: (signs) =>
-      isOfLostServer(signs) &&
-      signs.kind !== "redis" &&
-      signs.kind !== "mongodb" &&
-      /USER|PASS/.test(signs.name),
-  },
-  {
-    name: "set the variable of a secret or mail account, if the program failed",
-    applies: (signs) =>
-      (SECRET_VARIABLE.test(signs.name) || /(?:MAIL|SMTP).*USER/.test(signs.name)) && mayHaveFailedFor(signs),
-  },
-  {
-    // Be careful with config libraries: they may have defaults that we cannot see, and reject a duration in the wrong unit.
-    name: "an expiry, after a failure",
-    applies: (signs) =>
-      signs.name.includes("EXPIR") &&
-      (!signs.readAt.includes("node_modules") || /expiresIn|\bexpires\b|maxAge/.test(signs.said)) &&
-      mayHaveFailedFor(signs),
-  },
-  {
-    name: "an address, after an error about a URL",
-    applies: (signs) =>
-      isOwnSetting(signs) &&
-      isAddress(signs.name) &&
-      /Invalid URL|parse URL|ENOTFOUND undefined/.test(signs.said),
-  },
-  {
-    name: "set the port variable, if the program does not listen",
-    applies: ({ name, kind, isWanted, isDown }) =>
-      isWanted && isDown && name.endsWith("PORT") && kind === undefined,
-  },
+/** If any one of these holds, the variable is set to its `placeholder`. */
+const REASONS_TO_SET: readonly ((signs: Signs) => boolean)[] = [
+  // No login works, and the variable holds an API key.
+  ({ name, lacksLogin, isWanted }) => lacksLogin && isWanted && KEY_VARIABLE.test(name),
+  ({ isNamed }) => isNamed,
+  // The program failed on an undefined path, which may be its home folder.
+  ({ name, isDown, errorText }) =>
+    name === "HOME" && isDown && /"paths?(?:\[\d\])?" argument/.test(errorText),
+  // The variable holds the address of a server that the program did not reach.
+  (signs) => isOfUnreachedServer(signs) && (isAddress(signs.name) || signs.name.endsWith("PORT")),
+  // The variable holds the name of a database that the program did not reach.
+  (signs) =>
+    isOfUnreachedServer(signs) &&
+    signs.kind !== "redis" &&
+    /(?:NAME|DATABASE|DB)$/.test(signs.name) &&
+    !signs.name.includes("USER"),
+  // The variable holds the login of an SQL database that the program did not reach.
+  (signs) =>
+    isOfUnreachedServer(signs) &&
+    signs.kind !== "redis" &&
+    signs.kind !== "mongodb" &&
+    /USER|PASS/.test(signs.name),
+  // The program failed, and the variable holds a secret or a mail account.
+  (signs) =>
+    (SECRET_VARIABLE.test(signs.name) || /(?:MAIL|SMTP).*USER/.test(signs.name)) && mayHaveFailedFor(signs),
+  // Be careful with expiry times that config libraries read: they may have hidden defaults, and reject the wrong unit.
+  (signs) =>
+    signs.name.includes("EXPIR") &&
+    (!signs.readAt.includes("node_modules") || /expiresIn|\bexpires\b|maxAge/.test(signs.errorText)) &&
+    mayHaveFailedFor(signs),
+  // The program reported an invalid URL, and the variable holds an address.
+  (signs) =>
+    isOwnSetting(signs) &&
+    isAddress(signs.name) &&
+    /Invalid URL|parse URL|ENOTFOUND undefined/.test(signs.errorText),
+  // The program does not listen, and the variable holds its port.
+  ({ name, kind, isWanted, isDown }) => isWanted && isDown && name.endsWith("PORT") && kind === undefined,
 ];
+
+/** Returns the value to give the variable, or undefined if nothing shows that it needs one. */
+function valueFor(signs: Signs, database: Kind | undefined): string | undefined {
+  const { name, kind, lacksLogin, isPaired, isWanted, readAt, errorText } = signs;
+  if (lacksLogin && !OF_OTHERS.test(name)) {
+    if (FIRST_ACCOUNT.test(name) || isPaired) return accountValue(name);
+    // A single-user server has only a password variable.
+    if (isWanted && isPassword(name) && !hasDefault(name, readAt)) return accountValue(name);
+  }
+  const isTlsSwitch = isServer(kind) && /(?:SSL|TLS)(?:_ENABLED?|_?MODE)?$/.test(name);
+  if (isTlsSwitch && /does not support (?:SSL|secure)/.test(errorText))
+    return name.endsWith("MODE") ? "disable" : "false";
+  return REASONS_TO_SET.some((holds) => holds(signs)) ? placeholder(name, database) : undefined;
+}
 
 /** Whether a value is empty, or is an example file's placeholder such as `<your_database_url>`. */
 const isBlank = (name: string, value: string | undefined): boolean =>
@@ -195,17 +162,17 @@ export function fillVariables(app: App, seen: Seen, boot: Boot<Api>, isFirst: bo
     ? listening.size === 0 || (result === undefined && endings.length > 0)
     : endings.length > 0;
   const hasFailed = isDown || refusals.some(({ status }) => status === 0 || status >= 500);
-  const said = stripVTControlCharacters(
+  const errorText = stripVTControlCharacters(
     [
       ...endings.map(({ lastWords }) => lastWords),
       ...logs.filter(({ machine }) => hasFailed && machine === app.name).map(({ text }) => text),
       ...refusals.filter(({ status }) => status >= 500).map(({ text }) => text),
     ].join("\n"),
   );
-  const words = new Set(said.match(/\b[A-Z][A-Z\d_]+\b/g));
+  const words = new Set(errorText.match(/\b[A-Z][A-Z\d_]+\b/g));
   // Find required variables in the error text, because Joi and Ajv validate a copy of the environment that we cannot observe.
   const demanded = [
-    ...said.matchAll(
+    ...errorText.matchAll(
       /"([A-Z][A-Z\d_]+)\\?" is (?:required|not allowed to be empty)|(?:property '?|environment variables?:? \\?["']?|"path": ?\[\s*")([A-Z][A-Z\d_]+)|\b([A-Z][A-Z\d]*_[A-Z\d_]+)\\?["'`]? (?:[Ee]nv\w* [Vv]ar\w* )?(?:is (?:missing|not (?:set|defined)|required|undefined)|must be (?:set|defined|provided))/g,
     ),
   ].map(([, a, b, c]) => a ?? b ?? c ?? "");
@@ -217,7 +184,7 @@ export function fillVariables(app: App, seen: Seen, boot: Boot<Api>, isFirst: bo
     : [];
   // A strict program rejects example secrets as too short or insecure, so replace those that it complains about.
   for (const name of isDown ? words : []) {
-    const complaint = said.split("\n").find((line) => line.includes(name) && ABOUT_LENGTH.test(line));
+    const complaint = errorText.split("\n").find((line) => line.includes(name) && ABOUT_LENGTH.test(line));
     if (complaint !== undefined && variables[name] && /SECRET|KEY$|SALT$/.test(name))
       app.env[name] = longSecret(complaint);
   }
@@ -237,7 +204,7 @@ export function fillVariables(app: App, seen: Seen, boot: Boot<Api>, isFirst: bo
       kind,
       isWanted: wanted.includes(name) || blank.includes(name) || hidden.includes(name),
       isNamed: words.has(name),
-      isAstray:
+      isUnreached:
         used.length === 0 ? hasFailed : used.some(({ host }) => host === "localhost" || host === "undefined"),
       isDown,
       hasFailed,
@@ -245,9 +212,9 @@ export function fillVariables(app: App, seen: Seen, boot: Boot<Api>, isFirst: bo
       readAt: seen.readAt.get(name) ?? "",
       lacksLogin,
       isPaired: wanted.includes(name) && isOfAccount(name, wanted),
-      said,
+      errorText,
     };
-    const rule = RULES.find(({ applies }) => applies(signs));
-    if (rule !== undefined) app.env[name] = rule.value?.(name) ?? placeholder(name, database);
+    const value = valueFor(signs, database);
+    if (value !== undefined) app.env[name] = value;
   }
 }

@@ -12,7 +12,7 @@ import {
   uniqueName,
 } from "../workloads/recorded/script/script.ts";
 
-export interface Versions {
+export interface YamlVersions {
   readonly own: string;
   /** The text that `record` generated last time. Entries that it has and the file lacks were removed on purpose. */
   readonly last: string | undefined;
@@ -40,7 +40,7 @@ const itemsOf = (document: Document, key: string): YAMLMap[] => {
 };
 
 /** Appends the newly recorded third-party calls to a provider file. @throws WorkloadError */
-export function withMoreCalls({ own, last = "", next }: Versions): Added {
+export function withMoreCalls({ own, last = "", next }: YamlVersions): Added {
   const [mine, before, now] = [own, last, next].map(documentOf) as [Document, Document, Document];
   if (mine.errors[0] !== undefined) throw new WorkloadError(mine.errors[0].message.replace(/:\n.*/s, ""));
   const added = Object.keys(now.toJS() as object).flatMap((origin) => {
@@ -69,7 +69,7 @@ function routeOf(step: RecordedStep): string {
 }
 
 /** Appends the newly recorded routes to a request file. @throws WorkloadError */
-export function withMoreRequests({ own, last, next }: Versions): Added {
+export function withMoreRequests({ own, last, next }: YamlVersions): Added {
   const [mine, steps] = [parseScript(own), parseScript(next)];
   const kindOf = (step: RecordedStep): string => `${step.account} ${routeOf(step)}`;
   const kept = new Map(mine.toReversed().map((step) => [kindOf(step), step.name]));

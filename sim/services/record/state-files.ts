@@ -39,19 +39,13 @@ export function takeStateFiles(session: string, processes: readonly SeenProcess[
   const uses = all.filter(({ path }) => late.has(path) || !isScratch(root, path));
   const pathsOf = (wanted: FileUse, some = uses): Set<string> =>
     new Set(some.flatMap(({ path, use }) => (use === wanted ? resolve(path) : [])));
-  const [read, written, appended, removed] = [
-    pathsOf("read"),
-    pathsOf("write"),
-    pathsOf("append"),
-    pathsOf("remove"),
-  ];
+  const read = pathsOf("read");
+  const written = pathsOf("write");
+  const appended = pathsOf("append");
+  const removed = pathsOf("remove");
   const builds = buildsOf(processes, root);
-  const served = [
-    ...pathsOf(
-      "read",
-      uses.filter(({ isLate }) => isLate),
-    ),
-  ].filter(
+  const lateUses = uses.filter(({ isLate }) => isLate);
+  const served = [...pathsOf("read", lateUses)].filter(
     (path) =>
       isInside(root, path) && isFile(hostPath(path)) && !builds.some((build) => isInside(build, path)),
   );

@@ -14,7 +14,7 @@ import { OWN_ID } from "../workloads/recorded/script/offers.ts";
 import { readSources } from "../workloads/recorded/script/project-sources.ts";
 import { parseScript } from "../workloads/recorded/script/script-file.ts";
 import { readValues, valuesText } from "../workloads/recorded/script/values-file.ts";
-import { type Added, type Versions, withMoreCalls, withMoreRequests } from "./additions.ts";
+import { type Added, type YamlVersions, withMoreCalls, withMoreRequests } from "./additions.ts";
 import { isRecorded, recordedIn, textAt } from "./existing-file.ts";
 import { machineTextOf } from "./machine-text.ts";
 import { providerFileOf } from "./providers/provider-file.ts";
@@ -55,7 +55,7 @@ function update(
   file: string,
   name: string,
   next: { readonly text: string; readonly values: string },
-  add: (versions: Versions) => Added,
+  add: (versions: YamlVersions) => Added,
 ): void {
   const path = join(root, name);
   const [own, last] = [textAt(path), textAt(lastOf(root, file, name))];

@@ -159,7 +159,7 @@ export async function learnSignUp(
 ): Promise<SignUp | undefined> {
   let best: (SignUp & { readonly isSure: boolean }) | undefined;
   let hasSentPassword = false;
-  async function ask(shape: Shape): Promise<ObservedResponse> {
+  async function send(shape: Shape): Promise<ObservedResponse> {
     if (!hasPassword(shape)) return caller.call(route, shape);
     hasSentPassword = true;
     function bodyFor(as: KnownAccount): object {
@@ -174,10 +174,10 @@ export async function learnSignUp(
       best = { path: targetOf(route), body, bodyFor, optional: answer.reads, isSure };
     return isSure ? { ...answer, status: 200, reads: [] } : answer;
   }
-  await learnBody(shapeOf(route.body?.media["schema"]), ask);
+  await learnBody(shapeOf(route.body?.media["schema"]), send);
   // A single-user server asks only for a password, and may check for that field without a read that we can observe.
   if (!hasSentPassword && SET_UP_PATHS.some((pattern) => pattern.test(route.path)))
-    await learnBody({ password: PASSWORD }, ask);
+    await learnBody({ password: PASSWORD }, send);
   return best;
 }
 

@@ -15,8 +15,8 @@ export const isAboutBody = ({ status }: ObservedResponse): boolean =>
   [0, 400, 406, 409, 412, 422, 500].includes(status);
 
 /** Whether a validator may have rejected the request. 401 counts too, because some services use it for every rejection. */
-export const mayBeInvalid = (answer: ObservedResponse): boolean =>
-  answer.hasUnknownInput === true && (isAboutBody(answer) || answer.status === 401);
+export const mayBeInvalid = (response: ObservedResponse): boolean =>
+  response.hasUnknownInput === true && (isAboutBody(response) || response.status === 401);
 
 /** Patterns that extract a field name from the errors of hand-written checks, express-validator, Sequelize and databases. */
 const COMPLAINTS = [
@@ -33,28 +33,28 @@ export const lastName = (path: string): string => path.replace(/.*\./, "");
 /** Returns the response text with quotes unescaped and stack traces removed, so function names are not mistaken for fields. */
 export const plain = ({ text }: ObservedResponse): string =>
   text.replaceAll(/\\+"|&quot;|&#39;/g, '"').replaceAll(/(?:\\n|\n|<br>)(?: |&nbsp;)+at [^"\n]*/g, "");
-export const mentions = (answer: ObservedResponse, path: string): boolean =>
+export const mentions = (response: ObservedResponse, path: string): boolean =>
   new RegExp(
     `\\b${lastName(path)
       .split(/[\W_]|(?=[A-Z])/)
       .join("[ _]?")}\\b`,
     "i",
-  ).test(plain(answer));
+  ).test(plain(response));
 const camelCase = (words: string): string =>
   words
     .replace(/^./, (first) => first.toLowerCase())
     .replaceAll(/ (.)/g, (_, first: string) => first.toUpperCase());
 
 /** Returns the names of the fields that an error response reports as missing or invalid. */
-export const complaintsIn = (answer: ObservedResponse): string[] =>
-  (isAboutBody(answer) ? COMPLAINTS : [])
-    .flatMap((pattern) => [...plain(answer).matchAll(pattern)])
+export const complaintsIn = (response: ObservedResponse): string[] =>
+  (isAboutBody(response) ? COMPLAINTS : [])
+    .flatMap((pattern) => [...plain(response).matchAll(pattern)])
     .map(([, one, path = one ?? ""]) => camelCase(path.replace(/^body\./, "")))
     .filter((path) => !/^(?:body|value|params|query)\b/.test(path));
 
 /** Returns each list of allowed values in an error response, as a shape such as `a|b|c`. */
-export const choicesIn = (answer: ObservedResponse): (string | undefined)[] =>
-  [...plain(answer).matchAll(CHOICES)].map(([, list = ""]) =>
+export const choicesIn = (response: ObservedResponse): (string | undefined)[] =>
+  [...plain(response).matchAll(CHOICES)].map(([, list = ""]) =>
     list
       .replace(/",".*/, "")
       .match(/[\w-]+/g)

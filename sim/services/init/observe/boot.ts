@@ -61,7 +61,7 @@ const LOOP_MS = 10_000;
 const prepared = new Map<string, Promise<BackendMachine | undefined>>();
 
 /** The inputs that are the same for every boot. */
-export interface Setting {
+export interface BootInputs {
   /** The absolute path of the machine file. */
   readonly file: string;
   readonly cache: CacheMaker;
@@ -74,14 +74,14 @@ export interface Setting {
 
 /** Builds the `defineSystem` value for one boot. An existing machine file is evaluated too, for its login and stub functions. */
 function definitionOf(
-  { existing, ...setting }: Setting,
+  { existing, ...inputs }: BootInputs,
   draft: Draft,
   file: string,
   names: readonly string[],
 ): Program {
   const systemOf = (own?: ServiceSystem) => {
     const given = existing && own && { ...existing, machines: own.machines };
-    const machines = names.map((name) => [name, machineOf({ ...setting, existing: given }, draft, name)]);
+    const machines = names.map((name) => [name, machineOf({ ...inputs, existing: given }, draft, name)]);
     return { system: { operations: {}, ...own, machines: Object.fromEntries(machines) as object } };
   };
   if (existing === undefined) return { file, start: () => Promise.resolve(systemOf()) };
@@ -93,7 +93,7 @@ function definitionOf(
 }
 
 /** Returns the machine as the user's file defines it, plus the changes that `init` has made to the draft. */
-function machineOf({ cache, existing }: Setting, draft: Draft, name: string): Machine {
+function machineOf({ cache, existing }: BootInputs, draft: Draft, name: string): Machine {
   function made(of: Draft): Machine {
     const app = of.apps.find((each) => each.name === name);
     if (app !== undefined) return programOf(of, app);
@@ -133,12 +133,12 @@ const isOfSetup = (draft: Draft, { schema, steps }: Setup, problem: string): boo
 async function prepare(
   draft: Draft,
   backend: Backend,
-  setting: Setting,
+  inputs: BootInputs,
 ): Promise<BackendMachine | undefined> {
   const { name } = backend;
-  const services = { machines: { [name]: machineOf(setting, draft, name) }, operations: {} };
-  const startMs = startMsOf(setting.existing ?? {}, setting);
-  const forwards = forwardsOf(draft.apps.map((app) => machineOf(setting, draft, app.name)));
+  const services = { machines: { [name]: machineOf(inputs, draft, name) }, operations: {} };
+  const startMs = startMsOf(inputs.existing ?? {}, inputs);
+  const forwards = forwardsOf(draft.apps.map((app) => machineOf(inputs, draft, app.name)));
   const key = JSON.stringify([
     hostsForwardedTo(name, forwards),
     startMs,
@@ -146,7 +146,7 @@ async function prepare(
     services,
     [...backend.routes],
     backend.answer,
-    backend.kind === "http" && setting.existing?.text,
+    backend.kind === "http" && inputs.existing?.text,
   ]);
   // Use a new file name for each configuration, because an installed server is prepared only once per file name.
   const file = join(draft.root, `draft-${prepared.size}.sim.ts`);
@@ -156,7 +156,7 @@ async function prepare(
       loadBackends(
         file,
         services,
-        definitionOf(setting, structuredClone(draft), file, [name]),
+        definitionOf(inputs, structuredClone(draft), file, [name]),
         machinesOf(file, services),
         { startMs, forwards },
       ).then((backends) => backends.get(name)),
@@ -174,7 +174,7 @@ async function prepare(
       isOfSetup(draft, draft.setup, problem)
     ) {
       Object.assign(draft, { setup: undefined, setupProblem: problem.replace(/^setup: /, "") });
-      return prepare(draft, backend, setting);
+      return prepare(draft, backend, inputs);
     }
     const { seeds, migrations } = backend;
     if (backend.isGiven === true && seeds.length + migrations.length === 0)
@@ -197,22 +197,22 @@ async function prepare(
       draft.notes.add(`${name} starts without ${isOfSeeds ? "seeds" : "migrations"}: ${problem}`);
     else if (typeof failed === "string")
       draft.notes.add(`${relative(draft.root, failed)} is not used: ${problem}`);
-    return prepare(draft, backend, setting);
+    return prepare(draft, backend, inputs);
   }
 }
 
-export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): Promise<Boot<T>> {
-  const { file } = setting;
-  await dropBrokenWorkers(draft, setting);
+export async function boot<T>(draft: Draft, inputs: BootInputs, visit: Visit<T>): Promise<Boot<T>> {
+  const { file } = inputs;
+  await dropBrokenWorkers(draft, inputs);
   const working = structuredClone(draft);
   const all: Record<string, Machine> = Object.fromEntries(
-    draft.apps.map(({ name }) => [name, machineOf(setting, draft, name)]),
+    draft.apps.map(({ name }) => [name, machineOf(inputs, draft, name)]),
   );
   const backends = new Map<string, BackendMachine>();
   for (const backend of working.backends) {
-    const loaded = backend.leftOut === undefined ? await prepare(working, backend, setting) : undefined;
+    const loaded = backend.leftOut === undefined ? await prepare(working, backend, inputs) : undefined;
     if (loaded !== undefined) backends.set(backend.name, loaded);
-    if (backend.leftOut === undefined) all[backend.name] = machineOf(setting, working, backend.name);
+    if (backend.leftOut === undefined) all[backend.name] = machineOf(inputs, working, backend.name);
   }
   const services = { machines: all, operations: {} };
   const machines = machinesOf(file, services);
@@ -234,8 +234,8 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
     machines,
     programs,
     backends,
-    startMs: startMsOf(setting.existing ?? {}, setting),
-    clients: definitionOf(setting, working, file, Object.keys(all)),
+    startMs: startMsOf(inputs.existing ?? {}, inputs),
+    clients: definitionOf(inputs, working, file, Object.keys(all)),
     checks: {},
     trials: {},
     audit: undefined,
@@ -254,15 +254,15 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
       await client.sleep(STEP_MS);
     for (let ms = 0; ms < SETTLE_MS && !isDead(); ms += STEP_MS) await client.sleep(STEP_MS);
     const port = [
-      setting.port ?? setting.existing?.operations?.port ?? 0,
+      inputs.port ?? inputs.existing?.operations?.port ?? 0,
       Number(variablesOf(app)["PORT"]),
       ...first.listening.keys(),
     ].find((each) => first.listening.has(each));
     first.isGivenUp = isDead();
     if (port === undefined || isDead()) return;
-    if (port !== (setting.port ?? port)) {
+    if (port !== (inputs.port ?? port)) {
       const ports = [...first.listening.keys()].join(" and ");
-      return void errors.push(new InitError(`--port ${setting.port}: ${app.name} listens on ${ports}`));
+      return void errors.push(new InitError(`--port ${inputs.port}: ${app.name} listens on ${ports}`));
     }
     first.needsExposing = isLoopback(first.listening.get(port) ?? "");
     if (first.needsExposing) return;
@@ -284,13 +284,13 @@ export async function boot<T>(draft: Draft, setting: Setting, visit: Visit<T>): 
 }
 
 /** Drops the additional programs that cannot be loaded, since the first program may work without them. */
-async function dropBrokenWorkers(draft: Draft, setting: Setting): Promise<void> {
-  const { file, existing } = setting;
+async function dropBrokenWorkers(draft: Draft, inputs: BootInputs): Promise<void> {
+  const { file, existing } = inputs;
   for (const app of draft.apps.slice(1).filter(({ name }) => existing?.machines[name] === undefined)) {
     try {
       await loadPrograms(
         file,
-        machinesOf(file, { machines: { [app.name]: machineOf(setting, draft, app.name) }, operations: {} }),
+        machinesOf(file, { machines: { [app.name]: machineOf(inputs, draft, app.name) }, operations: {} }),
       );
     } catch (error) {
       if (!(error instanceof SystemFileError || error instanceof ProgramError)) throw error;

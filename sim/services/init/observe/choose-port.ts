@@ -23,7 +23,7 @@ function probesFor(requests: readonly Registered[]): Registered[] {
  * routes.
  */
 async function shareServed(client: Client, origin: string, probes: readonly Registered[]): Promise<number> {
-  async function ask(method: string, path: string): Promise<string | undefined> {
+  async function send(method: string, path: string): Promise<string | undefined> {
     try {
       const signal = client.timeout(TIMEOUT_MS);
       const response = await client.fetch(origin + path, { method, redirect: "manual", signal });
@@ -36,8 +36,8 @@ async function shareServed(client: Client, origin: string, probes: readonly Regi
   }
   let score = 0;
   for (const { method, path } of probes) {
-    const answer = await ask(method, path);
-    if (answer !== undefined) score += answer === (await ask(method, "/no-such-path")) ? 0.05 : 1;
+    const answer = await send(method, path);
+    if (answer !== undefined) score += answer === (await send(method, "/no-such-path")) ? 0.05 : 1;
   }
   return score / probes.length;
 }

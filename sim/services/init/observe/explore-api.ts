@@ -221,23 +221,23 @@ function requestOf({ method, path, schema }: Registered): string {
 /** Tries each path, and returns the routes that respond differently from a nonexistent path. */
 async function tryPaths(caller: Caller, paths: readonly string[]): Promise<Registered[]> {
   const found: Registered[] = [];
-  const ask = (method: string, path: string): Promise<ObservedResponse> =>
+  const send = (method: string, path: string): Promise<ObservedResponse> =>
     caller.call(routeAt(`${method} ${path}`), method === "GET" ? null : {});
   for (const method of ["POST", "GET"]) {
-    const unknown = await ask(method, "/no-such-path");
+    const unknown = await send(method, "/no-such-path");
     for (const path of new Set([
       ...paths.flatMap((each) => (/.\/$/.test(each) ? [each.slice(0, -1), `${each}:id`] : each)),
       "/",
     ])) {
-      const answer = await ask(method, path);
+      const response = await send(method, path);
       // A web app may respond to every unknown path with its front page.
-      const isFallback = method === "POST" && [answer, unknown].every(({ text }) => /^\s*</.test(text));
+      const isFallback = method === "POST" && [response, unknown].every(({ text }) => /^\s*</.test(text));
       const isOwn =
-        answer.status !== unknown.status ||
-        (isAccepted(answer) &&
+        response.status !== unknown.status ||
+        (isAccepted(response) &&
           !isFallback &&
           (path !== "/" || !found.some((each) => each.method === method)));
-      if (isOwn && answer.status !== 404 && answer.status !== 405) found.push({ method, path });
+      if (isOwn && response.status !== 404 && response.status !== 405) found.push({ method, path });
     }
   }
   return found;

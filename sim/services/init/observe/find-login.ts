@@ -15,7 +15,7 @@ import {
   type Login,
   type LoginLeads,
   rate,
-  type Search,
+  type LoginSearch,
 } from "./login-search.ts";
 import { tryPasswords } from "./try-passwords.ts";
 
@@ -38,7 +38,7 @@ export async function findLogin(
 ): Promise<Login | undefined> {
   const guards = await findGuards(caller, routes);
   const leads = await withHeaders({ caller, routes: all, leads: given, guards, tried: [] });
-  const search: Search = { caller, routes: all, leads, guards, tried: [] };
+  const search: LoginSearch = { caller, routes: all, leads, guards, tried: [] };
   const isAnswered = (leads.account ?? leads.headers ?? leads.signIn) !== undefined;
   if (leads.own !== undefined && !isAnswered) await tryOwn(search, leads.own);
   else {
@@ -72,7 +72,7 @@ export async function findLogin(
 }
 
 /** Extends the login hints with `likelyHeaders` if those unlock a route, and with the header names that CORS allows. */
-async function withHeaders(search: Search): Promise<LoginLeads> {
+async function withHeaders(search: LoginSearch): Promise<LoginLeads> {
   const { caller, leads, guards } = search;
   const { likelyHeaders, headers, texts } = leads;
   const [route] = guards.map((each) => each.route);
@@ -95,7 +95,7 @@ async function withHeaders(search: Search): Promise<LoginLeads> {
   };
 }
 
-async function tryOwn(search: Search, own: NonNullable<LoginLeads["own"]>): Promise<void> {
+async function tryOwn(search: LoginSearch, own: NonNullable<LoginLeads["own"]>): Promise<void> {
   try {
     await rate(search, {}, await credentialsOf(own, callOf(search)));
   } catch (error) {
@@ -110,7 +110,7 @@ function isNamedAfter(header: string, variable: string): boolean {
   return words.length > 1 && words.every((word, at) => ends[at]?.startsWith(word));
 }
 
-async function tryKeys(search: Search): Promise<void> {
+async function tryKeys(search: LoginSearch): Promise<void> {
   const { texts } = search.leads;
   const variables = search.guards.length === 0 ? [] : Object.entries(search.leads.variables);
   // Collect all headers that match a variable, because a program may require several at once.
@@ -135,7 +135,7 @@ async function tryKeys(search: Search): Promise<void> {
   }
 }
 
-async function tryBasic(search: Search): Promise<void> {
+async function tryBasic(search: LoginSearch): Promise<void> {
   const { account, accounts } = search.leads;
   for (const { name, email, password, isPrivate } of account ? [account] : accounts.slice(0, ACCOUNTS_MAX)) {
     const headersWith = (secret: string) => ({

@@ -31,9 +31,9 @@ export async function findOperations(
   const { file, descriptions, notes } = leads;
   let wasRefused = false;
   const ask: Ask = async (target, body) => {
-    const answer = await caller.ask(target, body);
-    wasRefused ||= [302, 401, 403].includes(answer.status);
-    return answer;
+    const response = await caller.ask(target, body);
+    wasRefused ||= [302, 401, 403].includes(response.status);
+    return response;
   };
   const frameworks = leads.frameworks();
   const api = await findProcedureApi(ask, { ...leads, frameworks, chosen });

@@ -71,7 +71,7 @@ export interface Tried {
   readonly isUnconfirmed: boolean;
 }
 
-export interface Search {
+export interface LoginSearch {
   readonly caller: Caller;
   readonly routes: readonly Route[];
   leads: LoginLeads;
@@ -84,9 +84,10 @@ export interface Search {
 }
 
 /** Returns the login attempt with the highest score. Ties go to the earliest. */
-export const bestOf = ({ tried, guards }: Search): Tried | undefined =>
+export const bestOf = ({ tried, guards }: LoginSearch): Tried | undefined =>
   tried.filter(({ score }) => score > 0 || guards.length === 0).toSorted((a, b) => b.score - a.score)[0];
-export const isDone = (search: Search): boolean => (bestOf(search)?.score ?? -1) >= 2 * search.guards.length;
+export const isDone = (search: LoginSearch): boolean =>
+  (bestOf(search)?.score ?? -1) >= 2 * search.guards.length;
 
 export async function findGuards(caller: Caller, routes: readonly Route[]): Promise<Guard[]> {
   const harmless = routes.filter((route) => {
@@ -96,14 +97,14 @@ export async function findGuards(caller: Caller, routes: readonly Route[]): Prom
   });
   const guards: Guard[] = [];
   for (const route of sample(harmless, PROBES_MAX)) {
-    const answer = await caller.call(route);
-    if (isGuarded(answer)) guards.push({ route, status: answer.status });
+    const response = await caller.call(route);
+    if (isGuarded(response)) guards.push({ route, status: response.status });
   }
   return sample(guards, GUARDS_MAX);
 }
 
 export async function rate(
-  { caller, guards, tried }: Search,
+  { caller, guards, tried }: LoginSearch,
   login: Login,
   credentials: Headers,
 ): Promise<Tried> {
@@ -111,12 +112,12 @@ export async function rate(
   caller.credentials = credentials;
   let [score, isUnconfirmed] = [0, false];
   for (const { route, status } of guards) {
-    const answer = await caller.call(route);
+    const response = await caller.call(route);
     // A 500 does not count as unlocked, because the authentication check itself may have failed on the header.
-    if (!isGuarded(answer) && answer.status !== 0 && answer.status !== 500) score += 2;
-    else if (answer.status !== status && answer.status !== 401) score += 1;
+    if (!isGuarded(response) && response.status !== 0 && response.status !== 500) score += 2;
+    else if (response.status !== status && response.status !== 401) score += 1;
     isUnconfirmed ||=
-      answer.status >= 400 && answer.status < 500 && UNCONFIRMED.test(answer.text.slice(0, 200));
+      response.status >= 400 && response.status < 500 && UNCONFIRMED.test(response.text.slice(0, 200));
   }
   caller.credentials = before;
   const result = { login, credentials, score, isUnconfirmed };
@@ -124,7 +125,7 @@ export async function rate(
   return result;
 }
 
-export const callOf = ({ caller: { url, client, fetch }, routes }: Search) => ({
+export const callOf = ({ caller: { url, client, fetch }, routes }: LoginSearch) => ({
   url,
   fetch: loginFetch(fetch, url, routes),
   signal: client.timeout(3 * TIMEOUT_MS),

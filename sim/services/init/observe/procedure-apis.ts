@@ -29,7 +29,7 @@ export interface SourceLeads {
   readonly notes: Set<string>;
 }
 
-interface Leads extends SourceLeads {
+interface ProcedureLeads extends SourceLeads {
   readonly frameworks: Frameworks;
   /** The API path that the machine file already uses. */
   readonly chosen: string | undefined;
@@ -51,7 +51,7 @@ const SCHEMA_FILE = /\.(?:graphqls?|gql)$/;
 const routesOf = (procedures: readonly Procedure[]): Route[] => procedureRoutes(procedures, new Set());
 
 /** Finds the program's GraphQL or tRPC API. Of several, it prefers the machine file's, then the one with the most operations. */
-export async function findProcedureApi(ask: Ask, leads: Leads): Promise<ProcedureApi | undefined> {
+export async function findProcedureApi(ask: Ask, leads: ProcedureLeads): Promise<ProcedureApi | undefined> {
   const found = [
     ...(await trpcApis(ask, leads)),
     ...(leads.usesGraphql ? await graphqlApis(ask, leads) : []),
@@ -66,7 +66,10 @@ export async function findProcedureApi(ask: Ask, leads: Leads): Promise<Procedur
   return largest;
 }
 
-async function trpcApis(ask: Ask, { frameworks, paths, notes, chosen }: Leads): Promise<ProcedureApi[]> {
+async function trpcApis(
+  ask: Ask,
+  { frameworks, paths, notes, chosen }: ProcedureLeads,
+): Promise<ProcedureApi[]> {
   if (frameworks.router.root() === undefined) return [];
   const candidates = [...frameworks.mounts(), ...paths].map((path) =>
     path.replace(/(?<=.)\/(?:[:*].*)?$/, ""),
@@ -89,7 +92,7 @@ async function trpcApis(ask: Ask, { frameworks, paths, notes, chosen }: Leads): 
 
 async function graphqlApis(
   ask: Ask,
-  { file, frameworks, paths, notes, chosen }: Leads,
+  { file, frameworks, paths, notes, chosen }: ProcedureLeads,
 ): Promise<ProcedureApi[]> {
   const posts = frameworks.routes().filter(({ method }) => method === "POST");
   const mounts = frameworks.mounts().filter((path) => !/[:*]/.test(path));

@@ -19,7 +19,7 @@ const DEPTH = { optional: 3, max: 8 };
 /** Generated strings are shorter than this, so a higher `maxLength` can be omitted. */
 const LENGTH_MAX = 99;
 /** The total number of optional fields and union alternatives to keep for one body, so that the machine file stays readable. */
-const ROOM = 1000;
+const FIELD_BUDGET = 1000;
 const ALTERNATIVES_MAX = 8;
 
 /** Returns the schema of the field at a path, or undefined if there is none. The path segment `0` selects an array's items. */
@@ -30,7 +30,7 @@ export function schemaAt(schema: unknown, [name, ...rest]: readonly string[]): F
     .find((each) => each !== undefined);
 }
 
-export function shapeOf(given: unknown, name = "", depth = 0, room = ROOM): Shape {
+export function shapeOf(given: unknown, name = "", depth = 0, budget = FIELD_BUDGET): Shape {
   const { anyOf, oneOf, ...schema } = merged(partsOf(given));
   if (depth > DEPTH.max) return {};
   const alternatives = listOf(anyOf ?? oneOf).filter((each) => fieldsOf(each)["type"] !== "null");
@@ -38,8 +38,8 @@ export function shapeOf(given: unknown, name = "", depth = 0, room = ROOM): Shap
     const members = alternatives.map((each) => merged(partsOf(each)));
     if (members.every((each) => "const" in each)) return choiceOf(members.map((each) => each["const"]));
     const shapes = alternatives
-      .slice(0, depth < DEPTH.optional && room >= alternatives.length ? ALTERNATIVES_MAX : 1)
-      .map((each) => shapeOf({ allOf: [schema, each] }, name, depth, room / alternatives.length));
+      .slice(0, depth < DEPTH.optional && budget >= alternatives.length ? ALTERNATIVES_MAX : 1)
+      .map((each) => shapeOf({ allOf: [schema, each] }, name, depth, budget / alternatives.length));
     const distinct = [...new Map(shapes.map((each) => [JSON.stringify(each), each])).values()];
     return distinct.length === 1 ? (distinct[0] as Shape) : { $anyOf: distinct };
   }
@@ -49,8 +49,8 @@ export function shapeOf(given: unknown, name = "", depth = 0, room = ROOM): Shap
   const isObjectLike = depth === 0 || Object.keys(fieldsOf(schema["properties"])).length > 0;
   const type =
     [schema["type"]].flat().find((each) => each !== "null") ?? (isObjectLike ? "object" : "string");
-  if (type === "object") return objectShape(schema, depth, room);
-  if (type === "array") return listShape(schema, name, depth, room);
+  if (type === "object") return objectShape(schema, depth, budget);
+  if (type === "array") return listShape(schema, name, depth, budget);
   if (type === "number" || type === "integer") return numberShape(schema, type);
   return type === "boolean" ? type : textShape(schema, name);
 }
@@ -67,7 +67,7 @@ function choiceOf(values: readonly unknown[]): Shape {
   return orSchema(values.join("|"), { enum: values });
 }
 
-function objectShape({ properties, required }: Fields, depth: number, room: number): Shape {
+function objectShape({ properties, required }: Fields, depth: number, budget: number): Shape {
   const needed = listOf(required).map(String);
   const all = { ...Object.fromEntries(needed.map((name) => [name, {}])), ...fieldsOf(properties) };
   const count = Object.keys(all).length;
@@ -77,9 +77,9 @@ function objectShape({ properties, required }: Fields, depth: number, room: numb
         all,
         (each, name) => needed.includes(name) === isNeeded && each !== false && !isMarked(each, "readOnly"),
       ),
-      (each, name) => shapeOf(each, name, depth + 1, room / count),
+      (each, name) => shapeOf(each, name, depth + 1, budget / count),
     );
-  const $optional = depth < DEPTH.optional && room >= count ? shapesOf(false) : {};
+  const $optional = depth < DEPTH.optional && budget >= count ? shapesOf(false) : {};
   return { ...shapesOf(true), ...(Object.keys($optional).length > 0 && { $optional }) };
 }
 
@@ -88,9 +88,9 @@ function listShape(
   { prefixItems, items, minItems, maxItems, uniqueItems }: Fields,
   name: string,
   depth: number,
-  room: number,
+  budget: number,
 ): Shape {
-  const item = (each: unknown): Shape => shapeOf(each, name, depth + 1, room);
+  const item = (each: unknown): Shape => shapeOf(each, name, depth + 1, budget);
   const tuple = listOf(prefixItems ?? items).map((each) => schemaOf(item(each)));
   if (tuple.length > 0) return orSchema([], { type: "array", prefixItems: tuple });
   if (depth > DEPTH.optional && numberOr(minItems, 0) === 0) return [];

@@ -27,7 +27,7 @@ import {
   headersIn,
   isDone,
   rate,
-  type Search,
+  type LoginSearch,
   type Tried,
 } from "./login-search.ts";
 import { PASSWORD } from "./schema-shape.ts";
@@ -48,7 +48,7 @@ const USUAL_ACCOUNTS = ["admin", "password"].map((password) => ({
 }));
 /** Signs in only once, since sign-ins are often rate-limited, and then tries the token in different headers. */
 async function trySettings(
-  search: Search,
+  search: LoginSearch,
   settings: PasswordLoginSettings,
   isPrivate?: boolean,
 ): Promise<Tried | undefined> {
@@ -81,7 +81,7 @@ async function trySettings(
   return best;
 }
 
-export async function tryPasswords(search: Search): Promise<void> {
+export async function tryPasswords(search: LoginSearch): Promise<void> {
   const { caller, leads } = search;
   caller.credentials = leads.headers ?? {};
   const routes = await withUsualPaths(caller, search.routes);
@@ -181,17 +181,15 @@ export async function tryPasswords(search: Search): Promise<void> {
 }
 
 /** Gives each working seeded login another seeded account as its second user, which the race search needs. */
-function addSecondUser({ tried }: Search, seeded: readonly Tried[]): void {
+function addSecondUser({ tried }: LoginSearch, seeded: readonly Tried[]): void {
   for (const each of seeded) {
     const { settings } = each.login;
     const other = seeded
       .map(({ login }) => login.settings?.signIn[1])
       .find((body) => !isDeepStrictEqual(body, settings?.signIn[1]));
-    if (settings !== undefined && other !== undefined)
-      tried[tried.indexOf(each)] = {
-        ...each,
-        login: { ...each.login, settings: { ...settings, secondUser: other } },
-      };
+    if (settings === undefined || other === undefined) continue;
+    const login = { ...each.login, settings: { ...settings, secondUser: other } };
+    tried[tried.indexOf(each)] = { ...each, login };
   }
 }
 
@@ -204,16 +202,13 @@ function asAdministrator({ body, optional }: SignUp): Role[] {
   );
   const path = [...present, ...optional].find((each) => /(?:^|\.)(?:roles?|(?:is_?)?admin)$/i.test(each));
   if (path === undefined) return [];
-  const values = /admin$/i.test(path)
-    ? [true]
-    : path.endsWith("s")
-      ? [["admin"], ["ADMIN"]]
-      : ["admin", "ADMIN"];
+  const roles = ["admin", "ADMIN"].map((role) => (path.endsWith("s") ? [role] : role));
+  const values = /admin$/i.test(path) ? [true] : roles;
   return values.map((value) => (own) => withValue(own, path.split("."), value) as object);
 }
 
 /** Returns the path that supplies a CSRF token, if any, and stores the token in `caller.credentials`. */
-async function findCsrf(search: Search, routes: readonly Route[]): Promise<string | undefined> {
+async function findCsrf(search: LoginSearch, routes: readonly Route[]): Promise<string | undefined> {
   const { caller } = search;
   const pages = routes
     .filter(({ method, slots, procedure }) => method === "GET" && slots.length === 0 && !procedure)

@@ -175,12 +175,9 @@ export function ofMongoose(schema: unknown, isUpdate: boolean, outer: readonly u
     const rules = listOf(validators)
       .map(fieldsOf)
       .map((each): Rule => [each["type"], each["enumValues"] ?? each[textOf(each["type"])]]);
-    const nested =
-      inner === undefined
-        ? undefined
-        : outer.includes(inner)
-          ? { type: "object" }
-          : ofMongoose(inner, false, [...outer, inner]);
+    let nested: Fields | undefined;
+    if (inner !== undefined)
+      nested = outer.includes(inner) ? { type: "object" } : ofMongoose(inner, false, [...outer, inner]);
     if (instance !== "Array") return nested ?? keywordsOf([[instance], ...rules]);
     return { type: "array", items: nested ?? ofPath(fieldsOf(embeddedSchemaType)) };
   }

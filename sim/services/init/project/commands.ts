@@ -1,7 +1,7 @@
 /** Finds the Node.js programs that a shell command starts, through npm scripts, shell scripts, watchers and process managers. */
 import { existsSync } from "node:fs";
 import { optionsOf } from "./command-options.ts";
-import { Follower, type FoundLaunch, type Place, type Started } from "./follower.ts";
+import { Follower, type FoundLaunch, type CommandContext, type Started } from "./follower.ts";
 import { BUILDERS, nest, nodemon, runner, tool, tscWatch } from "./node-runners.ts";
 import { concurrently, packageManager, runAll, taskRunner } from "./package-scripts.ts";
 import { pm2 } from "./pm2.ts";
@@ -25,19 +25,16 @@ const WITHOUT_BEARING =
 /** Interprets one known command. It receives the arguments, its own copy of the shell state, and the command's name. */
 type Handler = (follower: Follower, rest: readonly string[], shell: Shell, name: string) => void;
 
+/** Handles a command that runs its operands as another command, after the first `skipCount` of them. */
+function runsOperands(takesValue: RegExp | undefined, skipCount = 0): Handler {
+  return (follower, rest, shell) =>
+    follower.run(optionsOf(rest, takesValue).operands.slice(skipCount), shell);
+}
+
 const KNOWN: readonly (readonly [RegExp, Handler])[] = [
-  [
-    /^(?:exec|env|cross-env|dumb-init|tini|nohup|time|command)$/,
-    (follower, rest, shell) => follower.run(optionsOf(rest, /^-u$/).operands, shell),
-  ],
-  [
-    /^(?:gosu|su-exec|timeout)$/,
-    (follower, rest, shell) => follower.run(optionsOf(rest).operands.slice(1), shell),
-  ],
-  [
-    /^(?:npx|bunx|pnpx)$/,
-    (follower, rest, shell) => follower.run(optionsOf(rest, /^(?:-p|--package)$/).operands, shell),
-  ],
+  [/^(?:exec|env|cross-env|dumb-init|tini|nohup|time|command)$/, runsOperands(/^-u$/)],
+  [/^(?:gosu|su-exec|timeout)$/, runsOperands(undefined, 1)],
+  [/^(?:npx|bunx|pnpx)$/, runsOperands(/^(?:-p|--package)$/)],
   [/^(?:eval|cross-env-shell)$/, (follower, rest, shell) => runScript(rest.join(" "), shell, follower)],
   [/^(?:wait-for.*|dockerize|doppler|infisical)$/, wrapper],
   [/^(?:dotenvx?|env-cmd)$/, dotenv],
@@ -89,7 +86,7 @@ function unknown(follower: Follower, words: readonly string[], shell: Shell): vo
   follower.leaveOut(words);
 }
 
-export function follow(command: Command, place: Place): Started {
+export function follow(command: Command, place: CommandContext): Started {
   const follower = new Follower(place, { run, knows: (name) => handlerOf(name) !== undefined });
   const shell = { ...newShell(place.folder, { ...place.variables }), secrets: place.secrets };
   if (typeof command === "string") runScript(command, shell, follower);

@@ -308,10 +308,10 @@ function serviceOf(
     ...links.flatMap(([linked, alias]) => (linked === name ? alias : [])),
   ];
   const test = [fieldsOf(healthcheck)["test"]].flat().map(textOf).join(" ");
-  const volumes = Object.entries(fieldsOf(service["volumes"])).map(([path, each]) => ({
-    ...(each as { source: string; isOfProject: boolean }),
-    target: path,
-  }));
+  const volumesOf = (isOfProject: boolean): Mount[] =>
+    Object.entries(fieldsOf(service["volumes"]))
+      .filter(([, each]) => fieldsOf(each)["isOfProject"] === isOfProject)
+      .map(([path, each]) => ({ source: textOf(fieldsOf(each)["source"]), target: path }));
   const files = Object.entries({ secrets: "/run/secrets", configs: "/" }).flatMap(([kind, place]) =>
     listOf(service[kind]).map((each) => {
       const { source = each, target: path = source } = fieldsOf(each);
@@ -348,14 +348,9 @@ function serviceOf(
         target: Number.parseInt(textOf(parts.at(-1))),
       };
     }),
-    mounts: [
-      ...volumes.filter(({ isOfProject }) => isOfProject),
-      ...files.filter(({ source }) => source !== ""),
-    ].map(({ source, target: path }) => ({ source, target: path })),
+    mounts: [...volumesOf(true), ...files.filter(({ source }) => source !== "")],
     volumes: [
-      ...volumes
-        .filter(({ isOfProject }) => !isOfProject)
-        .map(({ source, target: path }) => ({ name: source, target: path })),
+      ...volumesOf(false).map(({ source, target: path }) => ({ name: source, target: path })),
       ...listOf(service["tmpfs"]).map((each) => ({ name: "", target: textOf(each).replace(/:.*/, "") })),
     ],
     dependsOn: mapFields(service["depends_on"], (each) => textOf(fieldsOf(each)["condition"])),

@@ -8,7 +8,7 @@ import { kindBy } from "../kinds.ts";
 import { follow } from "./commands.ts";
 import type { ComposeService } from "./compose.ts";
 import { hostPathOf, type Image, type Mount, readDockerfile } from "./dockerfile.ts";
-import type { Place, Started } from "./follower.ts";
+import type { CommandContext, Started } from "./follower.ts";
 import { packageOf, pathInBuild } from "./locate.ts";
 import { basename, dirname, join, relative } from "../../nodejs/host/paths.ts";
 
@@ -86,7 +86,10 @@ export const commandOf = ({ service, image }: Container): readonly string[] => [
 ];
 
 /** Follows the container's command in each candidate folder, and returns the first result that starts a program. */
-export function startedIn(container: Container, placeOf: (folder: string) => Place): Started | undefined {
+export function startedIn(
+  container: Container,
+  placeOf: (folder: string) => CommandContext,
+): Started | undefined {
   const { service, image, mounts, folders } = container;
   const hostPath = (path: string): string | undefined => hostPathOf(mounts, path);
   const whole = commandOf(container);

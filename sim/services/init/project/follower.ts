@@ -17,7 +17,7 @@ export interface FoundLaunch extends Launch, Located {
 }
 
 /** The context in which a shell command is interpreted. */
-export interface Place {
+export interface CommandContext {
   readonly folder: string;
   /** The environment variables. Secret values are replaced with `UNKNOWN`. */
   readonly variables?: Readonly<Variables>;
@@ -49,13 +49,13 @@ const WORDS_SHOWN = 3;
 
 export class Follower implements Commands {
   readonly found: Started = { launches: [], others: [], leftOut: [], unbuilt: [], folders: [] };
-  readonly place: Place;
+  readonly place: CommandContext;
   readonly takesInput: boolean;
   readonly programs: Programs;
   private depth = 0;
   private count = 0;
 
-  constructor(place: Place, programs: Programs) {
+  constructor(place: CommandContext, programs: Programs) {
     [this.place, this.programs] = [place, programs];
     this.takesInput = place.isSetup === true;
   }

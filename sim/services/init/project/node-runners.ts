@@ -5,7 +5,7 @@ import { fieldsOf, textOf } from "../../workloads/openapi/json.ts";
 import { isFile } from "../draft.ts";
 import { optionsOf } from "./command-options.ts";
 import type { Follower } from "./follower.ts";
-import { locate, packageOf, pathInBuild } from "./locate.ts";
+import { locate, type Located, packageOf, pathInBuild } from "./locate.ts";
 import { readJson, readManifest } from "./manifest.ts";
 import { runPackageScript } from "./package-scripts.ts";
 import { runScript, setVariable, type Shell } from "./shell.ts";
@@ -20,6 +20,9 @@ const OF_NODE =
   /^--(?:experimental-|unhandled-rejections|no-experimental|preserve-symlinks|max-http|insecure-http|openssl|tls-|expose-gc|permission|frozen)/;
 const RUNNER_VALUES =
   /^(?:-[rwefiPCdsx]|--(?:require|import|(?:experimental-)?loader|conditions|watch-path|ext|ignore|include|exclude|project|tsconfig|config|env-file(?:-if-exists)?|delay|signal|run|exec))$/;
+const locateAny = ({ place }: Follower, paths: readonly string[]): Located | undefined =>
+  paths.map((path) => locate(path, place.prefersBuild)).find(Boolean);
+
 function isAccepted(option: string): boolean {
   try {
     return Boolean(parseNodeOptions(option));
@@ -81,9 +84,7 @@ export function tool(follower: Follower, rest: readonly string[], shell: Shell, 
   const args = rest
     .filter((each) => each !== "-w" && each !== "--watch")
     .map((each) => {
-      const found = each.includes("/")
-        ? locate(join(shell.folder, each), follower.place.prefersBuild)
-        : undefined;
+      const found = each.includes("/") ? locateAny(follower, [join(shell.folder, each)]) : undefined;
       return found?.isBuilt === true ? relative(shell.folder, found.program) : each;
     });
   follower.found.launches.push(follower.launchOf({ program, isBuilt: false }, args, shell));
@@ -134,7 +135,7 @@ export function runner(follower: Follower, rest: readonly string[], shell: Shell
     .map((path) =>
       isFile(join(path, "package.json")) ? join(path, readManifest(path).main || "index") : path,
     );
-  const found = paths.map((path) => locate(path, follower.place.prefersBuild)).find(Boolean);
+  const found = locateAny(follower, paths);
   if (found !== undefined) return void follower.found.launches.push(follower.launchOf(found, args, shell));
   const output = paths.find((path) => pathInBuild(path) !== undefined);
   if (output !== undefined) follower.found.unbuilt.push(output);
@@ -143,11 +144,6 @@ export function runner(follower: Follower, rest: readonly string[], shell: Shell
 
 /** Resolves a preloaded module to a specifier that `--require` accepts. */
 function preload(follower: Follower, module: string, shell: Shell): string {
-  const found = /^[./]/.test(module)
-    ? follower
-        .pathsOf(module, shell)
-        .map((path) => locate(path, follower.place.prefersBuild))
-        .find(Boolean)
-    : undefined;
+  const found = /^[./]/.test(module) ? locateAny(follower, follower.pathsOf(module, shell)) : undefined;
   return found === undefined ? module : `./${relative(shell.folder, found.program)}`;
 }

@@ -17,7 +17,7 @@ const GENERATING_SCRIPT = /^(?!.*migrat)(?:.*[:-])?(?:gen|generate|codegen|tsoa)
 /** Packages whose native addon is compiled or downloaded by an install script. */
 const ADDONS = ["bcrypt", "argon2", "better-sqlite3"];
 
-const asked = (problem: string, commands: readonly string[]): Question => ({
+const askToBuild = (problem: string, commands: readonly string[]): Question => ({
   problem,
   ways: ["build"],
   choices: commands,
@@ -35,7 +35,7 @@ export const buildCommands = (root: string, folder: string): string[] =>
 
 /** Builds the prompt that asks the user to build the project, because the start command needs the missing file `output`. */
 export function buildQuestion(root: string, output: string): Question {
-  return asked(
+  return askToBuild(
     `the start needs ${relative(root, output)}, which is not built, and whose source was not found`,
     buildCommands(root, packageOf(dirname(output)) ?? root),
   );
@@ -53,7 +53,7 @@ function unbuiltSiblings(root: string, { folder }: App): Question | undefined {
   });
   const commands = unbuilt.flatMap((each) => scriptsLike(root, each, BUILD_SCRIPTS).slice(0, 1));
   if (commands.length === 0) return undefined;
-  return asked(
+  return askToBuild(
     `it needs packages of the workspace that are not built: ${unbuilt.map((each) => relative(root, each)).join(", ")}`,
     [commands.join(" && ")],
   );
@@ -68,7 +68,7 @@ function unbuiltAddons(root: string, { folder }: App): Question | undefined {
   });
   return names.length === 0
     ? undefined
-    : asked(`the install script of ${names.join(" and ")} has not run, so its addon is missing`, [
+    : askToBuild(`the install script of ${names.join(" and ")} has not run, so its addon is missing`, [
         commandIn(root, folder, `npm rebuild ${names.join(" ")}`),
       ]);
 }
@@ -85,9 +85,9 @@ function unloadable(root: string, { folder, launch: { program } }: App): Questio
   } catch (error) {
     if (!(error instanceof ProgramError)) throw error;
     const isMissing = /Could not resolve|leads to no file|"imports" of|it is built/.test(error.message);
-    if (!isMissing && !needsCompiler(asked(error.message, []))) return undefined;
+    if (!isMissing && !needsCompiler(askToBuild(error.message, []))) return undefined;
     const commands = scriptsLike(root, folder, [...(isMissing ? [GENERATING_SCRIPT] : []), ...BUILD_SCRIPTS]);
-    return commands.length === 0 ? undefined : asked(error.message.replaceAll(`${root}/`, ""), commands);
+    return commands.length === 0 ? undefined : askToBuild(error.message.replaceAll(`${root}/`, ""), commands);
   }
 }
 

@@ -18,7 +18,7 @@ import { notesOnSchemas } from "./prisma.ts";
 import { applyServerFlags } from "./server-flags.ts";
 import { readServices } from "./services.ts";
 import { UNKNOWN } from "./shell.ts";
-import { findStarts, namesOf, placeIn, type Search, type Start } from "./starts.ts";
+import { findStarts, namesOf, placeIn, type StartSearch, type Start } from "./starts.ts";
 import { basename, dirname, join, relative } from "../../nodejs/host/paths.ts";
 
 /** The replica limit. More replicas would reveal no new races, and each one slows the runs down. */
@@ -49,7 +49,7 @@ function readWith(root: string, entry: string | undefined, answers: Answers, pre
   const notes = new Set<string>();
   const { files, hosts, lasting, jobs } = readServices(root, answers, notes);
   const known = new Map<string, ReturnType<typeof envFilesOf>>();
-  const variablesIn: Search["variablesIn"] = (folder, { image, service }) => {
+  const variablesIn: StartSearch["variablesIn"] = (folder, { image, service }) => {
     const named = service?.envFiles ?? [];
     const { fromFiles, secrets } = memoized(known, [folder, ...named].join("\n"), () =>
       envFilesOf(root, existsSync(folder) ? folder : root, named, hosts),
@@ -106,7 +106,7 @@ function noteLeftOut(notes: Set<string>, owner: string, items: readonly string[]
 
 /** Describes one program with its variables and folders. `isFirst` is true for the first program in its container. */
 function appOf(
-  { root, notes, questions }: Search & { readonly questions: Question[] },
+  { root, notes, questions }: StartSearch & { readonly questions: Question[] },
   start: Start,
   name: string,
   hosts: readonly string[],
@@ -180,7 +180,7 @@ function restartOf(policy: string): App["restart"] {
 /** Moves migrations and seeds into the database's setup, where they run once. Other steps run on their program's machine. */
 function addSteps(
   draft: Draft,
-  search: Search,
+  search: StartSearch,
   starts: readonly [Start, ...Start[]],
   jobs: readonly ComposeService[],
 ): void {

@@ -9,7 +9,7 @@ import { sortedBy } from "../ranking.ts";
 import { type Command, follow } from "./commands.ts";
 import type { ComposeService } from "./compose.ts";
 import { commandOf, type Container, containerOf, kindOf, shortName, startedIn } from "./container.ts";
-import type { FoundLaunch, Place, Started } from "./follower.ts";
+import type { FoundLaunch, CommandContext, Started } from "./follower.ts";
 import { packageOf } from "./locate.ts";
 import { readMakefile } from "./makefile.ts";
 import { readManifest } from "./manifest.ts";
@@ -32,7 +32,7 @@ export interface Start {
   readonly repeats: ComposeService[];
 }
 
-export interface Search {
+export interface StartSearch {
   readonly root: string;
   readonly answers: Answers;
   /** Whether to run existing build output instead of its sources. */
@@ -82,12 +82,16 @@ function listens({ launch: { program } }: Start): boolean {
   }
 }
 
-export function placeIn({ prefersBuild, variablesIn }: Search, container: Container, folder: string): Place {
+export function placeIn(
+  { prefersBuild, variablesIn }: StartSearch,
+  container: Container,
+  folder: string,
+): CommandContext {
   return { folder, variables: variablesIn(folder, container), prefersBuild };
 }
 
 /** Returns the long-running programs, each with the steps that precede it. Programs that listen on a port come first. */
-function startsOf({ root }: Search, container: Container, started: Started): Start[] {
+function startsOf({ root }: StartSearch, container: Container, started: Started): Start[] {
   const launches = started.launches.length > 0 ? started.launches : started.others.slice(-1);
   const all: Start[] = [];
   let steps: FoundLaunch[] = [];
@@ -131,7 +135,12 @@ function procfileCommand(folder: string): string[] {
 }
 
 /** Finds the programs that the container's command, or else a package script, starts. Missing build outputs go into `unbuilt`. */
-function startsIn(search: Search, container: Container, unbuilt: string[], takesUsualFiles = true): Start[] {
+function startsIn(
+  search: StartSearch,
+  container: Container,
+  unbuilt: string[],
+  takesUsualFiles = true,
+): Start[] {
   const { root, notes } = search;
   const own = startedIn(container, (folder) => placeIn(search, container, folder));
   const [first] = container.folders;
@@ -197,7 +206,7 @@ function startsIn(search: Search, container: Container, unbuilt: string[], takes
 }
 
 /** Counts a repeated program as a replica, unless it is for another mode (dev, prod) or has different variables. */
-function withoutRepeats({ notes }: Search, starts: readonly Start[]): Start[] {
+function withoutRepeats({ notes }: StartSearch, starts: readonly Start[]): Start[] {
   const kept: Start[] = [];
   for (const start of starts) {
     const { service } = start.container;
@@ -232,7 +241,7 @@ function askForPackage(root: string, problem: string, folders: readonly string[]
   });
 }
 
-function chosenPackage({ root, answers }: Search): string | undefined {
+function chosenPackage({ root, answers }: StartSearch): string | undefined {
   if (answers.package === undefined) return undefined;
   const workspace = packagesBelow(root);
   const [folder = join(root, answers.package), ...others] = selectPackages(workspace, [answers.package]);
@@ -244,7 +253,7 @@ function chosenPackage({ root, answers }: Search): string | undefined {
 }
 
 /** For a project without Compose, returns the programs that the root package starts, or else those of its only server package. */
-function startsOfRoot(search: Search, chosen: string | undefined, unbuilt: string[]): Start[] {
+function startsOfRoot(search: StartSearch, chosen: string | undefined, unbuilt: string[]): Start[] {
   const { root, notes } = search;
   const packages = [...packagesBelow(root).packages.values()];
   const own = startsIn(search, containerOf(root), unbuilt, packages.length === 0 || hasServer(root));
@@ -284,7 +293,7 @@ function startFolder(path: string, root: string): string {
 
 /** Substitutes the program that the user named for the one that its package normally starts. */
 function namedStart(
-  search: Search,
+  search: StartSearch,
   entry: string,
   found: readonly Start[],
   containers: readonly Container[],
@@ -312,7 +321,7 @@ function namedStart(
  * @throws InitError, BlockedError
  */
 export function findStarts(
-  search: Search,
+  search: StartSearch,
   services: readonly ComposeService[],
   entry: string | undefined,
 ): [Start, ...Start[]] {

@@ -75,13 +75,9 @@ export function watchTests(
         log.note({ type: "call", call: { ...call, atMs: now() } }),
       );
     open.set(id, server);
-    const [test, variables, atMs, clockMs] = [
-      runner.test(),
-      changedVariables(),
-      now(),
-      // A mocked `Date.now` may return a `Date` object.
-      runner.realm().Date.now()?.valueOf(),
-    ];
+    const [test, variables, atMs] = [runner.test(), changedVariables(), now()];
+    // A mocked `Date.now` may return a `Date` object.
+    const clockMs = runner.realm().Date.now()?.valueOf() || atMs;
     log.open();
     log.note({
       type: "test",
@@ -93,7 +89,7 @@ export function watchTests(
       test,
       variables,
       atMs,
-      clockMs: clockMs || atMs,
+      clockMs,
     });
     return {
       ready: states.begin(id, port !== 0),

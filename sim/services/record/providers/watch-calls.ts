@@ -33,27 +33,24 @@ class Call {
   head: Head | undefined;
 }
 
-const guarded =
-  <Args extends unknown[]>(look: (...args: Args) => void) =>
-  (...args: Args): void => {
+function on<Message>(channel: string, look: (message: Message) => void): void {
+  subscribe(channel, (message) => {
     try {
-      look(...args);
+      look(message as Message);
     } catch {
       // Drop this call from the recording rather than disturb the service.
     }
-  };
+  });
+}
 
 const before = (owner: object, name: string, look: (self: object, ...args: unknown[]) => void): void =>
   lookBefore(owner, name, (self: object, args) => look(self, ...args));
 
 /** Normalizes headers that are given as alternating names and values, as raw header lines, or as an object. */
 function headersOf(raw: unknown): Headers {
-  const flat: unknown[] =
-    typeof raw === "string"
-      ? [...raw.matchAll(/^([\w-]+): (.*)/gm)].flatMap((line) => line.slice(1))
-      : Array.isArray(raw)
-        ? raw
-        : Object.entries(raw ?? {}).flat();
+  let flat: unknown[];
+  if (typeof raw === "string") flat = [...raw.matchAll(/^([\w-]+): (.*)/gm)].flatMap((line) => line.slice(1));
+  else flat = Array.isArray(raw) ? raw : Object.entries(raw ?? {}).flat();
   return flat.flatMap((name, at): Headers =>
     at % 2 === 1 ? [] : [flat[at + 1]].flat().map((value) => [String(name).toLowerCase(), String(value)]),
   );
@@ -72,8 +69,6 @@ interface UndiciMessage {
 export function watchCalls(note: (call: RecordedCall) => void): void {
   const calls = new WeakMap<object, Call>();
   const callOf = (request: object): Call => memoized(calls, request, () => new Call());
-  const on = <Message>(channel: string, look: (message: Message) => void): void =>
-    subscribe(channel, guarded(look) as (message: unknown) => void);
 
   function end(request: object): void {
     const call = callOf(request);

@@ -143,10 +143,7 @@ export function withEntry(recording: Recording, root: string, given: string | un
   if (launch === undefined) return recording;
   const entry = isAbsolute(launch.program) ? pathFrom(root, launch.program) : launch.program;
   const nodeOptions = launch.env["NODE_OPTIONS"] ?? "";
-  return {
-    ...recording,
-    programs: [{ ...program, entry, args: launch.args, nodeOptions }, ...others],
-  };
+  return { ...recording, programs: [{ ...program, entry, args: launch.args, nodeOptions }, ...others] };
 }
 
 function launchOf(folder: string, given: string | undefined) {

@@ -1,5 +1,5 @@
 /** Emulates `echo`, `printf`, `cat` and `seq`, which scripts use to build request bodies. */
-import { isOpen, sequence } from "./bash-words.ts";
+import { isUndetermined, sequence } from "./bash-words.ts";
 import { type ReadFile, UNREAD } from "./options.ts";
 
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", "\\": "\\" };
@@ -22,7 +22,7 @@ export function printedBy([name, ...args]: readonly string[], read: ReadFile): s
     const texts = (args.length === 0 ? ["-"] : args).map(read);
     return texts.includes(undefined) ? undefined : texts.join("");
   }
-  if (name !== "seq" || !args.every((each) => /^\d+$/.test(each) && !isOpen(each))) return undefined;
+  if (name !== "seq" || !args.every((each) => /^\d+$/.test(each) && !isUndetermined(each))) return undefined;
   const [to = 0, from = 1, step = 1] = [...args.slice(-1), ...args.slice(0, -1)].map(Number);
   return `${sequence(from, to, step).join("\n")}\n`;
 }

@@ -1,6 +1,6 @@
 /** Evaluates bash conditions, as far as their operands are known. */
 import type { TestExpression } from "unbash";
-import { computed, isOpen, patternOf, type Scope, textOf } from "./bash-words.ts";
+import { computed, isUndetermined, patternOf, type Scope, textOf } from "./bash-words.ts";
 
 /** Whether a command succeeds. Undefined if only a real run would show it. */
 export type Status = boolean | undefined;
@@ -35,7 +35,7 @@ export function testOf(words: readonly string[], guess?: Guess): Status {
   if (words.length === 2)
     return /^-[zn]$/.test(first) ? (second === "") === (first === "-z") : guess?.(words);
   if (/^-[ao]$/.test(second)) return joined(second === "-a", [first !== "", third !== ""]);
-  if (words.length > 3 || words.some(isOpen)) return guess?.(words);
+  if (words.length > 3 || words.some(isUndetermined)) return guess?.(words);
   if (/^[!=]?=$/.test(second)) return (first === third) === (second !== "!=");
   const result = computed(COMPARISONS[second] ?? "", Number(first), Number(third));
   return result === undefined ? guess?.(words) : result === 1;
@@ -67,4 +67,4 @@ export function conditionOf(node: TestExpression, scope: Scope, guess?: Guess): 
 }
 
 export const matches = (text: string, pattern: string): Status =>
-  pattern === "[^]*" || (isOpen(text + pattern) ? undefined : new RegExp(`^${pattern}$`).test(text));
+  pattern === "[^]*" || (isUndetermined(text + pattern) ? undefined : new RegExp(`^${pattern}$`).test(text));

@@ -32,7 +32,7 @@ export const listed = (items: readonly string[]): Variable =>
   new Map(items.map((item, at) => [String(at), item]));
 
 /** Whether the text contains a value that only a real run of the script could determine. */
-export const isOpen = (text: string): boolean => hasUnknown(text) || text.includes(UNREAD);
+export const isUndetermined = (text: string): boolean => hasUnknown(text) || text.includes(UNREAD);
 
 /** A quoted string, unquoted (`loose`) text that is subject to word splitting, or null for the gap between two array items. */
 type Piece = string | { readonly loose: string } | null;
@@ -179,7 +179,7 @@ function parameter(expansion: Expansion, scope: Scope, isQuoted: boolean): Piece
     scope.variables.get(name) !== undefined || (/^[1-9]/.test(name) && scope.args !== undefined);
   const items = found ?? [isKnownEmpty ? "" : scope.unset(name)];
   if (prefix === "#" && spread !== undefined) return [String(items.length)];
-  if (prefix === "#") return [items.some(isOpen) ? scope.unknown() : String(items[0]?.length)];
+  if (prefix === "#") return [items.some(isUndetermined) ? scope.unknown() : String(items[0]?.length)];
   if (operation === undefined || operation.type === "Default") return piecesFrom(items);
   if (operation.type === "Slice" && spread !== undefined)
     return piecesFrom(sliced(index === undefined ? ["", ...items] : items, operation, scope) ?? [UNREAD]);
@@ -199,7 +199,7 @@ function sliced(
 }
 
 function changed(text: string, operation: Operation, scope: Scope): string {
-  if (isOpen(text)) {
+  if (isUndetermined(text)) {
     // A trailing slash can be removed even if the text before it is unknown.
     if (operation.type === "Remove" && operation.operand.text === "/" && operation.operator.startsWith("%"))
       return text.replace(/\/$/, "");
@@ -261,14 +261,11 @@ export function patternOf(word: Word, scope: Scope): string {
 function wordNumber(text: string, scope: Scope): number | undefined {
   const name = /^\s*\$?([A-Za-z_]\w*)\s*$/.exec(text)?.[1];
   const at = /^\$(\d)$/.exec(text)?.[1];
-  const value = name
-    ? (scope.variables.get(name)?.get("0") ?? scope.unset(name))
-    : at
-      ? scope.args?.[Number(at) - 1]
-      : text;
+  let value = at === undefined ? text : scope.args?.[Number(at) - 1];
+  if (name !== undefined) value = scope.variables.get(name)?.get("0") ?? scope.unset(name);
   return value !== undefined &&
     /^\s*(?:-?[1-9]\d*|0|)\s*$/.test(value) &&
-    !isOpen(value) &&
+    !isUndetermined(value) &&
     scope.hasSecret?.(value) !== true
     ? Number(value)
     : undefined;

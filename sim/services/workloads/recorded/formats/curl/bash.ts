@@ -21,7 +21,7 @@ import { hasUnknown } from "../recorded-request.ts";
 import { printedBy } from "./bash-output.ts";
 import { State } from "./bash-state.ts";
 import { conditionOf, joined, matches, not, type Status, testOf } from "./bash-tests.ts";
-import { fieldsOf, isOpen, listed, numberOf, patternOf, type Scope, textOf } from "./bash-words.ts";
+import { fieldsOf, isUndetermined, listed, numberOf, patternOf, type Scope, textOf } from "./bash-words.ts";
 import { fileNameOf } from "./bodies.ts";
 import { type ReadFile, UNREAD } from "./options.ts";
 import { type Range, repaired } from "./pasted.ts";
@@ -231,11 +231,8 @@ class Bash {
 
   private either(status: Status, onSuccess: () => Status, onFailure: () => Status): Status {
     if (this.state.jump !== undefined) return status;
-    return status === undefined
-      ? this.state.inEach([onSuccess, onFailure])
-      : status
-        ? onSuccess()
-        : onFailure();
+    if (status === undefined) return this.state.inEach([onSuccess, onFailure]);
+    return status ? onSuccess() : onFailure();
   }
 
   /** Evaluates `&&` and `||`. Each command is interpreted at most once, so a long chain does not take exponential time. */
@@ -435,11 +432,8 @@ class Bash {
     else if (name === "printf" && first === "-v")
       state.variables.set(args[1] ?? "", listed([printedBy([name, ...args.slice(2)], state.read) ?? UNREAD]));
     else if (name !== "true" && name !== ":" && name !== "false") return undefined;
-    return name === "return"
-      ? first === undefined || isOpen(first)
-        ? undefined
-        : first === "0"
-      : name !== "false";
+    if (name !== "return") return name !== "false";
+    return first === undefined || isUndetermined(first) ? undefined : first === "0";
   }
 
   private program(words: readonly string[], node: Command): Status {
@@ -467,15 +461,15 @@ class Bash {
     state.print(printed ?? transcript.output());
     if (printed !== undefined) return true;
     if (isCurl(path)) this.curl(args, node);
-    else if (isOpen(name) && args.length > 0 && (hasUnknown(args.join()) || /[-/]/.test(args.join())))
+    else if (isUndetermined(name) && args.length > 0 && (hasUnknown(args.join()) || /[-/]/.test(args.join())))
       transcript.leaveOut(
         fullPlace,
         "the command name is a variable without a known value: set it in the script",
       );
     else transcript.other(fullPlace, words);
     // These programs may overwrite their last argument, so that file's content becomes unknown.
-    if (/^(?:sed|tee|cp|mv)$/.test(name))
-      this.mayWrite(name === "sed" && !args.some((each) => /^-(?:i|-in)/.test(each)) ? [] : args.slice(-1));
+    const editsInPlace = name === "sed" && args.some((each) => /^-(?:i|-in)/.test(each));
+    if (editsInPlace || /^(?:tee|cp|mv)$/.test(name)) this.mayWrite(args.slice(-1));
     return undefined;
   }
 

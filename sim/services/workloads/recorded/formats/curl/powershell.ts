@@ -33,11 +33,8 @@ export function readPowerShell(source: string, transcript: Transcript, readFile:
       (all, sign?: string, braced?: string, bare?: string, alone?: string) => {
         const name = braced ?? bare ?? alone;
         if (sign !== undefined) return ESCAPES[sign] ?? sign;
-        return name === undefined
-          ? /\bcurl\b/i.test(all)
-            ? UNREAD
-            : transcript.unknown(all)
-          : variable(name);
+        if (name !== undefined) return variable(name);
+        return /\bcurl\b/i.test(all) ? UNREAD : transcript.unknown(all);
       },
     );
 
