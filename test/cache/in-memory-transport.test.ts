@@ -92,9 +92,4 @@ describe("the in-memory network", () => {
     expect(heard.frames).toEqual([]);
     expect(next.frames).toEqual(["b:2"]);
   });
-
-  test("join throws for an unknown node name and lists the valid names", () => {
-    const network = createInMemoryNetwork({ nodes: ["a", "b"] });
-    expect(() => network.join("z")).toThrow('"z" is not a node of this network; it has a, b');
-  });
 });

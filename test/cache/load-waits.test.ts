@@ -26,7 +26,7 @@ async function timed(work: Promise<unknown>): Promise<{ readonly end: unknown; r
 describe("loader deadlock detection", () => {
   test.each<[string, (cache: Cache) => Promise<unknown>]>([
     [
-      "by its own key",
+      "through its own key",
       (cache) =>
         cache.getOrLoad("a", async (key) => {
           await cluster.clock.sleep(10 as never);
@@ -51,16 +51,16 @@ describe("loader deadlock detection", () => {
       },
     ],
     [
-      "by another loader",
+      "through another loader",
       (cache) => cache.getOrLoad("a", () => cache.getOrLoad("b", () => cache.getOrLoad("a", () => 1))),
     ],
     [
-      "by another node",
+      "through another node",
       (cache) =>
         cache.getOrLoad("a", () => cluster.node("n2").getOrLoad("a", () => cache.getOrLoad("a", () => 1))),
     ],
     [
-      "by a loader that somebody else has started",
+      "through a loader that another caller started",
       (cache) => {
         const loaders = {
           a: () => cache.getOrLoad("b", loaders.b),

@@ -62,7 +62,7 @@ test.each<[string, string]>([
      console.log(await cache.getOrLoad("k", () => new Promise(() => {}), times).catch(() => 1));`,
   ],
   [
-    "what is waited for is waited for, though nobody answers",
+    "an awaited lookup that runs until its deadline",
     `const [network, one] = start({});
      network.cut(["n1"], ["n2", "n3"]);
      console.log((await one.lookup("k")).status === "unavailable" ? 1 : 0);`,

@@ -11,7 +11,7 @@ const KEY_BYTES_MAX = 40;
 const text = fc.string({ unit: "grapheme", minLength: 1, maxLength: 20 });
 
 testProperty([text, text])(
-  "a namespace takes the same keys after it was cleared as before",
+  "a namespace accepts the same key lengths after a clear as before",
   async (name, key) => {
     const cache = createCache({ limits: { keyBytesMax: KEY_BYTES_MAX } });
     const part = cache.namespace(name);

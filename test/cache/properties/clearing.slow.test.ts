@@ -188,14 +188,14 @@ describe("clearing a namespace under random partitions and restarts", () => {
   });
 
   testProperty([steps], { numRuns: amount(15, 60) })(
-    "shows nothing from before with quorum",
+    "never serves a cleared value under the quorum policy",
     async (given) => {
       expect(readsOfCleared(await historyOf(given, { policy: policyNamed("quorum") }))).toEqual([]);
     },
   );
 
   testProperty([steps], { numRuns: amount(15, 50) })(
-    "shows nothing from before with tags instead",
+    "never serves a cleared value when deleteTag is used instead of clear",
     async (given) => {
       expect(readsOfCleared(await historyOf(given, {}, taggedIn))).toEqual([]);
     },

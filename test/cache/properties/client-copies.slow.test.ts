@@ -79,7 +79,7 @@ async function startClient(cluster: Cluster): Promise<{
 
 describe("a client with client-side caching", () => {
   testProperty([fc.array(step, { minLength: 10, maxLength: 30 })], { numRuns: 60 })(
-    "does not keep for ever what was replaced, whatever is cut off or restarts",
+    "eventually drops every overwritten value, under random partitions and restarts",
     async (steps) => {
       const cluster = createCluster(3, {
         latencyMs: 2,

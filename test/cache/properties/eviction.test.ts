@@ -57,7 +57,7 @@ function storeOf(held: readonly CacheRecord[] = []) {
 
 describe("a store that evicts", () => {
   testProperty([fc.array(step, { maxLength: 60 })], { numRuns: 300 })(
-    "gives up what has expired, then the values used longest ago, and keeps their versions",
+    "evicts expired values first, then the least recently used, and keeps their versions",
     (steps) => {
       const { clock, state, store } = storeOf();
       /** Keys with a value, the one used longest ago first; and all that is held, as the model has it. */
@@ -142,7 +142,7 @@ describe("a store that evicts", () => {
 describe("a recency map", () => {
   testProperty([
     fc.array(fc.tuple(fc.constantFrom("set", "use", "peek", "delete"), fc.nat(6)), { maxLength: 80 }),
-  ])("is a map in the order of use", (steps) => {
+  ])("behaves like a map ordered by most recent use", (steps) => {
     const map = new RecencyMap<number>();
     let model: [key: string, value: number][] = [];
     for (const [value, [act, number]] of steps.entries()) {
@@ -185,7 +185,7 @@ const round = fc.record({
 
 describe("a cluster whose replicas evict", () => {
   testProperty([fc.array(round, { minLength: 3, maxLength: 8 })], { numRuns: 40 })(
-    "may lose a value, and never gives an older one",
+    "may miss a key, but never returns an overwritten value",
     async (rounds) => {
       const cluster = createCluster(3, { eviction: "lru", limits: { recordsMax: 1 }, latencyMs: 1 });
       const newest = new Map<string, number>();

@@ -99,7 +99,7 @@ const policies = [
 
 describe.for(policies)("dropping expired records and tombstones, with %s", ([, options]) => {
   testProperty([fc.array(step, { maxLength: 12 })], { numRuns: 25 })(
-    "brings nothing back, and is complete in the end",
+    "never brings back a deleted value, and eventually empties every store",
     async (steps) => {
       const cluster = createCluster(3, { timing: TIMING, ...options });
       try {

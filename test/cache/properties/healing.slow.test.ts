@@ -30,7 +30,7 @@ const scenario = scenarioSchema.parse({
 });
 
 testProperty([fc.nat(1_000_000)], { seed: 20260304, numRuns: 40 })(
-  "when the safety phase ends, every machine is up and free, and every clock is right within the skew",
+  "when the fault phase ends, every machine is up and unpaused, with its clock within the skew",
   async (seed) => {
     const { cluster, faults, phases } = drawPlan(scenario, {
       seed,

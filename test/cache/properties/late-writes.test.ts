@@ -18,7 +18,7 @@ const isWrite = (act: string) => act === "set" || act === "delete";
 
 describe("late writes from loads and touches", () => {
   testProperty([fc.array(step, { minLength: 2, maxLength: 8 })], { numRuns: 60 })(
-    "never replaces what was set or deleted after it had begun, on any node",
+    "never overwrite a set or delete that began later",
     async (steps) => {
       const cluster = createCluster(3, { latencyMs: 5 });
       const { clock } = cluster;

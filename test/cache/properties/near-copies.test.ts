@@ -51,7 +51,7 @@ describe.each(WAYS)(
   "reads from near-cache copies, with $name",
   ({ name: policyName, restartsMax, numRuns }) => {
     testProperty([fc.array(step, { minLength: 8, maxLength: 20 })], { numRuns: amount(10, numRuns) })(
-      "was replaced no longer ago than the bound, and has not expired, whatever is cut off or restarts",
+      "are never expired or staler than staleMsMax, under random partitions and restarts",
       async (steps) => {
         const cluster = createCluster(5, {
           replication: 3,

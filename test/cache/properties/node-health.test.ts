@@ -64,39 +64,42 @@ function tailLength(outcomes: readonly (number | null)[], isError: boolean): num
 }
 
 describe("the health status of a peer", () => {
-  testProperty([history])(
-    "follows from the order of answers and errors, and from nothing else",
-    (outcomes) => {
-      const node = after(outcomes);
-      const errors = tailLength(outcomes, true);
-      const answers = tailLength(outcomes, false);
-      expect(node.consecutiveErrors).toBe(errors);
-      if (errors > 3) expect(node.status).toBe("unhealthy");
-      else if (errors > 0) expect(node.status).toBe("degraded");
-      else if (!outcomes.includes(null) || answers >= 2) expect(node.status).toBe("healthy");
-      else expect(node.status).toBe("degraded");
-      expect(after(outcomes)).toEqual(node);
+  testProperty([history])("depends only on the sequence of responses and errors", (outcomes) => {
+    const node = after(outcomes);
+    const errors = tailLength(outcomes, true);
+    const answers = tailLength(outcomes, false);
+    expect(node.consecutiveErrors).toBe(errors);
+    if (errors > 3) expect(node.status).toBe("unhealthy");
+    else if (errors > 0) expect(node.status).toBe("degraded");
+    else if (!outcomes.includes(null) || answers >= 2) expect(node.status).toBe("healthy");
+    else expect(node.status).toBe("degraded");
+    expect(after(outcomes)).toEqual(node);
+  });
+
+  testProperty([history, thresholds])(
+    "changes after the configured number of consecutive responses or errors",
+    (outcomes, counts) => {
+      const node = after(outcomes, counts);
+      expect(node.status).toBe(expectedStatus(outcomes, counts));
+      expect(node.isSuspected).toBe(tailLength(outcomes, true) >= counts.suspectedAfter);
     },
   );
 
-  testProperty([history, thresholds])("changes after as many in a row as it is told", (outcomes, counts) => {
-    const node = after(outcomes, counts);
-    expect(node.status).toBe(expectedStatus(outcomes, counts));
-    expect(node.isSuspected).toBe(tailLength(outcomes, true) >= counts.suspectedAfter);
-  });
+  testProperty([history])(
+    "includes an average latency within the range of the measured latencies",
+    (outcomes) => {
+      const { avgLatencyMs, lastLatencyMs } = after(outcomes);
+      const measured = outcomes.filter((outcome) => outcome !== null);
+      if (measured.length === 0) expect(avgLatencyMs).toBeUndefined();
+      else {
+        expect(lastLatencyMs).toBe(measured.at(-1));
+        expect(avgLatencyMs).toBeGreaterThanOrEqual(Math.min(...measured));
+        expect(avgLatencyMs).toBeLessThanOrEqual(Math.max(...measured));
+      }
+    },
+  );
 
-  testProperty([history])("comes with latencies that are numbers, within those measured", (outcomes) => {
-    const { avgLatencyMs, lastLatencyMs } = after(outcomes);
-    const measured = outcomes.filter((outcome) => outcome !== null);
-    if (measured.length === 0) expect(avgLatencyMs).toBeUndefined();
-    else {
-      expect(lastLatencyMs).toBe(measured.at(-1));
-      expect(avgLatencyMs).toBeGreaterThanOrEqual(Math.min(...measured));
-      expect(avgLatencyMs).toBeLessThanOrEqual(Math.max(...measured));
-    }
-  });
-
-  testProperty([history])("is not healthy again by one answer after another error each", (outcomes) => {
+  testProperty([history])("stays degraded while errors and responses alternate", (outcomes) => {
     const alternating = outcomes.flatMap((outcome) => [null, outcome ?? 1]);
     if (alternating.length > 0) expect(after([...alternating, null, 1]).status).toBe("degraded");
   });

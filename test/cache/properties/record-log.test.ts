@@ -118,7 +118,7 @@ describe("the write-ahead log", () => {
     [fc.array(step, { minLength: 20, maxLength: 80, size: "max" }), fc.integer({ min: 0, max: 300 })],
     { numRuns: amount(100, 600), examples: [[OLD_INCARNATION_UNDER_WAY, 50]] },
   )(
-    "holds, after any crash, everything that was kept, nothing that was not written, and goes on",
+    "has every synced record and no invented record after any crash, and stays writable",
     async (steps, slackBytes) => {
       const clock = createControlledClock(0);
       let disk = new FakeDisk();

@@ -223,7 +223,7 @@ function wander({ ppm, machines, sendings, writtenAtMs, ttlMs }: World) {
 }
 
 testProperty([world], { numRuns: amount(50, 250) })(
-  "a copy of a copy is never served after the time to live, by the true time, and not much less long",
+  "a forwarded record with a relative TTL never expires late, and only a bounded time early",
   (setting) => {
     const { nodes, endMs, goOn, at } = wander(setting);
     goOn();

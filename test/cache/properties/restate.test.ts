@@ -25,11 +25,14 @@ function marked(value: unknown, mark: (name: string, ms: number) => unknown): un
   );
 }
 
-testProperty([message])("every deadline of every message is restated, and nothing else", (sample) => {
-  expect(restate(sample, AS_THEY_ARE)).toEqual(sample);
-  const moved = restate(sample, { deadline: (ms) => ms / 2 + 1, span: (ms) => ms / 4 });
-  expect(moved).toEqual(marked(sample, (name, ms) => (name === "expireAtMs" ? ms / 2 + 1 : ms / 4)));
-});
+testProperty([message])(
+  "restate converts every deadline and duration in a message, and no other field",
+  (sample) => {
+    expect(restate(sample, AS_THEY_ARE)).toEqual(sample);
+    const moved = restate(sample, { deadline: (ms) => ms / 2 + 1, span: (ms) => ms / 4 });
+    expect(moved).toEqual(marked(sample, (name, ms) => (name === "expireAtMs" ? ms / 2 + 1 : ms / 4)));
+  },
+);
 
 function receiver() {
   const codec = createCodec({ frameBytesMax: 100_000 });
@@ -39,7 +42,7 @@ function receiver() {
 }
 
 testProperty([fc.oneof(fc.uint8Array({ maxLength: 100 }), message), fc.nat(300)])(
-  "whatever the bytes, there is a message or a WireError",
+  "decoding a frame without an intact clock stamp always throws WireError",
   (sample, bit) => {
     const codec = createCodec({ frameBytesMax: 100_000 });
     const frame = sample instanceof Uint8Array ? sample : codec.encode(sample);
@@ -59,7 +62,7 @@ testProperty([fc.oneof(fc.uint8Array({ maxLength: 100 }), message), fc.nat(300)]
 );
 
 testProperty([message])(
-  "a deadline that was meant for another incarnation is refused, and no other message is",
+  "a message stamped for another incarnation is rejected exactly if it contains a deadline",
   (sample) => {
     const codec = createCodec({ frameBytesMax: 1_000_000 });
     const bearsDeadline = JSON.stringify(marked(sample, (name) => `time ${name}`)).includes(

@@ -31,7 +31,7 @@ describe("the RESP request reader", () => {
   const commands = fc.array(fc.array(word, { minLength: 1, maxLength: 5 }), { maxLength: 8 });
 
   testProperty([commands, fc.array(fc.nat(30))], seeded)(
-    "are the same in whatever pieces they come",
+    "parses the same commands however the input is split into chunks",
     (sent, sizes) => {
       const { reader, requests } = createReader();
       const all = Buffer.concat(sent.map((words) => requestOf(words.map((each) => Buffer.from(each)))));
@@ -120,7 +120,7 @@ describe("the RESP reply writer", () => {
 
 describe("key names", () => {
   testProperty([word, word], seeded)(
-    "come back as they were, and are the same for nobody else",
+    "binary keys round-trip, and distinct keys never collide",
     (one, other) => {
       const [key, otherKey] = [keyOf(textOf(one)), keyOf(textOf(other))];
       expect(Buffer.from(bytesOf(clientKeyOf(key)))).toEqual(Buffer.from(one));

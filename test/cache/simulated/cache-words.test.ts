@@ -5,7 +5,7 @@ import { message } from "../wire-samples.ts";
 import { testProperty } from "../../support/property.ts";
 
 testProperty([fc.noShrink(message)])(
-  "every message of the cache is told in words, or tells nothing",
+  "describeCacheEvent never gives a fallback or malformed text for the cache's own messages",
   (sample) => {
     const words = describeCacheEvent({ kind: "message", data: sample });
     expect(words ?? "").not.toMatch(/^a message "|\bundefined\b|\[object/);

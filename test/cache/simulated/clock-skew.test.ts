@@ -33,16 +33,24 @@ describe("abd with a clock skew bound of 100 ms serves a value", () => {
   const configured = { clockSkewMs: 100 };
 
   test.each([
-    { name: "for the skew less than its time, by right clocks", faults: [], lastMs: 409 },
-    { name: "for twice the skew less, when the writer is behind", faults: off(["n1", -100]), lastMs: 309 },
-    { name: "for all of its time, when the reader is behind", faults: off(["n2", -100]), lastMs: 509 },
-    { name: "for all of its time, when the writer is ahead", faults: off(["n1", 100]), lastMs: 509 },
+    { name: "for its TTL minus the skew bound when clocks are accurate", faults: [], lastMs: 409 },
     {
-      name: "for all of its time, when the one is ahead and the other behind",
+      name: "for its TTL minus twice the skew bound when the writer's clock is behind",
+      faults: off(["n1", -100]),
+      lastMs: 309,
+    },
+    { name: "for its full TTL when the reader's clock is behind", faults: off(["n2", -100]), lastMs: 509 },
+    { name: "for its full TTL when the writer's clock is ahead", faults: off(["n1", 100]), lastMs: 509 },
+    {
+      name: "for its full TTL when the writer's clock is ahead and the reader's is behind",
       faults: off(["n1", 50], ["n2", -50]),
       lastMs: 509,
     },
-    { name: "for twice the skew less, when the reader is ahead", faults: off(["n2", 100]), lastMs: 309 },
+    {
+      name: "for its TTL minus twice the skew bound when the reader's clock is ahead",
+      faults: off(["n2", 100]),
+      lastMs: 309,
+    },
   ])("$name", async ({ faults, lastMs }) => {
     const { outcome } = await replayCache(reads([lastMs - 40, lastMs, lastMs + 20], faults, configured));
     expect(endings(outcome)).toEqual({

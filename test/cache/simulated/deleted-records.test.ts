@@ -17,9 +17,9 @@ const plan = cachePlan({
 });
 
 test.each([
-  ["are gone soon where room is short", { shortPercent: 400 }, []],
+  ["are dropped early when the store is nearly full", { shortPercent: 400 }, []],
   [
-    "are noticed when they stay",
+    "are reported as a violation when they are never dropped",
     { shortPercent: 0 },
     ["n1", "n2", "n3"].map((node) => `${node} had 2 deleted records at 6000.000 ms, 0 at most were expected`),
   ],

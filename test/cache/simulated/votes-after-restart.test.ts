@@ -23,22 +23,25 @@ function replica(id: string, held: CacheRecord | null, emptiedUs?: number): Seen
 }
 
 test.each([
-  { name: "without what the others hold", held: null, emptiedUs: 20, isTooEarly: true },
-  { name: "with it", held: RECORD, emptiedUs: 20, isTooEarly: false },
-  { name: "without what was confirmed later", held: null, emptiedUs: 5, isTooEarly: false },
-])("votesTooEarly judges a node that lost its memory and votes $name", ({ held, emptiedUs, isTooEarly }) => {
-  const nodes = [replica("n1", RECORD), replica("n2", RECORD), replica("n3", held, emptiedUs)];
-  const view = {
-    ...createView(),
-    nodes: new Map(nodes.map((node) => [node.id, node])),
-    confirmed: new Map([["k", { record: RECORD, atUs: 10 }]]),
-  };
-  expect(votesTooEarly(view, "k") !== null).toBe(isTooEarly);
-});
+  { name: "without an earlier write", held: null, emptiedUs: 20, isTooEarly: true },
+  { name: "with the earlier write", held: RECORD, emptiedUs: 20, isTooEarly: false },
+  { name: "without a write acknowledged after its restart", held: null, emptiedUs: 5, isTooEarly: false },
+])(
+  "a node that lost its memory and votes $name is too early: $isTooEarly",
+  ({ held, emptiedUs, isTooEarly }) => {
+    const nodes = [replica("n1", RECORD), replica("n2", RECORD), replica("n3", held, emptiedUs)];
+    const view = {
+      ...createView(),
+      nodes: new Map(nodes.map((node) => [node.id, node])),
+      confirmed: new Map([["k", { record: RECORD, atUs: 10 }]]),
+    };
+    expect(votesTooEarly(view, "k") !== null).toBe(isTooEarly);
+  },
+);
 
 test.each([
-  { name: "an old owner", old: [0, 1, 2], isTooEarly: true },
-  { name: "a new owner", old: [0, 1, 3], isTooEarly: false },
+  { name: "an old replica", old: [0, 1, 2], isTooEarly: true },
+  { name: "a new replica", old: [0, 1, 3], isTooEarly: false },
 ])(
   "during a membership change, a vote without a record is too early only for an old replica: $name",
   ({ old, isTooEarly }) => {

@@ -49,23 +49,35 @@ describe("the monitor for acknowledged writes that a read could miss", () => {
   const silent = node("n2", { voteOn: () => null });
 
   test.each([
-    { name: "when as many owners as it asks have something older", n2: replica("n2", old), isMissed: true },
-    { name: "when they hold nothing", n2: replica("n2", null), isMissed: true },
     {
-      name: "when one of them claims to have forgotten it, although no node has dropped it",
+      name: "reports a read quorum that holds only an older version",
+      n2: replica("n2", old),
+      isMissed: true,
+    },
+    {
+      name: "reports a read quorum with no record on one replica and an older version on the other",
+      n2: replica("n2", null),
+      isMissed: true,
+    },
+    {
+      name: "reports a replica that claims to have dropped a record that no node has dropped",
       n2: replica("n2", null, { forgotten: 2 }),
       isMissed: true,
     },
     {
-      name: "but not when one of them has forgotten it",
+      name: "accepts a replica that really has dropped the record",
       n2: replica("n2", null, { forgotten: 2 }),
       dropped: 2,
       isMissed: false,
     },
-    { name: "nor when one of them holds it", n2: replica("n2", present), isMissed: false },
-    { name: "nor when one of them would not answer", n2: silent, isMissed: false },
     {
-      name: "nor when they are in different configurations",
+      name: "accepts a write that a majority of replicas holds",
+      n2: replica("n2", present),
+      isMissed: false,
+    },
+    { name: "does not count a replica that would not vote", n2: silent, isMissed: false },
+    {
+      name: "does not combine replicas that are in different epochs",
       n2: replica("n2", old, { epoch: 2 }),
       isMissed: false,
     },
@@ -217,10 +229,25 @@ describe("the monitor for unjustified store-full errors", () => {
     Array.from({ length: count }, (_, place) => record(1, { key: `other ${place}` }));
 
   test.each([
-    { name: "not if its owners hold the key", held: record(1), values: 2, isWrong: true },
-    { name: "not if it was deleted and there is room for a value", held: deleted, values: 1, isWrong: true },
-    { name: "but if it was deleted and there is none", held: deleted, values: 2, isWrong: false },
-    { name: "and if it is new", held: null, values: 0, isWrong: false },
+    {
+      name: "reports the error if the replicas already hold the key",
+      held: record(1),
+      values: 2,
+      isWrong: true,
+    },
+    {
+      name: "reports the error for a deleted key if the store has capacity",
+      held: deleted,
+      values: 1,
+      isWrong: true,
+    },
+    {
+      name: "accepts the error for a deleted key if the store is full",
+      held: deleted,
+      values: 2,
+      isWrong: false,
+    },
+    { name: "accepts the error for a new key", held: null, values: 0, isWrong: false },
   ])("$name", ({ held, values, isWrong }) => {
     const records = Records(
       [...others(values), ...(held === null ? [] : [held])].map((each) => [each.key, each]),
@@ -235,9 +262,9 @@ describe("the monitor for unjustified store-full errors", () => {
   });
 
   test.each([
-    ["not for a transaction whose keys all exist", "existing", 2, REFUSED],
-    ["but for a transaction that also writes a new key", "new", 2, /^$/],
-    ["and for a transaction when the reserve is used up", "existing", 3, /^$/],
+    ["reports the error for a transaction whose keys all exist", "existing", 2, REFUSED],
+    ["accepts the error for a transaction that also writes a new key", "new", 2, /^$/],
+    ["accepts the error for a transaction when the reserve is used up", "existing", 3, /^$/],
   ])("%s", (_, other, count, expected) => {
     const self = node("n1", {
       held: () => Records(others(count).map((each) => [each.key, each])),

@@ -82,7 +82,7 @@ testProperty(
     seed: 125,
     numRuns: amount(40, 1500),
   },
-)("a crash leaves the last kept state of the model or a later one", async (steps) => {
+)("after a crash, a policy's log has its last confirmed state or a later state", async (steps) => {
   let disk = new FakeDisk();
   let { log, clock } = await open(disk, 1);
   let states: Model[] = [{ dropped: 0, all: [] }];

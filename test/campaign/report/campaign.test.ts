@@ -90,7 +90,7 @@ describe("the campaign results table", () => {
     };
     expect(textOf(tally.seedCount)).toContain("    No client sent a request before the final reads,");
     expect(textOf(1)).toContain("    In 1 of 200 runs no client sent a request");
-    expect(tableText([sound], 200).join("\n")).not.toContain("nobody");
+    expect(tableText([sound], 200).join("\n")).not.toContain("sent a request");
   });
 
   test("marks a stopped row as partial, unless it has already failed", () => {

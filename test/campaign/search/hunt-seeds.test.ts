@@ -20,7 +20,7 @@ test("an unsharded search takes consecutive seeds, and resumes after the last se
 const sizes = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1, maxLength: 60 });
 
 testProperty([fc.integer({ min: 1, max: 9 }), sizes, sizes], { seed: 1, numRuns: 100 })(
-  "several machines never take the same seed, also when they are stopped, and later seeds are larger",
+  "the shards of a search take disjoint, increasing seeds, also after they resume",
   (count, before, after) => {
     const taken = new Set<number>();
     let total = 0;

@@ -104,7 +104,7 @@ async function search(toy: Toy, limits: Partial<SearchScope> = {}) {
 }
 
 testProperty([events], { seed: 28, numRuns: 200 })(
-  "A search runs each order that the machines can tell apart, and counts it once",
+  "the search runs every interleaving that machines can distinguish, and counts it once",
   async (all) => {
     const nameOf = (order: readonly number[]): string => JSON.stringify(byMachine(order, all));
     const { end, orders } = await search({ events: all });
@@ -115,7 +115,7 @@ testProperty([events], { seed: 28, numRuns: 200 })(
 );
 
 testProperty([events], { seed: 28, numRuns: 200 })(
-  "If machines tell what they remember, a search counts the orders after which they remember the same as one",
+  "the search counts interleavings that lead to the same reported machine states only once",
   async (all) => {
     // As with a register: the last write stays, and the others only count.
     const recall = (own: readonly number[]): string =>

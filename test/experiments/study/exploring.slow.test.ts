@@ -172,7 +172,9 @@ bounds: ["availability > 95%"]
   });
 
   test("lets no policy dominate another that has fewer stale hits or lost writes", () => {
-    for (const { better, worse, condition } of dominancesOf(report)) {
+    const dominances = dominancesOf(report);
+    expect(dominances).not.toEqual([]);
+    for (const { better, worse, condition } of dominances) {
       const valuesOf = (policy: string) =>
         report.rows.find((row) => row.policy === policy && row.condition === condition)?.estimates ?? [];
       const [, , staleOfBetter, lostOfBetter] = valuesOf(better);
