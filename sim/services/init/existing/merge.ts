@@ -142,8 +142,8 @@ class Merger {
 
   /** Merges the options (the second argument) of `routes()`, `openapi()` and the like. Hand-written operations are left alone. */
   private mergeOperations(given: Node, before: Node | undefined, now: Node): void {
-    const [mine, made] = [generatorIn(own, given), generatorIn(next, now)];
-    const old = before && generatorIn(base, before);
+    const [mine, made] = [generatorIn(this.own, given), generatorIn(this.next, now)];
+    const old = before && generatorIn(this.base, before);
     if (mine === undefined || made === undefined) return;
     if (calleeOf(mine) === "routes" && calleeOf(made) === "routes")
       this.mergeArgument(mine, old, made, 0, ["operations"]);
