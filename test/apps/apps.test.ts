@@ -9,7 +9,7 @@ const fileOf = (name: string): string => `./test/apps/${name}/app.sim.ts`;
 
 describe.each(readdirSync("./test/apps").filter((name) => existsSync(fileOf(name))))("%s", (name) => {
   test.each(["crash-restart", "partition-heal"])(
-    "serves requests under %s, the same way twice",
+    "serves requests under %s without violations, and deterministically",
     async (scenario) => {
       const registry = { systems: [await loadServices(fileOf(name))], invariants: [] };
       const usual = loadedScenario(scenario);

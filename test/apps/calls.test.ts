@@ -4,7 +4,7 @@ import { createServiceFiles, runCalls } from "../support/service-files.ts";
 
 const { load } = createServiceFiles();
 
-test("gRPC: a unary call, a stream and a deadline", async () => {
+test("records a gRPC unary call, a stream and a missed deadline with their source lines", async () => {
   const policy = "./test/apps/grpc/app.sim.ts";
   const registry = await load(policy);
   const replayed = await runCalls(registry, policy, [{ f: "visit", input: "a" }]);

@@ -15,7 +15,7 @@ describeInBrowser("the axis of the diagram", () => {
     );
   }
 
-  test("is the event order, with labelled arrows, if messages are too short to see in time", async () => {
+  test("the diagram defaults to event order, with labelled arrows, if latencies are too short to see", async () => {
     const { page, complaints } = await open(0.01);
     expect(await page.inputValue("#axis")).toBe("order");
     await page.evaluate(
@@ -30,7 +30,7 @@ describeInBrowser("the axis of the diagram", () => {
     expect(complaints).toEqual([]);
   });
 
-  test("is time if the messages can be seen there", async () => {
+  test("the diagram defaults to a time axis if latencies are long enough to see", async () => {
     const { page } = await open(20);
     expect(await page.inputValue("#axis")).toBe("time");
   });

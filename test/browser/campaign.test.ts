@@ -33,7 +33,7 @@ beforeAll(async () => {
 describeInBrowser("the page of a campaign, from a file", () => {
   const browser = useBrowser();
 
-  test("says first what is wrong, and complains of nothing", async () => {
+  test("the campaign report shows the verdict and new problems first, without browser errors", async () => {
     const { page, complaints } = await browser.open(html);
     expect(await page.locator("header .verdict").textContent()).toMatch(/^FAILED, \d+ new problems/);
     const problems = page.locator("section", { hasText: "New problems" }).first();
@@ -53,7 +53,7 @@ describeInBrowser("the page of a campaign, from a file", () => {
     expect(complaints).toEqual([]);
   });
 
-  test("links the pages of the runs, which are there and open", async () => {
+  test("the campaign report links to run pages that exist and open at the violation", async () => {
     const { page } = await browser.open(html);
     const links = await page
       .locator("article a")
@@ -77,7 +77,7 @@ describeInBrowser("the page of a campaign, from a file", () => {
     expect(await page.innerText("#certificate h2")).toContain(other.hash.replace("#invariant=", ""));
   });
 
-  test("changes between light and dark", async () => {
+  test("the campaign report toggles between light and dark themes", async () => {
     const { page, complaints } = await browser.open(html, { isDark: true });
     const background = (): Promise<unknown> =>
       page.evaluate("getComputedStyle(document.body).backgroundColor");
@@ -98,15 +98,18 @@ describeInBrowser("the page of a campaign, from a file", () => {
       ],
       2,
     ),
-  )("has nothing that keeps a reader out: dark $isDark, $width pixels", async (options) => {
-    const { page } = await browser.open(html, options);
-    await page.locator("details").evaluateAll((all) => all.map((each) => each.setAttribute("open", "")));
-    expect(await barriers(page)).toEqual([]);
-    expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(options.width);
-    expect(await hiddenSideways(page)).toEqual([]);
-  });
+  )(
+    "the campaign report is accessible and does not overflow: dark $isDark, $width pixels",
+    async (options) => {
+      const { page } = await browser.open(html, options);
+      await page.locator("details").evaluateAll((all) => all.map((each) => each.setAttribute("open", "")));
+      expect(await barriers(page)).toEqual([]);
+      expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(options.width);
+      expect(await hiddenSideways(page)).toEqual([]);
+    },
+  );
 
-  test("is seen: the verdict in red, what is clean in green", async () => {
+  test("the campaign report renders a failed verdict in red and clean rows in green", async () => {
     const { page } = await browser.open(html);
     const shareOf = async (selector: string, colour: string): Promise<number> => {
       const picture = await decodePng(page, await page.locator(selector).first().screenshot());

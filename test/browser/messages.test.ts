@@ -93,7 +93,7 @@ describeInBrowser("messages in the diagram", () => {
   const of = (activity: string): readonly Arrow[] =>
     model.arrows.filter(({ send }) => model.activity(send) === activity);
 
-  test.runIf(isFull)("break off with a cross where they are lost", async () => {
+  test.runIf(isFull)("the arrow of a lost message ends before it reaches the receiver", async () => {
     const lost = of("c1#1").filter(({ fate }) => fate === "lost");
     expect(lost.length).toBeGreaterThan(0);
     const look = await lookAt(990, 1030);
@@ -104,7 +104,7 @@ describeInBrowser("messages in the diagram", () => {
     }
   });
 
-  test.runIf(isFull)("arrive when they are let go, if they were held up", async () => {
+  test.runIf(isFull)("the arrow of a held message ends at the time of its delayed delivery", async () => {
     const held = of("c1#2").filter(({ startUs, endUs }) => endUs - startUs > 100_000);
     expect(held.length).toBeGreaterThan(0);
     for (const { endUs, fate } of held) {
@@ -119,7 +119,7 @@ describeInBrowser("messages in the diagram", () => {
     }
   });
 
-  test.runIf(isFull)("arrive twice where they are duplicated", async () => {
+  test.runIf(isFull)("a duplicated message is drawn with an arrow for each delivery", async () => {
     const all = of("c1#3");
     const twice = all.filter(({ send, end }) =>
       all.some((other) => other.send === send && other.end !== end),

@@ -61,7 +61,7 @@ function eventOf(kind: string, activity: string): number {
 describeInBrowser("the page, from a file", () => {
   const browser = useBrowser();
 
-  test("shows the violation with its certificate, and complains of nothing", async () => {
+  test("the run page shows the violation and its counterexample, without browser errors", async () => {
     const { page, complaints } = await browser.open(html);
     expect(await page.locator("#verdict").textContent()).toMatch(/\d+ violations? of guarantees/);
     expect(await page.locator("#certificate h2").textContent()).toContain("linearizable (key k");
@@ -73,7 +73,7 @@ describeInBrowser("the page, from a file", () => {
     expect(complaints).toEqual([]);
   });
 
-  test("shows text of the plan as text", async () => {
+  test("the run page escapes HTML that occurs in the plan", async () => {
     const { page, complaints } = await browser.open(html);
     await page.fill("#search", "onerror");
     expect(await page.locator("#detail-payload").textContent()).toContain("<img src=x onerror=alert(1)>");
@@ -99,7 +99,7 @@ describeInBrowser("the page, from a file", () => {
     expect(await page.locator("#detail-state").textContent()).toContain('"value": "before"');
   });
 
-  test("is used with the keyboard alone", async () => {
+  test("the run page can be navigated with the keyboard alone", async () => {
     const { page } = await browser.open(html);
     await page.focus("#diagram");
     const place = async () =>
@@ -126,7 +126,7 @@ describeInBrowser("the page, from a file", () => {
     expect(await page.evaluate("document.activeElement.id")).toBe("search");
   });
 
-  test("filters by machine, key and kind, in the table too", async () => {
+  test("the run page's filters apply to the event table too", async () => {
     const { page } = await browser.open(html);
     await page.selectOption("#filter-machine", "1");
     await page.selectOption("#filter-kind", "net.deliver");
@@ -144,7 +144,7 @@ describeInBrowser("the page, from a file", () => {
     expect(await page.locator("#page-place").textContent()).not.toBe(place);
   });
 
-  test("finds among what another filter shows", async () => {
+  test("the run page's search finds only events that match the active filters", async () => {
     const { page } = await browser.open(html);
     const found = page.locator("#found");
     await page.fill("#search", "c1#1");
@@ -161,7 +161,7 @@ describeInBrowser("the page, from a file", () => {
     expect(await found.textContent()).toBe("nothing found");
   });
 
-  test("has lanes, bars, arrows, faults and outages where they belong", async () => {
+  test("the diagram draws lanes, bars, arrows, faults and outages at the right positions", async () => {
     // A thin line between two pixels has the colour of neither: with four for one it covers some whole.
     const scale = 4;
     const { page } = await browser.open(html, { scale });
@@ -208,7 +208,7 @@ describeInBrowser("the page, from a file", () => {
       ],
       2,
     ),
-  )("has no serious flaw for assistive technology: $name", async ({ options }) => {
+  )("the run page has no serious accessibility violation: $name", async ({ options }) => {
     const { html: explained } = await explainedSplitPage();
     const { page } = await browser.open(explained, options);
     expect(await barriers(page)).toEqual([]);
@@ -218,7 +218,7 @@ describeInBrowser("the page, from a file", () => {
   });
 
   test.each(sampled([1300, 700, 360], 2))(
-    "has room for long operations and answers at %i pixels",
+    "long requests and responses do not overlap at %i pixels",
     async (width) => {
       const base64 = /id="payload">([^<]*)</.exec(html)?.[1] ?? "";
       const operations = payload.operations.map((operation) => ({
@@ -241,7 +241,7 @@ describeInBrowser("the page, from a file", () => {
     },
   );
 
-  test("says what is wrong when the file was damaged", async () => {
+  test("the run page shows an error if its embedded data is corrupt", async () => {
     const base64 = /id="payload">([^<]*)</.exec(html)?.[1] ?? "";
     const flipped = `${base64.slice(0, 400)}${base64[400] === "A" ? "B" : "A"}${base64.slice(401)}`;
     for (const wrong of [flipped, base64.slice(0, base64.length >> 1), "not base64!", ""]) {
@@ -251,7 +251,7 @@ describeInBrowser("the page, from a file", () => {
     }
   });
 
-  test("says what is wrong when the run in it is not one for this page", async () => {
+  test("the run page shows an error if its embedded data has the wrong format or version", async () => {
     const base64 = /id="payload">([^<]*)</.exec(html)?.[1] ?? "";
     const cases: readonly (readonly [unknown, RegExp])[] = [
       [null, /damaged.*Copy the file again/],
@@ -267,7 +267,7 @@ describeInBrowser("the page, from a file", () => {
     }
   });
 
-  test("shows an explanation: a story whose numbers jump, the curve, and what to copy", async () => {
+  test("the run page shows an explanation with links to its events, only if the run has one", async () => {
     const { html: explained, explanation } = await explainedSplitPage();
     const { page, complaints } = await browser.open(explained);
     const { decisive = [], story } = explanation;
@@ -291,35 +291,32 @@ describeInBrowser("the page, from a file", () => {
     expect(await without.locator("#explanation").isVisible()).toBe(false);
   });
 
-  test.runIf(isFull)(
-    "draws the curve above the ruler, with the point of no return, and the story at its events",
-    async () => {
-      const { html: withCurve, explanation, payload: explained } = await explainedSplitPage();
-      const { page } = await browser.open(withCurve, { scale: 4 });
-      await page.selectOption("#axis", "time");
-      await page.click("#zoom-all");
-      await drawn(page);
-      const { layout, x } = await placesIn(page, explained);
-      const picture = await decodePng(page, await page.locator("#diagram").screenshot());
-      const share = (us: number, y: number, hex: string, wide: number, high: number) =>
-        picture.share(colourOf(hex), (x(us) - wide / 2) * 4, (y - high / 2) * 4, wide * 4, high * 4);
-      const atUs = explanation.noReturn?.atUs ?? -1;
-      expect(layout.oddsHeight).toBeGreaterThan(0);
-      // The dashed line, all the way down.
-      expect(share(atUs, layout.height / 2, BAD, 4, layout.height - 40)).toBeGreaterThan(0.1);
-      // Low before it, high after it.
-      const high = 14;
-      expect(share(payload.endUs * 0.8, high, BAD, 20, 6)).toBeGreaterThan(0.2);
-      expect(share(atUs - 200_000, high, BAD, 20, 6)).toBe(0);
-      const [first] = explanation.decisive ?? [];
-      const event = first?.event ?? 0;
-      const lane = model.machine[event] ?? -1;
-      const y = lane < 0 ? layout.rulerHeight + 10 : layout.machineY(lane) - 16;
-      expect(share(model.timeUs[event] ?? 0, y, ACCENT, 14, 14)).toBeGreaterThan(0.3);
-    },
-  );
+  test.runIf(isFull)("the diagram draws an explanation's curve and marks its decisive events", async () => {
+    const { html: withCurve, explanation, payload: explained } = await explainedSplitPage();
+    const { page } = await browser.open(withCurve, { scale: 4 });
+    await page.selectOption("#axis", "time");
+    await page.click("#zoom-all");
+    await drawn(page);
+    const { layout, x } = await placesIn(page, explained);
+    const picture = await decodePng(page, await page.locator("#diagram").screenshot());
+    const share = (us: number, y: number, hex: string, wide: number, high: number) =>
+      picture.share(colourOf(hex), (x(us) - wide / 2) * 4, (y - high / 2) * 4, wide * 4, high * 4);
+    const atUs = explanation.noReturn?.atUs ?? -1;
+    expect(layout.oddsHeight).toBeGreaterThan(0);
+    // The dashed line, all the way down.
+    expect(share(atUs, layout.height / 2, BAD, 4, layout.height - 40)).toBeGreaterThan(0.1);
+    // Low before it, high after it.
+    const high = 14;
+    expect(share(payload.endUs * 0.8, high, BAD, 20, 6)).toBeGreaterThan(0.2);
+    expect(share(atUs - 200_000, high, BAD, 20, 6)).toBe(0);
+    const [first] = explanation.decisive ?? [];
+    const event = first?.event ?? 0;
+    const lane = model.machine[event] ?? -1;
+    const y = lane < 0 ? layout.rulerHeight + 10 : layout.machineY(lane) - 16;
+    expect(share(model.timeUs[event] ?? 0, y, ACCENT, 14, 14)).toBeGreaterThan(0.3);
+  });
 
-  test("copies the replay line and the plan from a file, with the keyboard alone", async () => {
+  test("the run page copies the replay command and the plan with the keyboard alone", async () => {
     const { page } = await browser.open(html);
     await page.focus("#diagram");
     const pasted = async (): Promise<string> => {
@@ -341,7 +338,7 @@ describeInBrowser("the page, from a file", () => {
     expect(JSON.parse(await pasted())).toMatchObject({ scenario: "split", policy: "naive" });
   });
 
-  test("copies where the clipboard is closed to pages, and leaves the focus where it was", async () => {
+  test("the copy button works without the clipboard API and keeps the focus", async () => {
     const { page } = await browser.open(html);
     await page.evaluate("navigator.clipboard.writeText = () => Promise.reject(new Error('closed'))");
     await page.focus("#copy");

@@ -23,7 +23,7 @@ const rowOf = (page: Page, section: string, name: string): Promise<string> =>
 describeInBrowser("the page of a campaign of services", () => {
   const browser = useBrowser();
 
-  test("is written by --html, and merge writes the same without the sources", async () => {
+  test("--html and merge write the same services report, without secrets from the source code", async () => {
     expect(stdout).toContain(`The report of the campaign: ${index}`);
     await cli(["merge", json, "--output", "html=merged.html"], { cwd: reports });
     const html = readFileSync(index, "utf8");
@@ -31,7 +31,7 @@ describeInBrowser("the page of a campaign of services", () => {
     expect(html + readFileSync(json, "utf8")).not.toContain("written-in-source");
   });
 
-  test("has each finding with its code, and says what was not tested", async () => {
+  test("the services report shows each finding with its source code, and lists what was not tested", async () => {
     const { page, complaints } = await browser.open(readFileSync(index, "utf8"));
     await page.keyboard.press("/");
     await page.keyboard.type("no-races");
@@ -56,14 +56,14 @@ describeInBrowser("the page of a campaign of services", () => {
     expect([await page.locator("img").count(), await barriers(page), complaints]).toEqual([0, [], []]);
   });
 
-  test("fits a phone, in the dark", async () => {
+  test("the services report is accessible and fits 360 pixels in dark mode", async () => {
     const { page } = await browser.open(readFileSync(index, "utf8"), { width: 360, isDark: true });
     await page.locator("details").evaluateAll((all) => all.map((each) => each.setAttribute("open", "")));
     expect([await hiddenSideways(page), await barriers(page)]).toEqual([[], []]);
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(360);
   });
 
-  test("links to the run of a partial failure: its request, its fault, its rows, and no idle polls", async () => {
+  test("the services report links to the run of a partial failure, which hides idle polls", async () => {
     const { page, complaints } = await browser.open(readFileSync(index, "utf8"));
     const link = page.locator(".entry", { hasText: "all-or-none" }).locator("a.open").first();
     const address = new URL((await link.getAttribute("href")) ?? "", pathToFileURL(index));

@@ -27,7 +27,7 @@ describeInBrowser("the page of a failure of services", () => {
   const browser = useBrowser();
 
   test.runIf(isFull)(
-    "opens at the line that repeats a charge, with the logs between the attempts",
+    "the page of a double charge opens at the repeated call, with logs between the attempts",
     async () => {
       const { html } = await reportOf("plans/charged-twice");
       const { page, complaints } = await browser.open(html, { width: 390, isDark: true });
@@ -45,7 +45,7 @@ describeInBrowser("the page of a failure of services", () => {
   );
 
   test.runIf(isFull)(
-    "has racing transactions side by side and as arrows, keeps text as text, and has no secrets",
+    "the page of a race shows both transactions side by side, escapes HTML and hides secrets",
     async () => {
       const { html, data } = await reportOf("tickets/sold-twice");
       expect(data).not.toMatch(SECRETS);

@@ -36,7 +36,7 @@ beforeAll(async () => {
 describeInBrowser("the page of a study, from a file", () => {
   const browser = useBrowser();
 
-  test("says what follows, shows every figure, and complains of nothing", async () => {
+  test("the study page shows its question, guarantees and all figures, without browser errors", async () => {
     const { page, complaints } = await browser.open(html);
     expect(await page.locator("main p").first().textContent()).toBe("Is <b>one</b> copy enough?");
     const [plain, majority] = await page.locator("#promises tbody tr").allTextContents();
@@ -54,7 +54,7 @@ describeInBrowser("the page of a study, from a file", () => {
     expect(complaints).toEqual([]);
   });
 
-  test("draws with the lines of a legend, not with bars of the page's width", async () => {
+  test("the study page draws legend keys between 10 and 40 pixels wide", async () => {
     const { page } = await browser.open(html);
     for (const box of await page
       .locator(".key")
@@ -64,7 +64,7 @@ describeInBrowser("the page of a study, from a file", () => {
     }
   });
 
-  test("links pages of runs that break something, and tells how to see each of them", async () => {
+  test("the study page gives a link and a replay command for runs with violations", async () => {
     const { page } = await browser.open(html);
     const rows = page.locator("#broken tbody tr");
     expect(await rows.count()).toBe(2);
@@ -82,7 +82,7 @@ describeInBrowser("the page of a study, from a file", () => {
     expect(await page.locator("#verdict").textContent()).toContain("violation");
   });
 
-  test("sorts by a column with the keyboard", async () => {
+  test("a table on the study page can be sorted by column with the keyboard", async () => {
     const { page } = await browser.open(html);
     const section = page.locator("section", {
       has: page.getByRole("heading", { name: "near, partitions", exact: true }),
@@ -98,7 +98,7 @@ describeInBrowser("the page of a study, from a file", () => {
     expect(await policies()).toEqual(["abd", "naive"]);
   });
 
-  test("draws any measure against any other, and names who is not beaten", async () => {
+  test("the study page plots any two measures and names the policies on the Pareto front", async () => {
     const { page } = await browser.open(html);
     const front = page.locator("#front-text");
     await page.locator("#across").selectOption("messages");
@@ -126,7 +126,7 @@ describeInBrowser("the page of a study, from a file", () => {
       ],
       2,
     ),
-  )("has nothing that keeps a reader out: dark $isDark, $width pixels", async (options) => {
+  )("the study page is accessible and does not overflow: dark $isDark, $width pixels", async (options) => {
     const { page } = await browser.open(html, options);
     expect(await barriers(page)).toEqual([]);
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(options.width);

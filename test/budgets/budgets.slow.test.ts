@@ -68,7 +68,7 @@ async function scriptsOf(args: readonly string[], exitCode: number): Promise<Scr
   return readdirSync(coverage).map((file) => JSON.parse(readFileSync(join(coverage, file), "utf8")).result);
 }
 
-test("fixed plans stay within their events and allocated bytes", async () => {
+test("fixed plans stay within their budgets for event count and allocated bytes", async () => {
   const costs = await measure("measure-plans.js", Object.keys(PLANS));
   for (const [name, { events, allocatedKb }] of Object.entries(PLANS)) {
     expectWithin(`events of ${name}`, costs[name].events, events);
@@ -76,7 +76,7 @@ test("fixed plans stay within their events and allocated bytes", async () => {
   }
 });
 
-test("a run of services stays within the work that it may do", async () => {
+test("a run of services stays within its performance budgets", async () => {
   const names = Object.keys(SERVICE_RUNS).map((how) => `${SERVICE_PLAN} ${how}`);
   const costs = await measure("measure-services.js", names);
   for (const [how, budgets] of Object.entries(SERVICE_RUNS)) {
@@ -89,7 +89,7 @@ test("a run of services stays within the work that it may do", async () => {
 });
 
 test.runIf(isFull)(
-  "`run` searches services and explains a finding in the same thread, with few boots",
+  "`run` on services stays within its budgets for worker threads and service starts",
   async () => {
     const system = ["--system", join(root, "test/fixtures/calls/api.sim.mjs")];
     const threads = await scriptsOf(
@@ -109,7 +109,7 @@ test.runIf(isFull)(
   },
 );
 
-test("`run` stays within the code that it may load", async () => {
+test("`run` stays within its budget for the size of loaded code", async () => {
   const args = ["run", "calm", "--policy", "abd", "--seed", "1", "--workers", "1"];
   const scripts = (await scriptsOf(args, 0)).flat();
   const files = new Set(scripts.map(({ url }) => url).filter((url) => url.startsWith("file:")));

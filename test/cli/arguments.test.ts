@@ -3,7 +3,7 @@ import { parseSeed, parseSeeds } from "../../sim/cli/parse/parse-seeds.ts";
 import { workers } from "../../sim/cli/routes/campaign-parameters.ts";
 
 describe("--seeds", () => {
-  test("is one seed or a range with both its ends", () => {
+  test("parses a single seed or an inclusive range", () => {
     expect(parseSeeds("17")).toEqual({ first: 17, last: 17 });
     expect(parseSeeds("1..200")).toEqual({ first: 1, last: 200 });
     expect(parseSeeds("0..9999999")).toEqual({ first: 0, last: 9_999_999 });
@@ -20,20 +20,20 @@ describe("--seeds", () => {
     ["1..2..3", "a seed such as 17"],
     ["1e3", "a seed such as 17"],
     ["99999999999999999999", "at most 9007199254740991"],
-  ])("refuses %s in one line", (input, message) => {
+  ])("rejects %s with an explanation", (input, message) => {
     expect(() => parseSeeds(input)).toThrow(message);
   });
 });
 
 describe("--seed", () => {
-  test("is one seed and not a range", () => {
+  test("parses a single seed and rejects a range", () => {
     expect(parseSeed("17")).toBe(17);
     expect(() => parseSeed("1..2")).toThrow("a seed such as 17");
   });
 });
 
 describe("--workers", () => {
-  test("is a sensible number of threads", () => {
+  test("accepts only an integer from 1 to 256", () => {
     expect(workers.parse("2")).toBe(2);
     for (const input of ["0", "-1", "1.5", "x", "", "257", "1e9"]) {
       expect(() => workers.parse(input)).toThrow("from 1 to 256");

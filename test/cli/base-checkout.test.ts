@@ -9,7 +9,7 @@ import { writeProject } from "../support/project.ts";
 
 const BIN = "node_modules/cache-sim/bin/cache-sim.js";
 
-test("the base runs with its own installation, and never with that of the change", async () => {
+test("the base checkout runs its own installed cache-sim, never that of the changed checkout", async () => {
   const folder = writeProject({
     "head/.git/HEAD": "",
     [`head/${BIN}`]: "",
@@ -27,7 +27,7 @@ const CONFIGURED = `${TITLE}config: server.yaml\n`;
 const scenarioIn = (folder: string, policy = "paxos") =>
   baseScenario({ file: "ours.yaml", scenario: "ours", policy }, join(folder, "head"), join(folder, "base"));
 
-test("the base runs the change's workload with its own settings", () => {
+test("the base checkout runs the changed scenario's workload with its own cluster settings", () => {
   const { word, created } = scenarioIn(
     writeProject({
       "head/ours.yaml": `${TITLE}workload: { keys: 9 }\ncluster: { replication: 1 }\ntiming: { repairMs: 9s }`,
@@ -43,7 +43,7 @@ test("the base runs the change's workload with its own settings", () => {
 });
 
 test.each(["ours.yaml", "former-name.yaml"])(
-  "a base with %s keeps its config file and its policy",
+  "a base checkout whose scenario is %s uses its own config file and policy",
   (name) => {
     const folder = writeProject({
       "head/ours.yaml": CONFIGURED,
@@ -61,14 +61,17 @@ test.each([
   ["equal dependencies", "1", false, undefined],
   ["an upgrade", "2", false, expect.stringContaining("cache-sim is a link")],
   ["a workspace package", "1", true, expect.stringContaining("lib is a link")],
-])("a base that links to the change's node_modules, with %s", (_name, lock, hasWorkspace, problem) => {
-  const folder = writeProject({
-    [`head/${BIN}`]: "",
-    "head/lib/index.js": "",
-    "head/yarn.lock": lock,
-    "base/yarn.lock": "1",
-  });
-  symlinkSync(join(folder, "head/node_modules"), join(folder, "base/node_modules"));
-  if (hasWorkspace) symlinkSync(join(folder, "head/lib"), join(folder, "head/node_modules/lib"));
-  expect(sharedPackageProblem(join(folder, "head"), "../base")).toEqual(problem);
-});
+])(
+  "a base checkout may share node_modules only if no package differs: %s",
+  (_name, lock, hasWorkspace, problem) => {
+    const folder = writeProject({
+      [`head/${BIN}`]: "",
+      "head/lib/index.js": "",
+      "head/yarn.lock": lock,
+      "base/yarn.lock": "1",
+    });
+    symlinkSync(join(folder, "head/node_modules"), join(folder, "base/node_modules"));
+    if (hasWorkspace) symlinkSync(join(folder, "head/lib"), join(folder, "head/node_modules/lib"));
+    expect(sharedPackageProblem(join(folder, "head"), "../base")).toEqual(problem);
+  },
+);

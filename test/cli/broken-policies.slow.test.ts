@@ -17,7 +17,7 @@ export const policy = { ...naive, name: "mine", promises: [], create(kit) {
 `;
 }
 
-describe("a policy that no run survives", () => {
+describe("a policy that kills or hangs every run", () => {
   test.each(
     sampled(
       [
@@ -36,7 +36,7 @@ describe("a policy that no run survives", () => {
       3,
     ),
   )(
-    "$what: it is told with its replay line, and the rest goes on",
+    "is reported with a replay command while other policies still run: it $what",
     async ({ harm, name, said, env, limit }) => {
       const cwd = emptyFolder();
       mkdirSync(join(cwd, "scenarios"));
@@ -62,7 +62,7 @@ describe("a policy that no run survives", () => {
   );
 });
 
-test("a policy that throws at every get costs its operations and no run, and is told as a failure", async () => {
+test("a policy that throws on every get is reported as a violation, and its runs still complete", async () => {
   const cwd = emptyFolder();
   mkdirSync(join(cwd, "scenarios"));
   cpSync(join(root, "scenarios/calm.yaml"), join(cwd, "scenarios/calm.yaml"));

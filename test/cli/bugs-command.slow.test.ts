@@ -8,7 +8,7 @@ import { isFull } from "../support/depth.ts";
 const quick = ["bugs", "--ranges", "2", "--workers", "1"];
 
 describe("cache-sim bugs", () => {
-  test("prints a row for each defect, and what it came to", async () => {
+  test("prints a row for each bug and a summary of how many were found", async () => {
     const { code, stdout } = await cli([...quick, "--bug", "18", "--bug", "never-exp*"]);
     const lines = linesOf(stdout);
     expect(code).toBe(0);
@@ -17,7 +17,7 @@ describe("cache-sim bugs", () => {
     expect(lines.at(-1)).toMatch(/^2 of 2 bugs found in every range/);
   });
 
-  test("gives all of it as data", async () => {
+  test("prints the results as JSON with --json", async () => {
     const { code, stdout } = await cli([...quick, "--bug", "22", "--json"]);
     expect(code).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({
@@ -27,7 +27,7 @@ describe("cache-sim bugs", () => {
     });
   });
 
-  test("compares strategies, with a row for each, and counts a defect once", async () => {
+  test("prints a row for each strategy, and counts each bug once in the summary", async () => {
     const { code, stdout } = await cli([
       ...quick,
       "--bug",
@@ -44,7 +44,7 @@ describe("cache-sim bugs", () => {
     expect(stdout).toMatch(/^1 of 1 bug found in every range/m);
   });
 
-  test.runIf(isFull)("hunts all of them in one scenario", async () => {
+  test.runIf(isFull)("searches for all selected bugs in the scenario given by --scenario", async () => {
     const { code, stdout } = await cli([
       ...quick,
       "--scenario",
@@ -62,13 +62,13 @@ describe("cache-sim bugs", () => {
     expect(await cli([...quick, "--scenario", "clam"])).toMatchObject({ code: 2 });
   });
 
-  test("ends with 1 when a defect is not found", async () => {
+  test("exits with 1 when a bug is not found", async () => {
     const { code, stdout } = await cli([...quick, "--bug", "failed-but-stored", "--max-seeds", "1"]);
     expect(code).toBe(1);
     expect(stdout).toMatch(/failed-but-stored +0 of 2 +- +-/);
   });
 
-  test("ends with 2, and shows what there is, for a defect that there is not", async () => {
+  test("exits with 2 for an invalid flag or an unknown bug, and suggests a similar name", async () => {
     const { code, stderr } = await cli(["bugs", "--bug", "votes-at-onc"]);
     expect(code).toBe(2);
     expect(stderr).toMatch(/there is no such bug; did you mean "votes-at-once"\?/);
@@ -80,7 +80,7 @@ describe("cache-sim bugs", () => {
     }
   });
 
-  test.runIf(isFull)("prints what is complete when it is interrupted", async () => {
+  test.runIf(isFull)("prints INTERRUPTED and exits with 130 on SIGINT", async () => {
     let isInterrupted = false;
     const { code, stdout } = await cli(
       ["bugs", "--ranges", "200", "--workers", "1", "--bug", "18", "--bug", "3"],
@@ -96,7 +96,7 @@ describe("cache-sim bugs", () => {
   });
 });
 
-test("the page on the bank has a row for each defect, and knows what the table says of it", () => {
+test("bug-bank.md lists every seeded bug with its description, and its example matches the source", () => {
   const page = readFileSync(join(root, "docs/reference/bug-bank.md"), "utf8");
   const rows = page.split("\n").filter((line) => /^\| +\d+ \|/.test(line));
   expect(rows.map((row) => row.split("|")[2]?.trim())).toEqual(bugs.map(({ name }) => `\`${name}\``));

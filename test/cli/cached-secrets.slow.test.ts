@@ -16,7 +16,7 @@ createServer(async (request, response) => {
   answer(200, {});
 }).listen(80);`;
 
-test("a recorded value stays hidden in what an earlier command has found", async () => {
+test("a recorded secret stays hidden when a second command reuses cached results", async () => {
   const cwd = folderOf({
     "server.mjs": SERVER,
     "requests.yaml": `requests:

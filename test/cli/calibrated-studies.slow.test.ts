@@ -47,7 +47,7 @@ const explore = (file: string, ...flags: string[]) =>
   cliInProcess(["explore", file, "--workers", "1", ...flags]);
 const flat = (text: string): string => text.replaceAll(/\s+/g, " ");
 
-test("a report says that a throughput is calibrated, and names no winner inside the error", async () => {
+test("a study marks a throughput as calibrated, and treats differences within the error as ties", async () => {
   const file = studyWith(CALIBRATED, undefined, undefined, 'bounds: ["throughput > 800"]');
   const out = join(file, "../out");
   const { code, stdout } = await explore(file, "--out", out);
@@ -66,13 +66,13 @@ test("a report says that a throughput is calibrated, and names no winner inside 
   );
 });
 
-test("with assumed costs it says so", async () => {
+test("a study with assumed CPU costs marks throughput as not calibrated", async () => {
   const { stdout } = await explore(studyWith("{ operation: 1ms }", "abd, quorum"));
   expect(flat(stdout)).toContain("abd 1000/s, not calibrated, error of ratios 260%");
   expect(flat(stdout)).toContain("it counts messages, and does not rank policies");
 });
 
-test("a sentence names throughput only if it holds under all its conditions, and costs of one kind replace the other", async () => {
+test("a study's summary omits a throughput difference that does not hold at every sweep point", async () => {
   const sweeps =
     "sweeps: { s: { plots: [throughput], points: { busy: {}, idle: { workload: { think: 50ms } }, assumed: { cpu: { operation: 1ms } } } } }";
   const { stdout } = await explore(studyWith(CALIBRATED, "abd, raft", undefined, sweeps));
@@ -82,7 +82,7 @@ test("a sentence names throughput only if it holds under all its conditions, and
   expect(flat(stdout)).toContain("abd 1000/s, not calibrated");
 });
 
-test("the plan of a calibrated run has its costs, and needs no other file", async () => {
+test("the plan of a calibrated run embeds the measured CPU costs", async () => {
   const { stdout } = await cliInProcess([
     "plan",
     studyWith(CALIBRATED),
@@ -118,7 +118,7 @@ test.each([
     () => studyWith("{ calibration: costs.json, message: 5us }"),
     /either a calibration or assumed costs/,
   ],
-])("a calibration is refused with %s", async (_, study, message) => {
+])("a study rejects a calibration with %s", async (_, study, message) => {
   const { code, stderr } = await explore(study());
   expect(stderr).toMatch(message);
   expect(code).toBe(2);
@@ -132,7 +132,7 @@ test.each([
   [["--cpu", "costs.json", "--folder", "package.json"], /cannot write package.json/],
   [["--cpu", "test"], /a directory: expected the file to write/],
   [["--cpu", "costs.json", "--folder", "no-such-folder"], /cannot write no-such-folder/],
-])("calibrate %j is refused before anything is measured", async (flags, message) => {
+])("calibrate %j exits with 2 and explains the wrong flags", async (flags, message) => {
   const { code, stderr } = await cliInProcess(["calibrate", ...flags]);
   expect(stderr).toMatch(message);
   expect(code).toBe(2);

@@ -51,7 +51,7 @@ test.each([
   ["merge half.json", /^half\.json:\d+:\d+: the file ends in the middle of the report of a campaign/],
   ["merge shard-*.json", /^shard-\*\.json: no such file: expected the report of a campaign/],
   ["merge one.json two.json --baseline version.json", /^version\.json: a report of version 2/],
-])("%s is refused in a line, before anything is run or written", async (command, line) => {
+])("%s is rejected with one line, before anything is run or written", async (command, line) => {
   const before = readdirSync(cwd);
   const { code, stdout, stderr } = await cli(command.split(" "), { cwd });
   expect({ code, stdout, lines: linesOf(stderr) }).toEqual({
@@ -62,14 +62,14 @@ test.each([
   expect(readdirSync(cwd)).toEqual(before);
 });
 
-test("merge reports what there is, and names the shard that is missing", async () => {
+test("merge writes a partial report and names the missing shard", async () => {
   const { code, stdout, stderr } = await cli(["merge", "one.json"], { cwd });
   expect(linesOf(stderr)).toEqual([expect.stringMatching(/^no report of shard 2: /)]);
   expect(stdout).toMatch(/^PARTIAL, no report of shard 2; OK: no unexpected violation/m);
   expect(code).toBe(2);
 });
 
-test("merge counts a shard once, and names files that lost machines left half-written", async () => {
+test("merge counts a duplicate shard once, and names truncated or missing files", async () => {
   writeFileSync(join(cwd, "empty.json"), "");
   writeFileSync(join(cwd, "zeros.json"), Buffer.alloc(4096));
   const remnants = ["half.json", "empty.json", "zeros.json", "gone.json"];
@@ -103,7 +103,7 @@ test("merge says that a shard was interrupted, and that the report is incomplete
   expect(code).toBe(2);
 });
 
-test("a shard of random seeds says that it cannot be merged, before it runs", async () => {
+test("--shard with random seeds warns that each shard draws different seeds", async () => {
   const { code, stderr } = await cli(
     ["run", "calm", "--policy", "abd", "--seeds", "random:4", "--shard", "1/2"],
     { cwd },

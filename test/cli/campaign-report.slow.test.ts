@@ -51,7 +51,7 @@ describe("the report of a campaign", () => {
     ]);
   });
 
-  test("ends at the same seed with --max-failures, whatever the workers", async () => {
+  test("stops at the same seed with --max-failures, with one worker or two", async () => {
     const cwd = emptyFolder();
     const args = ["run", "calm", "--policy", "naive", "--strict", "--seeds", "1..60", "--max-failures", "5"];
     const ended = await Promise.all(
@@ -102,7 +102,7 @@ function moduleText(path: string): string {
   return JSON.stringify(pathToFileURL(join(root, "dist", "sim", path)).href);
 }
 
-test("a run that never ends costs its seed and nothing else", async () => {
+test("a run that never ends is reported as an error of its seed, and the campaign completes", async () => {
   const cwd = emptyFolder();
   writeFileSync(join(cwd, "systems.mjs"), LOOPING);
   writeFileSync(join(cwd, "campaign.mjs"), CAMPAIGN);

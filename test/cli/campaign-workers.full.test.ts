@@ -10,7 +10,7 @@ function withoutTimings(text: string): string {
     .replaceAll(/ in [\d.hms ]+ \(.*\)/g, "");
 }
 
-test("a campaign gives the same with one worker and with two, down to the files", async () => {
+test("a campaign gives identical output and files with one worker and with two", async () => {
   const folders = [scenarioFolder(), scenarioFolder()];
   const [one, two] = await Promise.all(
     folders.map((cwd, index) =>

@@ -15,7 +15,7 @@ const WRONG = log("0 :invoke :write 1", "0 :ok :write 1", "1 :invoke :read nil",
 const TWICE = RIGHT + log("0 :invoke :write 1", "0 :ok :write 1");
 
 describe("cache-sim check", () => {
-  test("says what is right, how it knows, and what it guessed", async () => {
+  test("reports a linearizable history, the method used, and the guessed format and model", async () => {
     const cwd = emptyFolder();
     writeFileSync(join(cwd, "h.log"), RIGHT);
     const { code, stdout, stderr } = await cli(["check", "h.log"], { cwd });
@@ -27,7 +27,7 @@ describe("cache-sim check", () => {
     expect(stdout).toContain("by zones");
   });
 
-  test("shows what proves a violation, and ends with 1", async () => {
+  test("prints the counterexample of a violation and exits with 1", async () => {
     const cwd = emptyFolder();
     writeFileSync(join(cwd, "h.log"), WRONG);
     const { code, stdout } = await cli(["check", "h.log", "--model", "cas-register", "--format", "jepsen"], {
@@ -41,7 +41,7 @@ describe("cache-sim check", () => {
     expect((await cli(["check", "h.log", "--nil", "unknown"], { cwd })).code).toBe(0);
   });
 
-  test("reads the reports of etcd's clients as one history, and refuses that of one client alone", async () => {
+  test("reads etcd's per-client reports as one history, and rejects a single client's file", async () => {
     const cwd = emptyFolder();
     const write = (client: number, Input: object, Output: object, Call: number): void => {
       mkdirSync(join(cwd, `report/client-${client}`), { recursive: true });
@@ -62,7 +62,7 @@ describe("cache-sim check", () => {
     expect(alone.stderr).toContain("only one of 2 clients");
   });
 
-  test("gives up with 3 when the budget is used up", async () => {
+  test("exits with 3 (unknown) when the --steps budget is exhausted", async () => {
     const cwd = emptyFolder();
     writeFileSync(join(cwd, "h.log"), TWICE);
     const { code, stdout } = await cli(["check", "h.log", "--steps", "1"], { cwd });
@@ -72,7 +72,7 @@ describe("cache-sim check", () => {
   });
 
   test.runIf(isFull)(
-    "ends with 3, and not with a heap that is full, where a search needs more memory than there is",
+    "exits with 3 instead of running out of heap when a search needs too much memory",
     async () => {
       const cwd = emptyFolder();
       // Fourteen at once, which are taken out in the opposite order; then two that are taken out in the wrong one.
@@ -112,7 +112,7 @@ describe("cache-sim check", () => {
     expect({ code, stdout }).toEqual({ code: null, stdout: "searching\n" });
   });
 
-  test("takes a model of one's own from a file", async () => {
+  test("loads a custom model from the file given by --model", async () => {
     const cwd = emptyFolder();
     writeFileSync(
       join(cwd, "h.log"),
@@ -174,7 +174,7 @@ describe("cache-sim check", () => {
     });
   });
 
-  test("checks a folder as its table of verdicts says, and lists what is not so", async () => {
+  test("checks a folder against its verdicts.tsv and lists the mismatches", async () => {
     const cwd = emptyFolder();
     mkdirSync(join(cwd, "all"));
     writeFileSync(join(cwd, "all", "right.log"), RIGHT);
@@ -192,7 +192,7 @@ describe("cache-sim check", () => {
     expect(otherwise.stdout).toContain("  all/wrong.log: violation, expected linearizable");
   });
 
-  test("checks what is called like a history in a folder without a table, and says how it was read", async () => {
+  test("finds histories by file name in a folder without verdicts.tsv, and prints parser warnings", async () => {
     const cwd = emptyFolder();
     const late = (ns: number, rest: string) => `{:process 0, :f :write, :value 1, :time ${ns}, ${rest}}\n`;
     writeFileSync(join(cwd, "results.json"), '{"valid": true}');
@@ -209,7 +209,7 @@ describe("cache-sim check", () => {
     );
   });
 
-  test("takes the history of each run in the folder of Jepsen's once, packed or not", async () => {
+  test("checks one history per run in a Jepsen store folder, gzipped or not", async () => {
     const cwd = emptyFolder();
     for (const run of ["one", "two"]) {
       mkdirSync(join(cwd, "store", run), { recursive: true });
@@ -230,7 +230,7 @@ describe("cache-sim check", () => {
     ]);
   });
 
-  test("has a page of help in 80 columns", async () => {
+  test("prints help that fits in 80 columns", async () => {
     const { code, stdout } = await cli(["check", "--help"]);
     expect(code).toBe(0);
     for (const line of linesOf(stdout)) expect(line.length).toBeLessThanOrEqual(80);

@@ -55,14 +55,14 @@ test.each([
   ["--skew", ""],
   ["--misses", "maybe"],
   ["--nil", "null"],
-])("check %s %s is refused in one line", async (flag, value) => {
+])("check %s %s is rejected with one line that names the flag", async (flag, value) => {
   const { code, lines } = await check(["@bad.log", flag, value]);
   expect(lines).toEqual([expect.stringContaining(flag)]);
   // The parser's own code, which `main` turns into 2.
   expect(code).toBeLessThan(0);
 });
 
-test("--initial takes a map as JSON writes it, or as EDN does", async () => {
+test("--initial accepts a map in JSON or EDN syntax", async () => {
   writeFileSync(join(folder, "bank.edn"), sequence("read -> {0 60, 1 40}"));
   for (const initial of ['{"0":60,"1":40}', '{"0": 60, "1": 40}', "{0 60, 1 40}"]) {
     expect(await check(["@bank.edn", "--initial", initial])).toMatchObject({ code: 0 });
@@ -72,7 +72,7 @@ test("--initial takes a map as JSON writes it, or as EDN does", async () => {
   expect(await check(["@bank.edn", "--initial", "much"])).toMatchObject({ code: 2 });
 });
 
-test("the logs of the machines in a run of Jepsen are no histories", async () => {
+test("check does not treat node logs in a Jepsen run folder as histories", async () => {
   for (const file of ["history.edn", "other.edn", "independent/1/history.edn"]) {
     mkdirSync(dirname(join(folder, "store", "run", file)), { recursive: true });
     writeFileSync(join(folder, "store", "run", file), sequence("write 1"));
@@ -108,7 +108,7 @@ function writeReport(name: string, ...files: readonly (readonly [client: 1 | 2, 
   }
 }
 
-test("a report of etcd is one history even if its files are packed, and a packed copy does not count", async () => {
+test("check reads gzipped etcd client files, and ignores a gzipped duplicate", async () => {
   writeReport("packed", [1, "operations.json.gz"], [2, "operations.json"], [2, "operations.json.gz"]);
   const { code, stdout } = await check(["@packed"]);
   expect(code).toBe(0);
@@ -117,7 +117,7 @@ test("a report of etcd is one history even if its files are packed, and a packed
   expect(lines).toEqual([expect.stringContaining("only one of 2 clients")]);
 });
 
-test("the folder of one of etcd's clients is refused as its file is", async () => {
+test("check rejects the folder of a single etcd client from a multi-client report", async () => {
   writeReport("report", [1, "operations.json"], [2, "operations.json"]);
   const { code, lines } = await check(["@report/client-2"]);
   expect([code, lines]).toEqual([2, [expect.stringContaining("only one of 2 clients")]]);

@@ -13,11 +13,11 @@ function firstCells(name: string): string[] {
   return lines.slice(start, end).map((line) => (line.split("|")[1] ?? "").trim().replaceAll("`", ""));
 }
 
-test("the page on continuous integration has every format", () => {
+test("the CI documentation lists every output format", () => {
   expect(firstCells("format")).toEqual([...outputFormats]);
 });
 
-test("it has every exit code of a campaign", () => {
+test("the CI documentation lists every exit code of a campaign", () => {
   // The code for a closed output pipe is left out, because a CI job never gets it.
   const codes = [EXIT.ok, EXIT.violation, EXIT.usage, EXIT.unknown, EXIT.internal, EXIT.sigint, EXIT.sigterm];
   expect(firstCells("code")).toEqual(codes.map(String));

@@ -18,8 +18,8 @@ function project(files: Readonly<Record<string, string>>): string {
 
 const SYSTEM = 'import type { OwnSystem } from "cache-sim/system";\nexport const system: OwnSystem = {};';
 
-describe("the files of a project", () => {
-  test("are told apart by what they export", () => {
+describe("projectFiles", () => {
+  test("classifies files as systems, policies or helpers by their exports", () => {
     const cwd = project({
       "a.sim.ts": `\uFEFF${SYSTEM.replace("\n", "\r\n")}`,
       "deep/b c.sim.mjs": 'export * from "./other.mjs";',
@@ -42,14 +42,14 @@ describe("the files of a project", () => {
     });
   });
 
-  test("are those that a checkout will have", () => {
+  test("excludes git-ignored files", () => {
     const cwd = project({ "é.sim.ts": SYSTEM, "out/a.sim.ts": SYSTEM, ".gitignore": "out\n" });
     execFileSync("git", ["init", "--quiet"], { cwd });
     expect(projectFiles(cwd).systems).toEqual(["./é.sim.ts"]);
   });
 });
 
-describe("a job installs and builds", () => {
+describe("the install and build steps of a CI job", () => {
   const BUILT = '{ "scripts": { "build": "tsc" } }';
 
   test.each([
@@ -64,12 +64,12 @@ describe("a job installs and builds", () => {
       { "yarn.lock": "", "package-lock.json": "", "package.json": '{ "packageManager": "npm@10.0.0" }' },
       ["npm ci"],
     ],
-  ])("%j with %j", async (files, commands) => {
+  ])("for the files %j are %j", async (files, commands) => {
     const { steps } = await setupOf(project({ "package.json": "{}", ...files }), [], 22);
     expect(steps.map(({ command }) => command)).toEqual(commands);
   });
 
-  test("a workspace in its root, and a package with a lock file of its own in its folder", async () => {
+  test("run in the workspace root, and in each package that has its own lock file", async () => {
     const root = project({
       ".git": "",
       "package.json": BUILT,
@@ -100,6 +100,6 @@ test.each([
   [".nvmrc", "lts/*", 24],
   [".tool-versions", "ruby 3.3.0\nnodejs 20.19.0\n", 20],
   ["mise.toml", '[tools]\nnode = "22"\n', 22],
-])("with the %s %j, jobs for the cache that are written on Node.js 24 use %i", (file, text, major) => {
+])("with %s containing %j, a cache CI job generated on Node.js 24 uses Node.js %i", (file, text, major) => {
   expect(nodeMajorForCache(project({ [file]: text }), 24)).toBe(major);
 });

@@ -56,7 +56,7 @@ function lint(text: string): string {
 const hasLinter = spawnSync("actionlint", ["--version"]).status === 0;
 
 describe.runIf(hasLinter)("the workflows for GitHub", () => {
-  test.each(github)("$file has nothing that actionlint objects to", ({ text }) => {
+  test.each(github)("$file passes actionlint", ({ text }) => {
     expect(lint(text)).toBe("");
   });
 
@@ -64,7 +64,7 @@ describe.runIf(hasLinter)("the workflows for GitHub", () => {
     ["package-manager-cache:", "package-cache:"],
     ["matrix.args }}", "matrix.arg }}"],
     ["runs-on:", "run-on:"],
-  ])("a mistake is one that actionlint finds: %s as %s", (right, wrong) => {
+  ])("actionlint reports an error if %s is misspelled as %s", (right, wrong) => {
     const text = github[0]?.text ?? "";
     expect(text).toContain(right);
     expect(lint(text.replace(right, wrong))).toMatch(/^<stdin>:\d+:\d+: /);
@@ -126,7 +126,7 @@ const job = z.strictObject({
     .optional(),
 });
 
-test("the jobs for GitLab have no keyword that GitLab does not know, and extend one that is there", () => {
+test("the GitLab jobs use only valid keywords and extend an existing template", () => {
   const jobs = parse(gitlab?.text ?? "") as Record<string, unknown>;
   expect(Object.keys(jobs)).toEqual([".cache-sim", "cache-sim", "cache-sim nightly"]);
   for (const [name, value] of Object.entries(jobs)) {
@@ -158,17 +158,17 @@ describe("the job for Kubernetes", () => {
   });
 });
 
-describe("a path stays text", () => {
-  test("a shell gets it as one word", () => {
+describe("quoting a path with special characters in CI templates", () => {
+  test("passes it to the shell as one literal word", () => {
     const script = `printf '%s\\n' ${shellWords([ODD, "*"])}`;
     expect(spawnSync("sh", ["-c", script], { encoding: "utf8" }).stdout).toBe(`${ODD}\n*\n`);
   });
 
-  test("it has nothing that a server expands before the shell starts", () => {
+  test("leaves no $ variable that a CI server would expand", () => {
     expect(shellWords([ODD])).not.toMatch(/\$[^']/);
   });
 
-  test("the matrix of GitHub has it as it was quoted", () => {
+  test("is preserved in the GitHub matrix", () => {
     const { jobs } = parse(github[0]?.text ?? "");
     expect(jobs.test.strategy.matrix.include).toEqual(
       campaign.targets.map(({ name, args, seeds, hasServices }) => ({
@@ -181,11 +181,14 @@ describe("a path stays text", () => {
     );
   });
 
-  test.each(ciServers.filter((server) => server !== "github"))("so has the script of %s", (server) => {
-    expect(filesOf(server)[0]?.text).toContain(` '*' --system ${shellWords([ODD])}`);
-  });
+  test.each(ciServers.filter((server) => server !== "github"))(
+    "is preserved in the script for %s",
+    (server) => {
+      expect(filesOf(server)[0]?.text).toContain(` '*' --system ${shellWords([ODD])}`);
+    },
+  );
 
-  test("one with a line break is refused", () => {
+  test("throws for a path with a line break", () => {
     expect(() => shellWords(["a\nb.sim.ts"])).toThrow(/a job cannot name a path with a control character/);
   });
 });

@@ -102,36 +102,39 @@ describe("the workflow of a pull request", () => {
   test.each([
     { policy: "sound", code: 0 },
     { policy: "broken", code: 1 },
-  ] as const)("ends as a $policy policy should, with complete reports", async ({ policy, code }) => {
-    const cwd = await project("github", policy);
-    expect((await step(cwd, "cache-sim.yml", "Replay")).code).toBe(0);
-    const ended = await step(cwd, "cache-sim.yml", "Report");
-    expect(ended.code).toBe(code);
-    const folders = [`${REPORTS}/run`, `${REPORTS}/hunt`];
-    expect(linesOf(ended.stdout).filter((line) => line.startsWith("::error "))).toHaveLength(
-      reportIn(cwd, REPORTS).findings.length,
-    );
-    expect(reportIn(cwd, `${REPORTS}/hunt`).campaign.seeds.first).toBeGreaterThan(1);
-    for (const folder of folders) {
-      const { findings, isComplete, rows } = reportIn(cwd, folder);
-      expect({ isComplete, rows }).toMatchObject({ isComplete: true, rows: [{ policy: `./${POLICY}` }] });
-      expect(findings.length > 0).toBe(code === 1);
-      const summary = readFileSync(join(cwd, "summary.md"), "utf8");
-      expect(summary.match(/^## .*/gm)).toEqual([
-        expect.stringContaining(code === 1 ? "FAILED" : "nothing unexpected"),
-      ]);
-      expect(summary).not.toMatch(/partial/i);
-      const index = readFileSync(join(cwd, folder, "index.html"), "utf8");
-      const links = [...index.matchAll(/href="([^"#]+\.html)[#"]/g)].map(([, link = ""]) =>
-        decodeURIComponent(link),
+  ] as const)(
+    "exits with the right code and writes complete reports for a $policy policy",
+    async ({ policy, code }) => {
+      const cwd = await project("github", policy);
+      expect((await step(cwd, "cache-sim.yml", "Replay")).code).toBe(0);
+      const ended = await step(cwd, "cache-sim.yml", "Report");
+      expect(ended.code).toBe(code);
+      const folders = [`${REPORTS}/run`, `${REPORTS}/hunt`];
+      expect(linesOf(ended.stdout).filter((line) => line.startsWith("::error "))).toHaveLength(
+        reportIn(cwd, REPORTS).findings.length,
       );
-      if (code === 1) expect(links.length).toBeGreaterThan(0);
-      expect(links.filter((link) => !existsSync(join(cwd, folder, link)))).toEqual([]);
-    }
-  });
+      expect(reportIn(cwd, `${REPORTS}/hunt`).campaign.seeds.first).toBeGreaterThan(1);
+      for (const folder of folders) {
+        const { findings, isComplete, rows } = reportIn(cwd, folder);
+        expect({ isComplete, rows }).toMatchObject({ isComplete: true, rows: [{ policy: `./${POLICY}` }] });
+        expect(findings.length > 0).toBe(code === 1);
+        const summary = readFileSync(join(cwd, "summary.md"), "utf8");
+        expect(summary.match(/^## .*/gm)).toEqual([
+          expect.stringContaining(code === 1 ? "FAILED" : "nothing unexpected"),
+        ]);
+        expect(summary).not.toMatch(/partial/i);
+        const index = readFileSync(join(cwd, folder, "index.html"), "utf8");
+        const links = [...index.matchAll(/href="([^"#]+\.html)[#"]/g)].map(([, link = ""]) =>
+          decodeURIComponent(link),
+        );
+        if (code === 1) expect(links.length).toBeGreaterThan(0);
+        expect(links.filter((link) => !existsSync(join(cwd, folder, link)))).toEqual([]);
+      }
+    },
+  );
 });
 
-test("on the default branch, findings pass and a failing regression fails", async () => {
+test("on the default branch, the workflow passes despite findings but fails on a regression plan", async () => {
   const cwd = await project("github", "broken");
   await step(cwd, "cache-sim.yml", "Replay", "");
   expect((await step(cwd, "cache-sim.yml", "Report", "")).code).toBe(0);
@@ -180,7 +183,7 @@ test("the nightly workflow opens one issue for each finding, and keeps a plan of
   expect(readdirSync(corpus)).toEqual([]);
 });
 
-test("an issue stays within what GitHub takes, and has the line that replays, however much there is to say", async () => {
+test("an issue for a huge finding fits GitHub's size limits and keeps the replay command", async () => {
   const cwd = await project("github", "sound");
   const replay = `npx cache-sim replay ${"long/".repeat(800)}a.yaml --policy abd --seed 1`;
   const finding = {
@@ -209,13 +212,18 @@ test.each([
   { job: "cache-sim", policy: "broken", code: 1, last: "run" },
   { job: "cache-sim nightly", policy: "sound", code: 0, last: "hunt" },
   { job: "cache-sim nightly", policy: "broken", code: 1, last: "hunt" },
-] as const)("the job $job of GitLab ends as a $policy policy should", async ({ job, policy, code, last }) => {
-  const cwd = await project("gitlab", policy);
-  const jobs = parse(readFileSync(join(cwd, ".gitlab/cache-sim.yml"), "utf8")) as GitLabJobs;
-  const script = [...(jobs[".cache-sim"]?.before_script ?? []), ...(jobs[job]?.script ?? [])].join("\n");
-  expect((await shell(cwd, script, { CACHE_SIM_TARGET: TARGET, HUNT_TIME: "3s" })).code).toBe(code);
-  expect(readFileSync(join(cwd, REPORTS, last, "junit.xml"), "utf8").includes("<failure ")).toBe(code === 1);
-});
+] as const)(
+  "the GitLab job $job has the right exit code and JUnit report for a $policy policy",
+  async ({ job, policy, code, last }) => {
+    const cwd = await project("gitlab", policy);
+    const jobs = parse(readFileSync(join(cwd, ".gitlab/cache-sim.yml"), "utf8")) as GitLabJobs;
+    const script = [...(jobs[".cache-sim"]?.before_script ?? []), ...(jobs[job]?.script ?? [])].join("\n");
+    expect((await shell(cwd, script, { CACHE_SIM_TARGET: TARGET, HUNT_TIME: "3s" })).code).toBe(code);
+    expect(readFileSync(join(cwd, REPORTS, last, "junit.xml"), "utf8").includes("<failure ")).toBe(
+      code === 1,
+    );
+  },
+);
 
 /**
  * A cluster whose pods are processes, each with a folder for its volume. It keeps no logs. The pod `LOST` never starts, and
@@ -272,7 +280,7 @@ test.each([
   { policy: "broken", lost: "", code: 1 },
   { policy: "sound", lost: "2", code: 2 },
 ] as const)(
-  "the pods of Kubernetes hand over their reports: $policy policy, pod $lost lost",
+  "the Kubernetes script merges its pods' reports: $policy policy, pod $lost lost",
   async ({ policy, lost, code }) => {
     const cwd = await project("kubernetes", policy);
     writeFileSync(join(cwd, "kubectl.mjs"), KUBECTL);

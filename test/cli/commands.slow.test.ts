@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { bin, cli, emptyFolder, execute, linesOf, scenarioFolder } from "../support/cli.ts";
 import { isFull } from "../support/depth.ts";
 
-test.runIf(isFull)("a campaign is readable in a narrow window", async () => {
+test.runIf(isFull)("campaign output fits a terminal of 60 columns", async () => {
   const options = { cwd: scenarioFolder(), env: { COLUMNS: "60" } };
   const { stdout } = await cli(
     ["run", "ttl-expiry", "--policy", "naive", "--policy", "abd", "--seeds", "1..5"],
@@ -15,7 +15,7 @@ test.runIf(isFull)("a campaign is readable in a narrow window", async () => {
   for (const line of lines) expect(line.length).toBeLessThanOrEqual(60);
 });
 
-test("a campaign has colours only where they are wanted", async () => {
+test("campaign output honours FORCE_COLOR and NO_COLOR", async () => {
   const args = ["run", "calm", "--policy", "abd", "--seeds", "1"];
   const cwd = scenarioFolder();
   const [forced, without] = await Promise.all([
@@ -39,7 +39,7 @@ test("a campaign keeps its report on the screen when the plans cannot be written
   ]);
 });
 
-test("a campaign refuses a file as its folder for plans, before it runs anything", async () => {
+test("a campaign rejects a --reports path that is a file, before running anything", async () => {
   const cwd = scenarioFolder();
   writeFileSync(join(cwd, "file"), "");
   const { code, stdout, stderr } = await cli(["run", "calm", "--seeds", "1", "--reports", "file"], { cwd });
@@ -48,7 +48,7 @@ test("a campaign refuses a file as its folder for plans, before it runs anything
   expect(linesOf(stderr)).toEqual(["--reports file: expected a folder, and this is a file"]);
 });
 
-test.runIf(isFull)("a campaign ends quietly when nobody reads any more", async () => {
+test.runIf(isFull)("a campaign ends without an error when its output pipe is closed", async () => {
   const command = `"$0" "$1" run calm --policy abd --seeds 1..3 | head -n 1`;
   const options = { cwd: scenarioFolder() };
   const { stdout, stderr } = await execute("sh", ["-c", command, process.execPath, bin], options);
@@ -58,7 +58,7 @@ test.runIf(isFull)("a campaign ends quietly when nobody reads any more", async (
 
 const seeded = ["scenarios/partition-heal.yaml", "--policy", "naive", "--seed", "17"];
 
-test("a replay says which of the choices set by hand were of no use", async () => {
+test("a replay lists the plan's hand-set choices that were never applied", async () => {
   const cwd = emptyFolder();
   const { stdout: plan } = await cli(["plan", "calm", "--policy", "abd", "--seed", "1"]);
   const choices = {
@@ -79,7 +79,7 @@ test.each([
   [["--state", "n1@9999999"], /--state: there is no event 9999999; this trace has events 0 to \d+/],
   [["--around", "9999999"], /--around: there is no event 9999999; this trace has events 0 to \d+/],
   [["--step"], /--step needs an interactive terminal/],
-])("a replay with %j is refused with one line", async (flags, message) => {
+])("a replay with %j is rejected with one line", async (flags, message) => {
   const { code, stdout, stderr } = await cli(["replay", ...seeded, ...flags]);
   expect({ code, stdout, lines: linesOf(stderr) }).toEqual({
     code: 2,

@@ -14,7 +14,7 @@ function copyOfBuild() {
   return copy;
 }
 
-test.runIf(isFull)("a copy of a build behaves as the build does, also in scenarios with faults", async () => {
+test.runIf(isFull)("compare reports SAME for a copy of the build in scenarios with faults", async () => {
   const before = copyOfBuild();
   const scenarios = sampled(["crash-restart", "add-node", "whole-interface"], 3);
   const seeds = isFull ? 2 : 1;
@@ -26,7 +26,7 @@ test.runIf(isFull)("a copy of a build behaves as the build does, also in scenari
   expect(result.code).toBe(0);
 });
 
-test("a copy of a build also has its flushes, transactions and keyspace notifications", async () => {
+test("compare reports SAME for a copy of the build with flushes, transactions and notifications", async () => {
   const scenarios = sampled(["flushes", "pipelines", "protocol-transactions", "announced-expiries"], 2);
   const result = await compare(
     emptyFolder(),
@@ -40,7 +40,7 @@ test("a copy of a build also has its flushes, transactions and keyspace notifica
   expect(linesOf(result.stdout).at(-1)).toBe(`SAME: both builds did the same in ${scenarios.length} runs`);
 });
 
-test("a change of a user's system is shown, first as clients see it, and then by its first event", async () => {
+test("compare shows a changed system's client-visible difference and its first differing event", async () => {
   const cwd = emptyFolder();
   for (const file of ["counter.ts", "counter.yaml"]) cpSync(join(root, "examples", file), join(cwd, file));
   const code = readFileSync(join(cwd, "counter.ts"), "utf8");
@@ -69,7 +69,7 @@ test("a change of a user's system is shown, first as clients see it, and then by
   expect(linesOf(longer.stdout).at(-1)).toBe("DIFFERENT: 10 of 10 runs");
 });
 
-test("a build that cannot be compared is refused, with the way out", async () => {
+test("compare rejects a missing or invalid build with exit code 2 and a hint", async () => {
   const cwd = emptyFolder();
   writeFileSync(join(cwd, "old.ts"), "export const policy = {};");
   const refused = async (...words: string[]) => {
@@ -103,15 +103,18 @@ test.each(
     ],
     3,
   ),
-)("a single run that $what is a difference, and no defect of the command", async ({ statement, told }) => {
-  const cwd = emptyFolder();
-  const module = JSON.stringify(pathToFileURL(join(root, "dist/src/policies/naive.js")).href);
-  const policy = (first: string): string => `import { naive } from ${module};
+)(
+  "compare reports a run that $what as a difference, not as an internal error",
+  async ({ statement, told }) => {
+    const cwd = emptyFolder();
+    const module = JSON.stringify(pathToFileURL(join(root, "dist/src/policies/naive.js")).href);
+    const policy = (first: string): string => `import { naive } from ${module};
 export const policy = { ...naive, name: "mine", create(kit) { ${first} return naive.create(kit); } };`;
-  writeFileSync(join(cwd, "before.mjs"), policy(""));
-  writeFileSync(join(cwd, "now.mjs"), policy(statement));
-  const words = "./before.mjs calm --policy ./now.mjs --seeds 1 --workers 1 --run-limit 5s";
-  const { code, stdout, stderr } = await compare(cwd, ...words.split(" "));
-  expect(stdout).toContain(told);
-  expect({ code, stderr }).toEqual({ code: 1, stderr: "" });
-});
+    writeFileSync(join(cwd, "before.mjs"), policy(""));
+    writeFileSync(join(cwd, "now.mjs"), policy(statement));
+    const words = "./before.mjs calm --policy ./now.mjs --seeds 1 --workers 1 --run-limit 5s";
+    const { code, stdout, stderr } = await compare(cwd, ...words.split(" "));
+    expect(stdout).toContain(told);
+    expect({ code, stderr }).toEqual({ code: 1, stderr: "" });
+  },
+);

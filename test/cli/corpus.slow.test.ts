@@ -27,7 +27,7 @@ function night(cwd: string, seeds: string, ...flags: string[]) {
   return cli(words, { cwd });
 }
 
-test("a corpus keeps what failed once, fails the nights that do not find it, and lets go of what passes", async () => {
+test("--corpus saves failing plans, fails later campaigns on them, and removes them once fixed", async () => {
   const cwd = project();
   const plans = (): string[] => readdirSync(join(cwd, "corpus")).sort();
   const first = await night(cwd, "1..6", "--output", "json=first.json");
@@ -64,7 +64,7 @@ test("a corpus keeps what failed once, fails the nights that do not find it, and
   expect(mended.stdout).toMatch(/old\.plan\.json: cannot be read; replay it to see why/);
 });
 
-test("failures of the baseline do not end a campaign before it finds a new one", async () => {
+test("--fail-fast does not stop at failures that the baseline already lists", async () => {
   const cwd = project();
   cpSync(join(root, "scenarios/crash-restart.yaml"), join(cwd, "scenarios/crash-restart.yaml"));
   const run = (...words: string[]) =>
@@ -82,7 +82,7 @@ function bootingPolicy(statement: string): string {
   return policyText(false).replace("promises:", `create() { ${statement} }, promises:`);
 }
 
-test("the replay of a plan whose policy ends the process fails, and says so", async () => {
+test("replay exits with 1 and reports a dead thread if the policy calls process.exit", async () => {
   const cwd = project();
   writeFileSync(join(cwd, "mine.mjs"), bootingPolicy("process.exit(0);"));
   const { code, stdout } = await cli(["replay", "calm", "--policy", "./mine.mjs", "--seed", "1"], { cwd });
@@ -98,39 +98,48 @@ test.each(
     ],
     2,
   ),
-)("a kept plan whose policy $what fails, and the campaign goes on", async ({ statement, told }) => {
-  const cwd = project();
-  const drawn = await cli(["plan", "calm", "--policy", "./mine.mjs", "--seed", "1"], { cwd });
-  const regression = { story: "Kept.", expected: "passes", invariant: "linearizable", shape: ["set ok"] };
-  for (const folder of ["corpus", "scenarios/regressions"]) mkdirSync(join(cwd, folder));
-  writeFileSync(join(cwd, "corpus/kept.plan.json"), drawn.stdout);
-  const kept = JSON.stringify({ ...JSON.parse(drawn.stdout), regression });
-  writeFileSync(join(cwd, "scenarios/regressions/kept.json"), kept);
-  writeFileSync(join(cwd, "mine.mjs"), bootingPolicy(statement));
-  const words =
-    "run calm --policy naive --seeds 1 --run-limit 1s --corpus corpus --regressions all --output json=out.json";
-  expect((await cli(words.split(" "), { cwd })).code).toBe(1);
-  expect(JSON.parse(readFileSync(join(cwd, "out.json"), "utf8"))).toMatchObject({
-    isComplete: true,
-    keptPlans: ["regressions", "corpus"].map((from) => ({ from, summary: expect.stringContaining(told) })),
-  });
-});
+)(
+  "a saved plan whose policy $what is reported as failed, and the campaign completes",
+  async ({ statement, told }) => {
+    const cwd = project();
+    const drawn = await cli(["plan", "calm", "--policy", "./mine.mjs", "--seed", "1"], { cwd });
+    const regression = { story: "Kept.", expected: "passes", invariant: "linearizable", shape: ["set ok"] };
+    for (const folder of ["corpus", "scenarios/regressions"]) mkdirSync(join(cwd, folder));
+    writeFileSync(join(cwd, "corpus/kept.plan.json"), drawn.stdout);
+    const kept = JSON.stringify({ ...JSON.parse(drawn.stdout), regression });
+    writeFileSync(join(cwd, "scenarios/regressions/kept.json"), kept);
+    writeFileSync(join(cwd, "mine.mjs"), bootingPolicy(statement));
+    const words =
+      "run calm --policy naive --seeds 1 --run-limit 1s --corpus corpus --regressions all --output json=out.json";
+    expect((await cli(words.split(" "), { cwd })).code).toBe(1);
+    expect(JSON.parse(readFileSync(join(cwd, "out.json"), "utf8"))).toMatchObject({
+      isComplete: true,
+      keptPlans: ["regressions", "corpus"].map((from) => ({ from, summary: expect.stringContaining(told) })),
+    });
+  },
+);
 
-test.runIf(isFull)("a new plan does not replace one of the same seed that still fails", async () => {
-  const cwd = project();
-  await night(cwd, "1");
-  const [name = ""] = readdirSync(join(cwd, "corpus"));
-  const kept = readFileSync(join(cwd, "corpus", name), "utf8");
-  // The scenario changes, and its first seed now breaks another promise too.
-  const scenario = readFileSync(join(root, "scenarios/crash-restart.yaml"), "utf8");
-  writeFileSync(join(cwd, "scenarios/calm.yaml"), scenario.replace("name: crash-restart", "name: calm"));
-  writeFileSync(join(cwd, "mine.mjs"), policyText(true).replace('"linearizable"', '$&, "replicas-converge"'));
-  await night(cwd, "1");
-  expect(readFileSync(join(cwd, "corpus", name), "utf8")).toBe(kept);
-  expect(readdirSync(join(cwd, "corpus"))).toHaveLength(2);
-});
+test.runIf(isFull)(
+  "a new corpus plan does not overwrite a still-failing plan with the same seed",
+  async () => {
+    const cwd = project();
+    await night(cwd, "1");
+    const [name = ""] = readdirSync(join(cwd, "corpus"));
+    const kept = readFileSync(join(cwd, "corpus", name), "utf8");
+    // The scenario changes, and its first seed now breaks another promise too.
+    const scenario = readFileSync(join(root, "scenarios/crash-restart.yaml"), "utf8");
+    writeFileSync(join(cwd, "scenarios/calm.yaml"), scenario.replace("name: crash-restart", "name: calm"));
+    writeFileSync(
+      join(cwd, "mine.mjs"),
+      policyText(true).replace('"linearizable"', '$&, "replicas-converge"'),
+    );
+    await night(cwd, "1");
+    expect(readFileSync(join(cwd, "corpus", name), "utf8")).toBe(kept);
+    expect(readdirSync(join(cwd, "corpus"))).toHaveLength(2);
+  },
+);
 
-test("a campaign without --strict leaves what a strict one has kept", async () => {
+test("a campaign without --strict keeps the corpus plans that fail only under --strict", async () => {
   const cwd = project();
   const plans = (): string[] => readdirSync(join(cwd, "corpus"));
   writeFileSync(join(cwd, "mine.mjs"), policyText(false));

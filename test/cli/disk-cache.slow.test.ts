@@ -41,7 +41,7 @@ async function replay(folder: string, ...flags: string[]) {
 let cold: Awaited<ReturnType<typeof replay>>;
 beforeAll(async () => void (cold = await replay(withTools(home))));
 
-test("a second command has the same result, and computes nothing again", async () => {
+test("a second replay gives the same result from the disk cache and writes no new entry", async () => {
   const before = entriesIn(home);
   expect(cold).toMatchObject({
     code: 0,
@@ -51,7 +51,7 @@ test("a second command has the same result, and computes nothing again", async (
   expect(entriesIn(home)).toEqual(before);
 });
 
-test.runIf(isFull)("so has one that finds every entry cut short", async () => {
+test.runIf(isFull)("a replay gives the same result when every disk cache entry is truncated", async () => {
   const folder = folderOf({});
   cpSync(home, folder, { recursive: true });
   for (const [path] of entriesIn(folder)) truncateSync(path, statSync(path).size >> 1);
@@ -59,7 +59,7 @@ test.runIf(isFull)("so has one that finds every entry cut short", async () => {
 });
 
 test.runIf(isFull)(
-  "so have two that fill it at once, one that cannot write, and one without it",
+  "a replay gives the same result with a shared, unwritable or disabled disk cache",
   async () => {
     const [shared, unused] = [withTools(folderOf({})), folderOf({})];
     expect(await Promise.all([replay(shared), replay(shared)])).toEqual([cold, cold]);
@@ -70,7 +70,7 @@ test.runIf(isFull)(
   },
 );
 
-test("a disk that fills up leaves no part of an entry, and the result is right", async () => {
+test("a full disk leaves no partial cache entry, and the computed value is still returned", async () => {
   const folder = folderOf({});
   const script = `const { cached } = await import("${join(root, "dist/sim/engine/files/disk-cache.js")}");
     console.log([1, 2].map(() => cached(["large"], () => "x".repeat(1e5)).length));`;
@@ -79,7 +79,7 @@ test("a disk that fills up leaves no part of an entry, and the result is right",
   expect([stdout, entriesIn(folder)]).toEqual(["[ 100000, 100000 ]\n", []]);
 });
 
-test.runIf(isFull)("a change of what `setup` has read is noticed", async () => {
+test.runIf(isFull)("changing a file that `setup` reads invalidates the disk cache", async () => {
   files.fileOf("greeting.txt", "howdy");
   onTestFinished(() => void files.fileOf("greeting.txt", "hello"));
   const changed = await replay(home);
@@ -87,7 +87,7 @@ test.runIf(isFull)("a change of what `setup` has read is noticed", async () => {
   expect(changed).toEqual(await replay(withTools(folderOf({}))));
 });
 
-test("a campaign notices a file that the service had looked for in vain, and says that no seed tried the first start", async () => {
+test("creating a file that a service had found missing invalidates its cached first start", async () => {
   files.fileOf("closed", "");
   onTestFinished(() => rmSync(join(dirname(system), "closed")));
   const args = ["run", scenario, "--system", system, "--seed", "1", "--workers", "1"];

@@ -21,7 +21,7 @@ test("a campaign counts the runs from which the fault budget removed a crash", a
   );
 });
 
-test("a study injects both crashes, and says so along with its arrival model", async () => {
+test("a study injects crashes beyond the fault budget, and reports this and its arrival model", async () => {
   const text = await output(`policies: [abd], seeds: 2, scenario: { ${SCENARIO} }`, "explore");
   expect(text).toContain("2 of 2 runs had faults beyond the fault budget");
   expect(text).toContain("Open loop: ");

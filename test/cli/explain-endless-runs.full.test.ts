@@ -50,14 +50,14 @@ async function explained(cwd: string): Promise<FailureExplanation> {
   return JSON.parse(stdout) as FailureExplanation;
 }
 
-test.runIf(isFull)("explain goes on after a changed plan on which the system loops for ever", async () => {
+test.runIf(isFull)("explain completes when the system loops forever on a modified plan", async () => {
   expect((await explained(folderWith("for (;;);"))).parts).toEqual([
     { part: "fault", index: 0, isNecessary: true },
     { part: "operation", index: 0, isNecessary: true },
   ]);
 });
 
-test("shrink writes its page though the system ends the process on a changed plan", async () => {
+test("shrink writes its HTML page even if the system calls process.exit on a modified plan", async () => {
   const cwd = folderWith("process.exit(3);");
   const { code } = await cli(["shrink", "a.plan.json", "--html", "a.html"], { cwd });
   expect(code).toBe(0);
@@ -75,7 +75,7 @@ test("Ctrl-C ends explain while a changed plan loops for ever", async () => {
   expect({ code, stderr }).toEqual({ code: 130, stderr: "interrupted before the reruns ended\n" });
 });
 
-test("the other thread draws choices anew as this one does for a policy of the package", async () => {
+test("explain finds the same point of no return for a policy file as for a built-in policy", async () => {
   const lossy = { ...PLAN, faults: [], network: { ...PLAN.network, loss: 0.3 } };
   const own = await explained(folderWith("", lossy));
   const usual = await explained(folderWith("", { ...lossy, policy: "naive" }));

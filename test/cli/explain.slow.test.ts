@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { cli, emptyFolder, linesOf, root } from "../support/cli.ts";
 
-test("explain prints its explanation as data as well, and has nothing to say of a plan that passes", async () => {
+test("explain --json prints the explanation, and explain exits with 2 for a passing plan", async () => {
   const cwd = emptyFolder();
   const file = join(root, "scenarios/regressions/copy-outlives-its-value.json");
   const { code, stdout } = await cli(["explain", file, "--json", "--runs", "2"], { cwd });

@@ -7,7 +7,7 @@ import { folderWith, SMALL_STUDY } from "../support/small-study.ts";
 
 describe("cache-sim explore", () => {
   test.runIf(isFull)(
-    "writes the same reports with one worker and with two, and pages of what breaks",
+    "writes identical reports with one worker and with two, plus pages for failing runs",
     async () => {
       const cwd = folderWith(SMALL_STUDY);
       const flags = ["explore", "small.yaml", "--pages", "1"];
@@ -36,7 +36,7 @@ describe("cache-sim explore", () => {
     },
   );
 
-  test("says in one line what is wrong", async () => {
+  test("reports an unknown workload name in one line, with a suggestion", async () => {
     const cwd = folderWith(SMALL_STUDY.replace("keys: 3", "like: twitter/cluster99"));
     const { code, stdout, stderr } = await cli(["explore", "small.yaml"], { cwd });
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });

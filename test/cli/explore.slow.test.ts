@@ -24,7 +24,7 @@ function folderWith(files: Readonly<Record<string, string>>): string {
   return cwd;
 }
 
-describe("explore refuses, and runs nothing,", () => {
+describe("explore exits with 2 and runs nothing", () => {
   test.each([
     ["policies: [naive, abd]", "policies: []", /^small\.yaml:7:11 policies: expected at least 1 item/],
     ["abd]", "abc]", /^small\.yaml:7:19 policies\[1\]: .*got "abc"; did you mean "abd"\?$/],
@@ -44,7 +44,7 @@ describe("explore refuses, and runs nothing,", () => {
     ["[read-p50, availability, messages]", "[]", /^small\.yaml:8:11 measures: expected at least 1 item/],
     ["seeds: 2", "seeds: 1", /^small\.yaml:9:8 seeds: expected at least 2, got 1$/],
     ["seeds: 2", "sedes: 2", /^small\.yaml:9:1 sedes: unknown key: .*; did you mean "seeds"\?$/],
-  ])("a study with a mistake: %s -> %s", async (from, to, problem) => {
+  ])("for a study with %s changed to %s", async (from, to, problem) => {
     const cwd = folderWith({ "small.yaml": SMALL.replace(from, to) });
     const { code, stdout, stderr } = await cli(["explore", "small.yaml", "--out", "out"], { cwd });
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
@@ -63,7 +63,7 @@ describe("explore refuses, and runs nothing,", () => {
       "small.yaml other.yaml --out out",
       /^other\.yaml: small\.yaml is called "small" too: rename one, or leave out --out$/,
     ],
-  ])("the words %s", async (words, problem) => {
+  ])("for the invalid arguments %s", async (words, problem) => {
     const cwd = folderWith({ "small.yaml": SMALL, "other.yaml": SMALL });
     const args = ["explore", ...words.split(" ").filter((word) => word !== "")];
     const { code, stdout, stderr } = await cli(args, { cwd });
@@ -81,46 +81,55 @@ describe("explore", () => {
     expect(linesOf(stdout).filter((line) => line === "small")).toHaveLength(2);
   });
 
-  test.runIf(isFull)("takes the seeds of a study with --precision for the most that may be run", async () => {
-    const study = SMALL.replace("seeds: 2", "seeds: 60").replace(/measures: .*/, "measures: [messages]");
-    const cwd = folderWith({ "small.yaml": study });
-    const explored = async (
-      precision: string,
-    ): Promise<{ seeds: number; precision: { reached: number } }> => {
-      const flags = ["--precision", precision, "--pages", "0", "--out", "out"];
-      expect(await cli(["explore", "small.yaml", ...flags], { cwd })).toMatchObject({ code: 0, stderr: "" });
-      return JSON.parse(readFileSync(join(cwd, "out", "small.json"), "utf8"));
-    };
-    const first = await explored("90%");
-    expect(first).toMatchObject({ seeds: 25, precision: { isReached: true } });
-    // A little less than what 25 seeds gave takes one more round, of twice as many.
-    const second = await explored(`${(first.precision.reached * 100 - 0.01).toFixed(3)}%`);
-    expect(second).toMatchObject({ seeds: 50, precision: { isReached: true } });
-    const never = await explored("0.01%");
-    expect(never).toMatchObject({ seeds: 60, precision: { isReached: false } });
-    expect(never.precision.reached).toBeGreaterThan(0.0001);
-  });
+  test.runIf(isFull)(
+    "with --precision, adds seeds until it is reached, up to the study's seed count",
+    async () => {
+      const study = SMALL.replace("seeds: 2", "seeds: 60").replace(/measures: .*/, "measures: [messages]");
+      const cwd = folderWith({ "small.yaml": study });
+      const explored = async (
+        precision: string,
+      ): Promise<{ seeds: number; precision: { reached: number } }> => {
+        const flags = ["--precision", precision, "--pages", "0", "--out", "out"];
+        expect(await cli(["explore", "small.yaml", ...flags], { cwd })).toMatchObject({
+          code: 0,
+          stderr: "",
+        });
+        return JSON.parse(readFileSync(join(cwd, "out", "small.json"), "utf8"));
+      };
+      const first = await explored("90%");
+      expect(first).toMatchObject({ seeds: 25, precision: { isReached: true } });
+      // A little less than what 25 seeds gave takes one more round, of twice as many.
+      const second = await explored(`${(first.precision.reached * 100 - 0.01).toFixed(3)}%`);
+      expect(second).toMatchObject({ seeds: 50, precision: { isReached: true } });
+      const never = await explored("0.01%");
+      expect(never).toMatchObject({ seeds: 60, precision: { isReached: false } });
+      expect(never.precision.reached).toBeGreaterThan(0.0001);
+    },
+  );
 
-  test.runIf(existsSync("/dev/full"))("leaves nothing by half where a disk is full", async () => {
-    const cwd = folderWith({ "small.yaml": SMALL });
-    const flags = ["small.yaml", "--pages", "0"];
-    const lost = await execute(
-      "sh",
-      ["-c", '"$@" > /dev/full', "sh", process.execPath, bin, "explore", ...flags],
-      {
-        cwd,
-      },
-    );
-    expect(lost.code).toBe(2);
-    expect(lost.stderr).toMatch(/^cannot write the output: ENOSPC/);
-    const files = ["md", "csv", "json", "html"].map((extension) => `small.${extension}`);
-    mkdirSync(join(cwd, "out"));
-    for (const file of files) symlinkSync("/dev/full", join(cwd, "out", file));
-    const { code, stderr } = await cli(["explore", ...flags, "--out", "out"], { cwd });
-    expect(code).toBe(2);
-    expect(linesOf(stderr)).toEqual(files.map((file) => `cannot write out/${file}: the disk is full`));
-    expect(readdirSync(join(cwd, "out")).sort()).toEqual(["small-plots", ...files].sort());
-  });
+  test.runIf(existsSync("/dev/full"))(
+    "reports each file it cannot write on a full disk, and leaves no partial file",
+    async () => {
+      const cwd = folderWith({ "small.yaml": SMALL });
+      const flags = ["small.yaml", "--pages", "0"];
+      const lost = await execute(
+        "sh",
+        ["-c", '"$@" > /dev/full', "sh", process.execPath, bin, "explore", ...flags],
+        {
+          cwd,
+        },
+      );
+      expect(lost.code).toBe(2);
+      expect(lost.stderr).toMatch(/^cannot write the output: ENOSPC/);
+      const files = ["md", "csv", "json", "html"].map((extension) => `small.${extension}`);
+      mkdirSync(join(cwd, "out"));
+      for (const file of files) symlinkSync("/dev/full", join(cwd, "out", file));
+      const { code, stderr } = await cli(["explore", ...flags, "--out", "out"], { cwd });
+      expect(code).toBe(2);
+      expect(linesOf(stderr)).toEqual(files.map((file) => `cannot write out/${file}: the disk is full`));
+      expect(readdirSync(join(cwd, "out")).sort()).toEqual(["small-plots", ...files].sort());
+    },
+  );
 });
 
 /** Runs the command as on a terminal: its stderr and stdout are one. */
@@ -132,7 +141,7 @@ function onTerminal(words: readonly string[], cwd: string) {
 /** util-linux has it; other systems have one that takes other words. */
 const hasTerminal = spawnSync("script", ["-qec", "true", "/dev/null"]).status === 0;
 
-describe("progress", () => {
+describe("the progress line", () => {
   const cases = sampled(
     [
       { words: ["explore", "small.yaml", "--pages", "0"], shown: "small: 4 of 4 runs" },
@@ -142,7 +151,7 @@ describe("progress", () => {
   );
 
   test.runIf(isFull && hasTerminal).each(cases)(
-    "is shown on a terminal and taken away: $shown",
+    "is shown and then erased on a terminal: $shown",
     async ({ words, shown }) => {
       const cwd = folderWith({ "small.yaml": SMALL });
       const { code, stdout } = await onTerminal(words, cwd);
@@ -151,7 +160,7 @@ describe("progress", () => {
     },
   );
 
-  test.each(cases)("is not shown elsewhere: $shown", async ({ words, shown }) => {
+  test.each(cases)("is not shown when output is piped: $shown", async ({ words, shown }) => {
     const cwd = folderWith({ "small.yaml": SMALL });
     const { code, stdout, stderr } = await cli(words, { cwd });
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });

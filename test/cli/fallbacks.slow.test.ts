@@ -6,7 +6,7 @@ import { isFull } from "../support/depth.ts";
 import { folderOf } from "../support/folder-of.ts";
 
 test.runIf(isFull)(
-  "a service that needs lists on cache() is led to redis(), and the verdict names the gap",
+  "a service that uses list commands on cache() gets a hint to use redis(), and a coverage note",
   async () => {
     const cwd = folderOf({
       "api.mjs": `import { createServer } from "node:http";
@@ -31,7 +31,7 @@ test.runIf(isFull)(
   },
 );
 
-test("a loop of commands that cache() refuses ends the run, and leads to redis()", async () => {
+test("a loop of commands that cache() does not support ends the run with a hint to use redis()", async () => {
   const cwd = folderOf({
     "api.mjs": `import { createServer } from "node:http";
       import Redis from "ioredis";

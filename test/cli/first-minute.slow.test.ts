@@ -23,8 +23,8 @@ function project(): string {
   return cwd;
 }
 
-describe("a campaign of everything", () => {
-  test.runIf(isFull)("fits on one screen, and its command opens the run of its counterexample", async () => {
+describe("cache-sim run without a scenario argument", () => {
+  test.runIf(isFull)("prints at most 45 lines, including a command that opens a counterexample", async () => {
     const cwd = project();
     const { code, stdout } = await cli(["run", "--seeds", "1..6"], { cwd, env: { COLUMNS: "100" } });
     expect(code).toBe(0);
@@ -51,7 +51,7 @@ describe("a campaign of everything", () => {
     expect(linesOf(without.stdout).at(-1)).toMatch(/^open reports\/stormy-naive-\d\.html in a browser$/);
   });
 
-  test("has every row with --full, and the plans of what was expected on request", async () => {
+  test("prints every row with --full, and writes plans of expected violations with --plans", async () => {
     const cwd = project();
     const { code, stdout } = await cli(["run", "--seeds", "1..3", "--full", "--plans"], { cwd });
     expect(code).toBe(0);
@@ -61,7 +61,7 @@ describe("a campaign of everything", () => {
     expect(readdirSync(join(cwd, "reports")).every((name) => name.endsWith(".plan.json"))).toBe(true);
   });
 
-  test("says first of all what must not have happened", async () => {
+  test("prints unexpected problems first and exits with 1", async () => {
     const cwd = project();
     const { code, stdout } = await cli(["run", "--seeds", "1..3", "--policy", "naive", "--strict"], { cwd });
     expect(code).toBe(1);

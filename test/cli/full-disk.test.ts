@@ -21,7 +21,7 @@ test.each([
   ["blames the user", () => Promise.reject(new UsageError("setup has failed"))],
   ["throws", () => Promise.reject(new TypeError("it is undefined"))],
 ])(
-  "a command that meets a full disk and then %s names the folder; the next is not affected",
+  "a command that hits a full disk and then %s reports the folder; the next command is unaffected",
   async (_, end) => {
     expect(await ended(() => (noteFullDisk("/scratch"), end()))).toEqual([EXIT.usage, FULL]);
     expect(await ended(() => Promise.resolve(EXIT.ok))).toEqual([EXIT.ok, ""]);
@@ -29,7 +29,7 @@ test.each([
 );
 
 test.runIf(process.platform === "linux")(
-  "a file without room is named, and is no bug of cache-sim",
+  "writing to a full disk is reported with the file name and the usage exit code",
   async () => {
     expect(await ended(() => writeFileWhole("/dev/full", "text").then(() => EXIT.ok))).toEqual([
       EXIT.usage,
@@ -43,7 +43,7 @@ const failing = (message: string) => () =>
     throw new Error(message);
   });
 
-test("of the errors in a temporary folder, only a lack of room is a full disk", () => {
+test('"No space left on device" becomes a FullDiskError, and other errors do not', () => {
   expect(failing("cat: write error: No space left on device")).toThrow(FullDiskError);
   expect(failing("EACCES: permission denied")).toThrow(/^EACCES/);
 });

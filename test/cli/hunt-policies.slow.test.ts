@@ -16,7 +16,7 @@ async function hunted(folder: string, policies: readonly string[] = []): Promise
   return campaign.jobs?.map(({ policy }) => policy);
 }
 
-test("a hunt that names no policy runs all that give guarantees", async () => {
+test("a hunt without --policy runs every policy except naive", async () => {
   expect(await hunted(emptyFolder())).toEqual(policyNames.filter((name) => name !== "naive"));
 });
 

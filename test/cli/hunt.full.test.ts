@@ -42,7 +42,7 @@ function filesIn(cwd: string): string[] {
   return existsSync(join(cwd, "hunt")) ? readdirSync(join(cwd, "hunt")) : [];
 }
 
-test("a hunt keeps a plan, a page and a shrunk plan of each cause, and knows them when it goes on", async () => {
+test("a hunt saves a plan, a page and a shrunk plan per finding, and recognizes them on resume", async () => {
   const cwd = emptyFolder();
   const shrunkIn = (): string | undefined =>
     filesIn(cwd).find((file) => file.endsWith("-linearizable.shrunk.plan.json"));
@@ -64,12 +64,12 @@ test("a hunt keeps a plan, a page and a shrunk plan of each cause, and knows the
   expect(second.stdout).not.toContain("linearizable  ");
 });
 
-describe("a hunt that is stopped goes on with the same command", () => {
+describe("rerunning the same hunt command resumes a hunt", () => {
   test.each([
     ["SIGINT", 130],
     ["SIGTERM", 143],
     ["SIGKILL", null],
-  ] as const)("by %s", async (signal, code) => {
+  ] as const)("that was stopped by %s", async (signal, code) => {
     const cwd = emptyFolder();
     const file = join(cwd, "hunt/campaign.json");
     const stopped = await huntUntil(cwd, sound, signal, () => existsSync(file) && runsIn(cwd) > 0);
@@ -83,7 +83,7 @@ describe("a hunt that is stopped goes on with the same command", () => {
     expect((await cli([...sound, "--for", "1s"], { cwd })).code).toBe(0);
   });
 
-  test.runIf(canMount())("by a full disk", async () => {
+  test.runIf(canMount())("that was stopped by a full disk", async () => {
     const cwd = emptyFolder();
     const hunt = [process.execPath, bin, ...broken, "--for", "15s", "--folder", "/mnt/hunt"];
     const script = `
@@ -98,7 +98,7 @@ describe("a hunt that is stopped goes on with the same command", () => {
   });
 });
 
-test("a folder has one hunt, and one process that hunts there", async () => {
+test("a hunt folder rejects a second process, and a hunt with different arguments", async () => {
   const cwd = emptyFolder();
   const lock = join(cwd, "hunt/campaign.lock");
   let second: Promise<Ended> | undefined;
@@ -120,7 +120,7 @@ test("a folder has one hunt, and one process that hunts there", async () => {
   );
 });
 
-test("a hunt refuses a strategy that needs all seeds in order", async () => {
+test("a hunt rejects --strategy guided", async () => {
   const cwd = emptyFolder();
   const refused = await cli([...sound, "--strategy", "guided"], { cwd });
   expect(refused).toMatchObject({ code: 2, stdout: "" });
@@ -128,7 +128,7 @@ test("a hunt refuses a strategy that needs all seeds in order", async () => {
   expect(readdirSync(cwd)).toEqual([]);
 });
 
-test("the hunts of several machines are merged", async () => {
+test("merging the reports of two hunt shards adds up their run counts", async () => {
   const cwd = emptyFolder();
   const hunts = ["1/2", "2/2"].map((shard) => cli([...sound, "--for", "8s", "--shard", shard], { cwd }));
   expect((await Promise.all(hunts)).map(({ code }) => code)).toEqual([0, 0]);
@@ -139,7 +139,7 @@ test("the hunts of several machines are merged", async () => {
   expect(runsIn(cwd)).toBe((runs[0] ?? 0) + (runs[1] ?? 0));
 });
 
-test("a bound that is exceeded again and again is one finding, with one plan", async () => {
+test("a hunt reports a repeatedly exceeded bound as one finding with one plan", async () => {
   const cwd = emptyFolder();
   const text = readFileSync(scenario, "utf8").replace(/^policies:.*$/m, "");
   writeFileSync(join(cwd, "bounded.yaml"), `${text}\nexpect: [recovery <= 1ms]\n`);

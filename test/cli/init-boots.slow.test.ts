@@ -26,7 +26,7 @@ const ASKS_PROVIDER =
   if (error) throw error;
   plans.map(String)`);
 
-test("a home, folders, the outputs of commands, and the fields of a stand-in's answer", async () => {
+test("init supplies the HOME, folders, command outputs and stub response fields a program needs", async () => {
   const { text, writes } = await init(
     shop(`const { execSync, execFile, spawn } = require("child_process"), fs = require("fs");
     if (!process.env.HOME && !process.env.HOMEPATH) throw new Error("set HOME or HOMEPATH");
@@ -46,18 +46,21 @@ test("a home, folders, the outputs of commands, and the fields of a stand-in's a
   expect(writes).toMatchObject({ count: 1, workedCount: 1 });
 });
 
-test.runIf(isFull)("a large program is explored once, and still gets its machines", async () => {
-  const { text, notes } = await init(
-    shop(`const redis = require("net").connect(6379, "redis").resume();
+test.runIf(isFull)(
+  "init explores a program with very many calls only once, and still writes its stubs and routes",
+  async () => {
+    const { text, notes } = await init(
+      shop(`const redis = require("net").connect(6379, "redis").resume();
     redis.write("*1\\r\\n$4\\r\\nPING\\r\\n".repeat(2001));
     ${ASKS_PROVIDER}`),
-  );
-  expect(text).toContain('"billing.example": http({ routes: { "*"');
-  expect(text).toContain('"POST /notes"');
-  expect(notes.join()).toContain("not explored again");
-});
+    );
+    expect(text).toContain('"billing.example": http({ routes: { "*"');
+    expect(text).toContain('"POST /notes"');
+    expect(notes.join()).toContain("not explored again");
+  },
+);
 
-test.runIf(isFull)("a stand-in with which the program no longer starts is left out", async () => {
+test.runIf(isFull)("init comments out a stub whose responses prevent the program from starting", async () => {
   const { text, notes, writes } = await init(
     shop(`fetch("http://updates.example/latest").then((r) => r.json(), () => null).then((release) => {
       if (release) release.build.number;
@@ -69,7 +72,7 @@ test.runIf(isFull)("a stand-in with which the program no longer starts is left o
   expect(writes).toMatchObject({ count: 1, workedCount: 1 });
 });
 
-test("the question names unset variables, also if the packages are elsewhere", async () => {
+test("init names the unset variables that a failing program read, even with symlinked node_modules", async () => {
   const cwd = projectOf({
     "package.json": { name: "shop" },
     "server.js": 'require("texts"); if (!process.env.SHOP_MODE) throw new Error("not configured");',
@@ -86,20 +89,23 @@ test("the question names unset variables, also if the packages are elsewhere", a
   );
 });
 
-test.runIf(isFull)("an account in variables with any prefix", async () => {
-  const { text, writes } = await init(
-    shop(`const express = require("express"), app = express().use(express.json());
+test.runIf(isFull)(
+  "init sets login credentials in environment variables that have a custom prefix",
+  async () => {
+    const { text, writes } = await init(
+      shop(`const express = require("express"), app = express().use(express.json());
     const { SHOP_USERNAME: name, SHOP_PASSWORD: secret } = process.env;
     app.post("/login", (q, r) => (name && q.body.username === name && q.body.password === secret ? r.json({ token: "t-1" }) : r.sendStatus(401)));
     app.post("/notes", (q, r) => r.sendStatus(q.get("authorization") === "Bearer t-1" ? 201 : 401));
     app.listen(80);`),
-  );
-  expect(text).toContain('SHOP_USERNAME: "admin"');
-  expect(writes).toMatchObject({ count: 1, workedCount: 1 });
-});
+    );
+    expect(text).toContain('SHOP_USERNAME: "admin"');
+    expect(writes).toMatchObject({ count: 1, workedCount: 1 });
+  },
+);
 
 test.runIf(isFull)(
-  "a server in a package gets one of its databases, its installation and its first account",
+  "init picks a database, runs the installer and creates an account for a server in node_modules",
   async () => {
     const cwd = projectOf({
       "package.json": {
@@ -126,27 +132,24 @@ test.runIf(isFull)(
   },
 );
 
-test.runIf(isFull)(
-  "of several ports, the one with the routes is taken, or the one that is named",
-  async () => {
-    const cwd = shop(`const express = require("express");
+test.runIf(isFull)("init picks the port that has the most routes, or the one given by --port", async () => {
+  const cwd = shop(`const express = require("express");
     express().get("/", (q, r) => r.json({})).listen(8080);
     express().post("/users", (q, r) => r.json({})).post("/apps", (q, r) => r.json({})).listen(9876, "localhost");`);
-    const { text, writes } = await init(cwd);
-    expect(text).toContain("expose: true");
-    expect(text).toContain("port: 9876");
-    expect(writes).toMatchObject({ count: 2, workedCount: 2 });
-    const named = await init(cwd, "--port", "8080");
-    expect(named.text).toContain("port: 8080");
-    expect(named.question?.ways[0]?.command).toBe("npx cache-sim init --port 9876");
-    expect(await cli(["init", "--port", "81"], { cwd })).toMatchObject({
-      code: 2,
-      stderr: expect.stringContaining("--port 81: shop listens on 8080 and 9876") as string,
-    });
-  },
-);
+  const { text, writes } = await init(cwd);
+  expect(text).toContain("expose: true");
+  expect(text).toContain("port: 9876");
+  expect(writes).toMatchObject({ count: 2, workedCount: 2 });
+  const named = await init(cwd, "--port", "8080");
+  expect(named.text).toContain("port: 8080");
+  expect(named.question?.ways[0]?.command).toBe("npx cache-sim init --port 9876");
+  expect(await cli(["init", "--port", "81"], { cwd })).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("--port 81: shop listens on 8080 and 9876") as string,
+  });
+});
 
-test("few working writes are no success, and a recording is asked for", async () => {
+test("init exits with 1 and suggests a recording when too few write routes succeed", async () => {
   const cwd = shop(`const app = require("express")().post("/notes", (q, r) => r.json({}));
     for (const name of "abc") app.post("/" + name, (q, r) => r.sendStatus(400));
     app.listen(80);`);
@@ -158,7 +161,7 @@ test("few working writes are no success, and a recording is asked for", async ()
 });
 
 test.runIf(isFull)(
-  "a launcher's program runs, with the home, folder and tools that it only hopes for",
+  "init targets the program that a launcher forks, and handles its optional folders and tools",
   async () => {
     const { text, notes, writes } = await init(
       projectOf({
@@ -181,7 +184,7 @@ test.runIf(isFull)(
 );
 
 test.runIf(isFull)(
-  "a variable keeps its default, and a secret gets the length that is demanded",
+  "init leaves variables with defaults unset, and generates a secret of the required length",
   async () => {
     const { text, writes } = await init(
       projectOf({
@@ -220,40 +223,46 @@ curl http://localhost:3000/notes -H 'authorization: Bearer t-fedcba9876543210' -
 test.each([
   ["--from", "session.sh"],
   ["--account", "ann@shop.example:real-9Secret"],
-])("the account of %s is created by variables, and the public URL is the machine's", async (flag, value) => {
-  const cwd = withAdministrator();
-  const { text, writes } = await init(cwd, flag, flag === "--from" ? join(cwd, value) : value);
-  expect(text).toContain('BASE_URL: "http://shop"');
-  expect(text).not.toMatch(/ann@|9Secret/);
-  expect(writes).toMatchObject({ count: 1, workedCount: 1 });
-});
+])(
+  "init creates the account from %s through environment variables, and sets BASE_URL",
+  async (flag, value) => {
+    const cwd = withAdministrator();
+    const { text, writes } = await init(cwd, flag, flag === "--from" ? join(cwd, value) : value);
+    expect(text).toContain('BASE_URL: "http://shop"');
+    expect(text).not.toMatch(/ann@|9Secret/);
+    expect(writes).toMatchObject({ count: 1, workedCount: 1 });
+  },
+);
 
-test.runIf(isFull)("a server for one user is set up with a password alone", async () => {
-  const { writes } = await init(
-    shop(`const express = require("express");
+test.runIf(isFull)(
+  "init sets up and logs in to a single-user server that needs only a password",
+  async () => {
+    const { writes } = await init(
+      shop(`const express = require("express");
     let known;
     express().use(express.json())
       .post("/bootstrap", ({ body }, r) => (!known && Object.hasOwn(body, "password") ? r.json({ ok: Boolean(known = body.password) }) : r.sendStatus(400)))
       .post("/login", ({ body: { password } }, r) => (known && password === known ? r.json({ token: "t-1" }) : r.sendStatus(401)))
       .post("/notes", (q, r) => r.sendStatus(q.get("authorization") === "Bearer t-1" ? 201 : 401))
       .listen(80);`),
-  );
-  expect(writes.causes.flatMap(({ operations }) => operations.map(({ label }) => label))).not.toContain(
-    "POST /notes",
-  );
-  expect(writes.workedCount).toBeGreaterThan(0);
-});
+    );
+    expect(writes.causes.flatMap(({ operations }) => operations.map(({ label }) => label))).not.toContain(
+      "POST /notes",
+    );
+    expect(writes.workedCount).toBeGreaterThan(0);
+  },
+);
 
 test.each([
   ["Could not locate the bindings file. Tried: node_modules/re2/build/re2.node", '--build "npm rebuild re2"'],
   ["Please install sqlite3 package manually", '--build "npm install sqlite3"'],
   ["ENOENT: no such file or directory, open 'web/index.html'", "mkdir -p web && touch web/index.html"],
-])("the question says what lifts: %s", async (error, way) => {
+])("init suggests a fix for the startup error: %s", async (error, way) => {
   const { question } = await init(shop(`throw new Error(${JSON.stringify(error)});`));
   expect(JSON.stringify(question)).toContain(JSON.stringify(way).slice(1, -1));
 });
 
-test.runIf(isFull)("an addon that crashes as it loads is named", async () => {
+test.runIf(isFull)("init names a native addon that crashes while loading", async () => {
   const cwd = projectOf({
     "package.json": { name: "shop", engines: { node: ">=99" } },
     "server.js": 'require("./crash.node");',
@@ -265,7 +274,7 @@ test.runIf(isFull)("an addon that crashes as it loads is named", async () => {
   expect(question?.problem).toContain("It asks for Node.js 99");
 });
 
-test("interrupted after it has written the file, init says so", async () => {
+test("init reports that its file is written but untested when interrupted after writing it", async () => {
   const cwd = shop(plain(""));
   writeFileSync(
     join(cwd, ".interrupt.cjs"),
@@ -285,7 +294,7 @@ test("interrupted after it has written the file, init says so", async () => {
   expect(readFileSync(join(cwd, "shop.sim.ts"), "utf8")).toContain("defineSystem");
 });
 
-test("a provider that only a late job calls gets a stand-in", async () => {
+test("init stubs an external host that only a delayed background job calls", async () => {
   const job = 'fetch("http://digest.example/digests", { method: "POST" }).catch(() => {})';
   const { text } = await init(
     shop(`setInterval(() => globalThis.isDue && ${job}, 600_000);${plain("globalThis.isDue = true")}`),

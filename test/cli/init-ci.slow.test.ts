@@ -17,7 +17,7 @@ function targetsIn(cwd: string): unknown {
   return parse(readFileSync(join(cwd, WORKFLOW), "utf8")).jobs.test.strategy.matrix.include;
 }
 
-test("every system and policy gets a job, and so do scenarios that lie beside them", async () => {
+test("init ci creates a job for every system, policy and scenario file in the project", async () => {
   const cwd = project({
     "a/store.sim.ts": "examples/my-system.ts",
     "b c/store.sim.mts": "examples/counter.ts",
@@ -43,7 +43,7 @@ test("every system and policy gets a job, and so do scenarios that lie beside th
   ]);
 });
 
-test("a scenario runs only with the systems that can load it", async () => {
+test("init ci pairs a scenario only with the systems that can load it", async () => {
   const cwd = project({ "counter.ts": "examples/counter.ts", "store.ts": "examples/my-system.ts" });
   writeFileSync(join(cwd, "web.mjs"), "");
   writeFileSync(
@@ -81,7 +81,7 @@ export const system = defineSystem({ machines: { web: program("./web.mjs", { env
   );
 });
 
-test("a system that cannot be loaded is not left out in silence", async () => {
+test("init ci exits with 2 and names a system file that cannot be loaded", async () => {
   const cwd = project({ "store.sim.ts": "examples/my-system.ts" });
   writeFileSync(join(cwd, "broken.sim.ts"), "export const system = {");
   const { code, stderr } = await cli(["init", "ci", "github"], { cwd });
@@ -92,7 +92,7 @@ test("a system that cannot be loaded is not left out in silence", async () => {
   expect(existsSync(join(cwd, WORKFLOW))).toBe(false);
 });
 
-test("a project with nothing of its own is told that its code is not tested", async () => {
+test("init ci warns that a project has no system, and tests the shipped cache instead", async () => {
   const cwd = project({ "study.yaml": "studies/quorum-sizes.yaml" });
   const { code, stdout, stderr } = await cli(["init", "ci", "github"], { cwd });
   expect(stdout + stderr).not.toContain("left out");
@@ -105,7 +105,7 @@ test("a project with nothing of its own is told that its code is not tested", as
   expect(readFileSync(join(cwd, WORKFLOW), "utf8")).toContain("node-version: 26");
 });
 
-test("scenarios of the cache that name no policy also run under those that people deploy", async () => {
+test("init ci also runs cache scenarios that name no policy under paxos and multi-paxos", async () => {
   const cwd = project({});
   mkdirSync(join(cwd, "scenarios"));
   writeFileSync(join(cwd, "scenarios/any.yaml"), "name: any\nstory: Nothing happens.\n");

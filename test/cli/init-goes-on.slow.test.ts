@@ -77,7 +77,7 @@ test("init asks for an account, keeps its name and password out of the file, and
   expect(statSync(join(cwd, ".cache-sim/shop.env")).mode & 0o077).toBe(0);
 });
 
-test.runIf(isFull)("init refuses a wrong account, and adds to an edited file only with --write", async () => {
+test.runIf(isFull)("init rejects a wrong account, and adds to an edited file only with --write", async () => {
   const { cwd, init, text, edit } = withAccount();
   await init();
   expect(await init("--account", "ann@shop.example:wrong-9Secret")).toMatchObject({
@@ -105,7 +105,7 @@ test.runIf(isFull)("init refuses a wrong account, and adds to an edited file onl
 });
 
 test.runIf(isFull)(
-  "init goes on with a variable and a header, from a program that did not start",
+  "init resumes with a given variable and header after a failed start, and hides their values",
   async () => {
     const { cwd, init, text } = project({
       "server.js": `if (btoa(process.env.LICENCE) !== "${btoa("L1c3nc3-77aa")}") throw new Error("no licence");
@@ -125,7 +125,7 @@ test.runIf(isFull)(
   },
 );
 
-test("operations that are written by hand stay, and a refused one is not OK", async () => {
+test("init keeps hand-written operations, and exits with 1 if one is rejected as unauthorized", async () => {
   const own = `import { defineSystem, program } from "cache-sim/node";
     export const system = defineSystem({
       machines: { api: program("./server.js") },
@@ -142,7 +142,7 @@ test("operations that are written by hand stay, and a refused one is not OK", as
 const SEEDED = signIn(`btoa(password) === "${btoa("Rec0rded-pw")}"`);
 const SIGN_IN = `curl https://shop.invalid/login --json '{"email":"ann@shop.example","password":"Rec0rded-pw"}'`;
 
-test("a build command and two curl lines give the program, its login and a body", async () => {
+test("init derives the program, its login and a request body from --build and two --curl commands", async () => {
   const { init, text } = project({
     "config.example.js": "",
     "server.js": `require("./config"); ${serverOf(BEARER, SEEDED).replace('typeof q.body.title === "string"', 'q.body.kind === "MEMO"')}`,
@@ -156,7 +156,7 @@ test("a build command and two curl lines give the program, its login and a body"
   expect(text()).not.toMatch(/Rec0rded|3xp1r3d/);
 });
 
-test.runIf(isFull)("a recording that does not sign in keeps the login of the file", async () => {
+test.runIf(isFull)("init keeps the file's login when the --from recording has none", async () => {
   const { init, text } = project({
     "server.js": serverOf(BEARER),
     "session.sh": `curl https://shop.invalid/notes --json '{"title":"Call Ann"}'\ncurl https://shop.invalid/notes`,
@@ -168,7 +168,7 @@ test.runIf(isFull)("a recording that does not sign in keeps the login of the fil
   expect(text()).toContain('recorded("./shop.requests.yaml", { login })');
 });
 
-test("a recording becomes the operations, without its password", async () => {
+test("init --from turns a recording into operations, without storing its password", async () => {
   const { cwd, init, text } = project({
     "server.js": serverOf(BEARER, SEEDED),
     "session.sh": `${SIGN_IN}\ncurl https://shop.invalid/notes -H "authorization: Bearer $TOKEN" --json '{"title":"Call Ann"}'
@@ -184,7 +184,7 @@ test("a recording becomes the operations, without its password", async () => {
 });
 
 test.runIf(isFull)(
-  "a recording adds to the routes: those of a table stay, and any other is counted as never sent",
+  "init --from keeps existing routes, and reports routes without a request as never sent",
   async () => {
     const { cwd, init, edit } = project({
       "server.js": serverOf(
@@ -210,36 +210,39 @@ test.runIf(isFull)(
   },
 );
 
-test.runIf(isFull)("routes add to a description, and init and run count them alike", async () => {
-  const content = { "application/json": { example: { title: "Call Ann" } } };
-  const { cwd, init, text, edit } = project({
-    "server.js": serverOf(
-      BEARER,
-      `${signIn("email && password === 'admin'").replace("/login", "/sessions")}
+test.runIf(isFull)(
+  "init combines discovered routes with an OpenAPI description, and run counts the same writes",
+  async () => {
+    const content = { "application/json": { example: { title: "Call Ann" } } };
+    const { cwd, init, text, edit } = project({
+      "server.js": serverOf(
+        BEARER,
+        `${signIn("email && password === 'admin'").replace("/login", "/sessions")}
       app.post("/tags", (q, r) => (typeof q.body.name === "string" ? r.json(notes.push(q.body)) : r.sendStatus(400)));
       app.put("/password", (q, r) => r.json({}));
       app.get("/tags", (q, r) => r.json([]));`,
-    ),
-    "openapi.json": {
-      openapi: "3.1.0",
-      paths: { "/notes": { get: {}, post: { requestBody: { content } } }, "/tags": { get: {} } },
-    },
-  });
-  const writes = {
-    count: 3,
-    workedCount: 2,
-    causes: [{ cause: "excluded", operations: [{ label: "PUT /password" }] }],
-  };
-  expect(await init(), text()).toMatchObject({ code: 0, writes });
-  expect(text()).toContain('openapi("./openapi.json"');
-  const { stdout } = await cli("run calm --system ./shop.sim.ts --seed 1 --workers 1".split(" "), { cwd });
-  expect(stdout).toMatch(/writes: 2 of 3\b[^]*Never sent: PUT \/password/);
-  edit('"POST /tags": { name: "string" },', "");
-  expect(await init("--write")).toMatchObject({
-    writes,
-    changes: [{ place: "operations.routes.POST /tags" }],
-  });
-});
+      ),
+      "openapi.json": {
+        openapi: "3.1.0",
+        paths: { "/notes": { get: {}, post: { requestBody: { content } } }, "/tags": { get: {} } },
+      },
+    });
+    const writes = {
+      count: 3,
+      workedCount: 2,
+      causes: [{ cause: "excluded", operations: [{ label: "PUT /password" }] }],
+    };
+    expect(await init(), text()).toMatchObject({ code: 0, writes });
+    expect(text()).toContain('openapi("./openapi.json"');
+    const { stdout } = await cli("run calm --system ./shop.sim.ts --seed 1 --workers 1".split(" "), { cwd });
+    expect(stdout).toMatch(/writes: 2 of 3\b[^]*Never sent: PUT \/password/);
+    edit('"POST /tags": { name: "string" },', "");
+    expect(await init("--write")).toMatchObject({
+      writes,
+      changes: [{ place: "operations.routes.POST /tags" }],
+    });
+  },
+);
 
 const ONE_CLIENT =
   "{ name: one, story: One., workload: { clients: 1, operations: 9 }, phases: { safety: 1s, settle: 1s, audit: 2s } }";
@@ -265,7 +268,7 @@ test("run fails if fewer writes work than the machine file expects", async () =>
 });
 
 test.runIf(isFull)(
-  "init says what a new checkout lacks, and there run fails until fewer writes are accepted",
+  "run fails in a fresh checkout that lacks private recorded values, and init warns about this",
   async () => {
     const { cwd, init, text, edit } = project({
       "server.js": serverOf(
@@ -379,14 +382,14 @@ test.each(sampled(LOGINS, 2))("init logs in with %s", async (_, part, files) => 
   expect(text()).toContain('"POST /notes": { title: "string" }');
 });
 
-test("a page that answers every path is no write", async () => {
+test("init counts no write route for a server that returns the same page for every path", async () => {
   const { init } = project({
     "server.js": 'require("http").createServer((q, r) => r.end("<html>Welcome</html>")).listen(80);',
   });
   expect(await init()).toMatchObject({ writes: { count: 0 }, question: { problem: expect.any(String) } });
 });
 
-test.runIf(isFull)("a form that redirects works only if it has stored something", async () => {
+test.runIf(isFull)("init counts a redirecting form as a working write only if it stored data", async () => {
   const { init } = project({
     ".env.example": "DATABASE_URL=postgres://app:app@db/app",
     "server.js": `const db = new (require("pg").Pool)({ connectionString: process.env.DATABASE_URL });
@@ -401,7 +404,7 @@ test.runIf(isFull)("a form that redirects works only if it has stored something"
   });
 });
 
-test("the schema of its JSON is published", async () => {
+test("the published init.schema.json matches the schema of init's JSON result", async () => {
   const { $schema, ...schema } = z.toJSONSchema(initResultSchema, { target: "draft-7" });
   const published = JSON.stringify({ $schema, title: "A result of cache-sim init", ...schema });
   await expect(await format(published, { parser: "json", printWidth: 110 })).toMatchFileSnapshot(
@@ -409,7 +412,7 @@ test("the schema of its JSON is published", async () => {
   );
 });
 
-test("init believes a validator before a description, finds the source of an id, and keeps both", async () => {
+test("init prefers a validator to the OpenAPI schema, infers an id's source, and keeps both on rerun", async () => {
   const post = { requestBody: { content: { "application/json": { schema: { type: "object" } } } } };
   const { init, text } = project({
     "openapi.json": { openapi: "3.0.0", paths: { "/neu": { post }, "/weg/{nr}": { delete: {} } } },

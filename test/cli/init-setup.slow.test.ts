@@ -21,7 +21,7 @@ const notes = (work: string): string => `require("http").createServer(async (q, 
   try { ${work}; r.end("{}"); } catch { r.writeHead(500).end(); }
 }).listen(80);`;
 
-test("what Compose and the Dockerfile name need not exist", () => {
+test("readProject tolerates missing files that Compose and the Dockerfile refer to", () => {
   const root = projectOf({
     "package.json": { name: "shop" },
     "server.js": "",
@@ -45,7 +45,7 @@ secrets: { key: { file: ./gone/key } }`,
 test.each([
   ["Makefile", "NODE ?= node\nrun: lint\n\t@$(NODE) \\\n\t  lib/run.js\nlint:\n\teslint ."],
   ["pm2.config.js", 'module.exports = { apps: [{ script: "./lib/run.js" }] };'],
-])("the entry is found in %s", (name, text) => {
+])("readProject finds the program's entry point in %s", (name, text) => {
   const root = projectOf({ "package.json": { name: "shop" }, "lib/run.js": "", [name]: text });
   expect(readProject(root).draft.apps[0].launch.program).toBe(join(root, "lib/run.js"));
 });
@@ -78,11 +78,11 @@ async function expectSetUp(cwd: string): Promise<void> {
   expect(writes).toMatchObject({ count: 1, workedCount: 1 });
 }
 
-test("a setup on the program's disk: in order, and without its password in the file", async () => {
+test("init runs setup commands in order on the program's disk, and keeps the password out of the file", async () => {
   await expectSetUp(withSetup());
 });
 
-test.runIf(isFull)("a setup that fails is not kept, and one that is given again runs once", async () => {
+test.runIf(isFull)("init discards a failing setup command, and runs a repeated one only once", async () => {
   const cwd = withSetup();
   const early = await init(cwd, ...ADD, ...ACCOUNT);
   expect(early.question?.problem).toMatch(/^The setup fails.*data\/admin/);
@@ -93,20 +93,23 @@ test.runIf(isFull)("a setup that fails is not kept, and one that is given again 
   expect(stderr).toContain("--setup starts no Node.js program (left out: createuser)");
 });
 
-test.runIf(isFull)("missing tables are asked for, and go into the database of the login", async () => {
-  const cwd = projectOf(
-    {
-      "package.json": { name: "shop" },
-      "docs/install/tables.sql": "create table notes (id int auto_increment primary key);",
-      "server.js": `const pool = require("mysql2/promise").createPool({ user: "root", database: "my-shop" });
+test.runIf(isFull)(
+  "init suggests --setup for missing tables, and creates them in the program's database",
+  async () => {
+    const cwd = projectOf(
+      {
+        "package.json": { name: "shop" },
+        "docs/install/tables.sql": "create table notes (id int auto_increment primary key);",
+        "server.js": `const pool = require("mysql2/promise").createPool({ user: "root", database: "my-shop" });
         ${notes('await pool.query("insert into notes values ()")')}`,
-    },
-    "test/clients",
-  );
-  const { question } = await init(cwd);
-  expect(question?.problem).toContain("lacks tables");
-  expect(question?.ways[0]?.flag).toBe("--setup");
-  const { text, writes } = await init(cwd, "--setup", "docs/install/tables.sql");
-  expect(text).toContain('database: "my-shop"');
-  expect(writes).toMatchObject({ count: 1, workedCount: 1 });
-});
+      },
+      "test/clients",
+    );
+    const { question } = await init(cwd);
+    expect(question?.problem).toContain("lacks tables");
+    expect(question?.ways[0]?.flag).toBe("--setup");
+    const { text, writes } = await init(cwd, "--setup", "docs/install/tables.sql");
+    expect(text).toContain('database: "my-shop"');
+    expect(writes).toMatchObject({ count: 1, workedCount: 1 });
+  },
+);

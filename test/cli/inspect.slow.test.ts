@@ -24,7 +24,7 @@ function sourceAt({ scripts }: Inspected, { location }: Debugger.CallFrame): str
   return map.sourcesContent[0]?.split("\n")[entry.originalLine]?.slice(entry.originalColumn);
 }
 
-test("a breakpoint in TypeScript stops virtual time, and changes nothing", async () => {
+test("a breakpoint in TypeScript pauses virtual time and does not change the replay's output", async () => {
   const session = await inspect([...REPLAY, "--inspect"]);
   expect(session.url).toMatch(/^ws:\/\/127\.0\.0\.1:/);
   await session.paused();
@@ -80,7 +80,7 @@ test.runIf(isFull)("--break-at the time of a call pauses in the code that makes 
   expect(await session.stdout).toBe((await plain).stdout);
 });
 
-test("--break-at pauses without code of the user's too, holds its port, and ends at Ctrl-C", async () => {
+test("--break-at pauses a run without user code, keeps its port busy, and ends on Ctrl-C", async () => {
   const cache = ["replay", "partition-heal", "--policy", "naive", "--seed", "17"];
   const session = await inspect([...cache, "--break-at", "40"]);
   expect(await session.evaluate(await session.paused(), "$sim.event.index")).toBe(40);
@@ -92,7 +92,7 @@ test("--break-at pauses without code of the user's too, holds its port, and ends
   expect(await once(session.child, "exit")).toEqual([null, "SIGINT"]);
 });
 
-test.each(["--twice", "--real"])("--inspect refuses %s", async (flag) => {
+test.each(["--twice", "--real"])("--inspect cannot be combined with %s", async (flag) => {
   const { code, stderr } = await cli([...REPLAY, "--inspect", flag]);
   expect(code).toBe(2);
   expect(stderr).toContain(flag);

@@ -28,7 +28,7 @@ test.each([
   { manifest: { scripts: { test: "vitest" } }, counted: ALWAYS },
   { manifest: { scripts: { postinstall: "node scripts/generate.ts" } }, counted: [...ALWAYS, ...MODULES] },
   { manifest: { dependencies: { lock: "file:../lock" } }, counted: [...ALWAYS, ...MODULES] },
-])("with $manifest, the container installs again after a change of its inputs", ({ manifest, counted }) => {
+])("with $manifest, only changes to install inputs make the container reinstall", ({ manifest, counted }) => {
   const root = folderOf({ "app/package.json": JSON.stringify(manifest), ".gitignore": ".npmrc\n*.log\n" });
   execFileSync("git", ["init", "-q"], { cwd: root });
   // The last is that of `--reports .`.

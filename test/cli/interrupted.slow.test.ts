@@ -24,7 +24,7 @@ describe("a campaign that is stopped from outside", () => {
       ] as const,
       2,
     ),
-  )("writes what it has, marked as a part ($signal)", async ({ signal, exitCode }) => {
+  )("writes its reports so far, marked as partial ($signal)", async ({ signal, exitCode }) => {
     const cwd = scenarioFolder();
     const outputs = ["json=out.json", "junit=out.xml", "markdown=out.md", "tap=out.tap", "html=out.html"];
     let isSent = false;
@@ -58,24 +58,27 @@ describe("a campaign that is stopped from outside", () => {
   });
 });
 
-describe("a disk that cannot be written to", () => {
+describe("a campaign that cannot write its files", () => {
   const broken = ["run", "partition-heal", "--policy", "naive", "--strict", "--seeds", "1..2"];
   const sound = ["run", "calm", "--policy", "abd", "--seeds", "1..2"];
 
-  test.runIf(existsSync("/dev/full"))("costs a full one's report, and the verdict says so", async () => {
-    const cwd = scenarioFolder();
-    const failed = await cli([...broken, "--output", "json=/dev/full"], { cwd });
-    expect(failed.code).toBe(1);
-    expect(failed.stdout).toMatch(/^FAILED: /m);
-    expect(linesOf(failed.stderr)).toEqual(["cannot write /dev/full: the disk is full"]);
-    // All was well, but whoever asked for the report has none.
-    const clean = await cli([...sound, "--output", "junit=/dev/full"], { cwd });
-    expect(clean.code).toBe(2);
-    expect(clean.stdout).toMatch(/^OK: /m);
-    expect(linesOf(clean.stderr)).toEqual(["cannot write /dev/full: the disk is full"]);
-  });
+  test.runIf(existsSync("/dev/full"))(
+    "prints its verdict, reports the full disk and exits with a non-zero code",
+    async () => {
+      const cwd = scenarioFolder();
+      const failed = await cli([...broken, "--output", "json=/dev/full"], { cwd });
+      expect(failed.code).toBe(1);
+      expect(failed.stdout).toMatch(/^FAILED: /m);
+      expect(linesOf(failed.stderr)).toEqual(["cannot write /dev/full: the disk is full"]);
+      // All was well, but whoever asked for the report has none.
+      const clean = await cli([...sound, "--output", "junit=/dev/full"], { cwd });
+      expect(clean.code).toBe(2);
+      expect(clean.stdout).toMatch(/^OK: /m);
+      expect(linesOf(clean.stderr)).toEqual(["cannot write /dev/full: the disk is full"]);
+    },
+  );
 
-  test.runIf(canMount())("is full after some files, or read-only: none is there by half", async () => {
+  test.runIf(canMount())("leaves no partial file on a disk that fills up or is read-only", async () => {
     const cwd = scenarioFolder();
     const flags =
       "--html --reports disk/plans --corpus disk/corpus --output json=disk/out.json --output junit=disk/out.xml";
@@ -109,7 +112,7 @@ describe("a disk that cannot be written to", () => {
     ]);
   });
 
-  test("costs the files, and no other file", async () => {
+  test("still writes the other outputs when one output path is invalid", async () => {
     const cwd = scenarioFolder();
     writeFileSync(join(cwd, "file"), "a file, no folder");
     const args = ["--output", "json=file/out.json", "--output", "junit=out.xml", "--reports", "plans"];
@@ -123,7 +126,7 @@ describe("a disk that cannot be written to", () => {
     expect(readdirSync(join(cwd, "plans/findings"))).not.toEqual([]);
   });
 
-  test("refuses a corpus that is no folder before anything is run", async () => {
+  test("rejects a --corpus path that is a file, before running anything", async () => {
     const cwd = emptyFolder();
     writeFileSync(join(cwd, "corpus"), "a file");
     const { code, stdout, stderr } = await cli(
@@ -135,7 +138,7 @@ describe("a disk that cannot be written to", () => {
   });
 });
 
-test("a campaign that is killed leaves what it had found on disk", async () => {
+test("a campaign killed with SIGKILL leaves a partial JSON report on disk", async () => {
   const cwd = emptyFolder();
   const file = join(cwd, "report.json");
   const args = ["run", "calm", "--policy", "abd", "--seeds", "1..1000000", "--output", `json=${file}`];

@@ -67,7 +67,7 @@ async function recordOnLaptop(setup: string, urls: Record<string, string>) {
 
 const FOUND_RACE = { code: 1, stdout: expect.stringContaining("no-races") as string };
 
-test("a laptop's verdict names the race that PGlite hides, and a container finds it with the same files", async () => {
+test("on PGlite the verdict warns that it cannot find transaction races, and --container finds one", async () => {
   const { recorded, search, dockerfile } = await recordOnLaptop(
     `import pg from "pg";
     import Redis from "ioredis";
@@ -88,7 +88,7 @@ test("a laptop's verdict names the race that PGlite hides, and a container finds
   expect(dockerfile()).toContain("apt-get install --yes postgresql redis-server");
 });
 
-test("without any backend, record keeps its files and names the command that uses a container", async () => {
+test("without a local database server, record keeps its files and suggests --container", async () => {
   const { recorded, search, dockerfile } = await recordOnLaptop(
     `import { createConnection, createPool } from "mysql2/promise";
     await (await createConnection(process.env.DATABASE_URL)).query("create database if not exists shop");

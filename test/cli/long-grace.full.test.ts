@@ -12,7 +12,7 @@ test.each([
   ["run", "--policy", "abd", "--policy", "paxos", "--workers", "1"],
   ["plan", "--policy", "abd"],
 ])(
-  "%s says once why a rolling restart with a long grace never happens, and goes on",
+  "%s warns once that the fault budget excludes a rolling restart with a long grace period",
   async (command, ...flags) => {
     const { code, stderr } = await cli([command, scenario, "--seed", "1", ...flags], { cwd: emptyFolder() });
     expect(code).toBe(0);
@@ -24,7 +24,7 @@ test.each([
   },
 );
 
-test("services keep their disks, so they get the restart and no remark", async () => {
+test("a plan for services keeps a rolling restart with a long grace period, without a warning", async () => {
   fileOf("idle.mjs", "setInterval(() => {}, 1000);");
   const system = fileOf(
     "idle.sim.ts",

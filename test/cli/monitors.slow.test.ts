@@ -16,7 +16,7 @@ test.each<[JobFlags, string[], string[] | undefined, boolean]>([
   [{ tag: ["fuzz"] }, [], undefined, true],
   [{}, ["edges"], undefined, true],
 ])(
-  "with the flags %j, the words %j and a resumed hunt of %j, edges runs: %s",
+  'with flags %j, arguments %j and resumed scenarios %j, the scenario "edges" is selected: %s',
   async (flags, words, scenarios, runs) => {
     const { jobs } = await prepareCampaign(context, { ...flags, policy: ["abd"] }, words, { scenarios });
     expect(jobs.some(({ scenario }) => scenario.name === "edges")).toBe(runs);
@@ -49,7 +49,7 @@ test.each([{ monitors: "all" as const }, { invariant: "no-needless-waits" }])(
   },
 );
 
-test("a resumed hunt says that it checks less than the release that began it", async () => {
+test("a hunt resumed from an older release warns that it now checks fewer invariants", async () => {
   const cwd = emptyFolder();
   const words = "hunt calm --policy abd --for 100ms --workers 1".split(" ");
   const notice = "earlier runs also checked the cache's internals";
@@ -61,7 +61,7 @@ test("a resumed hunt says that it checks less than the release that began it", a
   expect((await cli(words, { cwd })).stdout).toContain(notice);
 });
 
-test("the report of a service passes only the invariants that its scenario checks", async () => {
+test("a service's TAP report lists as passed only the invariants that its scenario checks", async () => {
   const cwd = emptyFolder();
   const scenario = "name: few\nstory: One check.\ninvariants: [operations-end]\nworkload: { operations: 3 }";
   writeFileSync(join(cwd, "few.yaml"), scenario);

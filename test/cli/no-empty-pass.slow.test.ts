@@ -54,7 +54,7 @@ export const system = defineSystem({
 
 const WORDS = ["brief.yaml", "--system", "./api.sim.ts", "--workers", "1"];
 
-test("each way to test nothing fails and says why, and a service that works passes", async () => {
+test("run fails with a reason for each service that never serves a request, and passes a working one", async () => {
   const cwd = project({
     missing: { POST: 404, GET: 404 },
     unauthorized: { POST: 401 },
@@ -94,7 +94,7 @@ test("each way to test nothing fails and says why, and a service that works pass
   );
 });
 
-test("neither a baseline nor a merge makes it pass", async () => {
+test("a campaign that tested nothing still fails after merge --baseline", async () => {
   const cwd = project({ missing: { POST: 404, GET: 404 } });
   await cli(["run", ...WORDS, "--seed", "1", "--shard", "1/1", "--output", "json=report.json"], { cwd });
   const { code, stdout } = await cli(["merge", "report.json", "--baseline", "report.json"], { cwd });
@@ -102,14 +102,14 @@ test("neither a baseline nor a merge makes it pass", async () => {
   expect(linesOf(stdout)[1]).toMatch(/^brief, missing: nothing was tested/);
 });
 
-test("a hunt without an end gives up", async () => {
+test("a hunt without a time limit exits with 1 if the service never listens", async () => {
   const cwd = project({ waiting: { WAITS_FOR: "documents" } });
   const { code, stdout } = await cli(["hunt", ...WORDS], { cwd });
   expect(code).toBe(1);
   expect(stdout).toMatch(/nothing was tested.*\n.*never listened/);
 });
 
-test("a copy of the tool without its scenarios does not pass", async () => {
+test("run exits with 2 if the installation has no scenarios", async () => {
   const copy = emptyFolder();
   for (const name of ["bin", "dist/bundle", "package.json"])
     cpSync(join(root, name), join(copy, name), { recursive: true });
@@ -118,7 +118,7 @@ test("a copy of the tool without its scenarios does not pass", async () => {
   expect([code, stderr]).toEqual([2, expect.stringContaining("there is no scenario to run")]);
 });
 
-test("a time budget leaves room for one run", async () => {
+test("a time budget of 1 ms still allows at least one run", async () => {
   const { code, stdout } = await cli(["run", "calm", "--seeds", "1..1000", "--time-budget", "1ms"]);
   expect(code).toBe(0);
   expect(linesOf(stdout).at(-1)).toMatch(
@@ -126,7 +126,7 @@ test("a time budget leaves room for one run", async () => {
   );
 });
 
-test("a campaign of which every operation is skipped fails", async () => {
+test("a campaign fails if all its operations were skipped", async () => {
   const { code, stdout } = await cli(["run", "drawn-clusters", "--policy", "naive", "--seed", "1"], {
     cwd: emptyFolder(),
   });

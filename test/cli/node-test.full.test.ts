@@ -22,7 +22,7 @@ export const system = defineSystem({
   operations: { greet: { run: () => fetch("http://greeter/nobody") } },
 });`;
 
-test("Node's own test runner fails with the plan that fails, and links its page", async () => {
+test("under node --test, a violation fails the test, saves its plan and links its page", async () => {
   const cwd = emptyFolder();
   mkdirSync(join(cwd, "node_modules"));
   symlinkSync(root, join(cwd, "node_modules", "cache-sim"));

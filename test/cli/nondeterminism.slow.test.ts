@@ -57,7 +57,7 @@ describe("a system that is not deterministic", () => {
 });
 
 describe("a system that is deterministic", () => {
-  test("is seen to be, event by event", async () => {
+  test("is reported as identical by replay --twice, with its trace hash", async () => {
     const args = ["replay", "calm", "--policy", "abd", "--seed", "1", "--log", "none", "--twice"];
     const { code, stdout } = await cli(args, { cwd: emptyFolder() });
     expect(code).toBe(0);

@@ -1,13 +1,16 @@
 import { expect, test } from "vitest";
 import { oneSeedRemark } from "../../sim/cli/parse/parse-seeds.ts";
 
-test.each(["--seeds 200", "calm --seeds=200 --workers 1"])("%s is said to be one seed", (words) => {
-  expect(oneSeedRemark(words.split(" "))).toEqual([
-    "--seeds 200 is one seed, not a count: --seeds 1..200 runs 200 seeds",
-  ]);
-});
+test.each(["--seeds 200", "calm --seeds=200 --workers 1"])(
+  "%s prints a hint that the number is one seed, not a count",
+  (words) => {
+    expect(oneSeedRemark(words.split(" "))).toEqual([
+      "--seeds 200 is one seed, not a count: --seeds 1..200 runs 200 seeds",
+    ]);
+  },
+);
 
 test.each(["--seed 200", "--seeds 1", "--seeds 200..200", "--seeds random:200", "--workers 200"])(
-  "%s cannot be mistaken",
+  "%s prints no hint about seed counts",
   (words) => expect(oneSeedRemark(words.split(" "))).toEqual([]),
 );

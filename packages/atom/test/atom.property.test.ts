@@ -58,7 +58,7 @@ function createModel(historySize: number, baseVersion: number, equals: (a: numbe
   };
 }
 
-it("an atom behaves as the list of its states, whatever is done to it", () => {
+it("an atom matches a simple list-of-states model for any sequence of operations", () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 0, max: 5 }),

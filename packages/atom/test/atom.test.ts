@@ -5,7 +5,7 @@ import { withoutRealWorld } from "../../clock/test/forbid-real-world.ts";
 
 const at = (timeMs: number) => ({ wallMs: timeMs, monoMs: timeMs });
 
-describe("reading", () => {
+describe("reading an atom", () => {
   it("gives the initial value, version and time", () => {
     const atom = createAtom("a", createControlledClock(7));
     expect(atom.deref()).toBe("a");
@@ -15,14 +15,14 @@ describe("reading", () => {
     expect(atom.history()).toEqual([{ value: "a", version: 0, at: at(7) }]);
   });
 
-  it("starts at the version it is told", () => {
+  it("counts versions from the baseVersion option", () => {
     const atom = createAtom(0, createControlledClock(), { baseVersion: 10 });
     atom.swap((n) => n + 1);
     expect(atom.version()).toBe(11);
     expect(createAtom(0, createControlledClock(), { baseVersion: -3 }).version()).toBe(-3);
   });
 
-  it("uses a system clock when it gets none", () => {
+  it("uses the system clock when no clock is passed", () => {
     const before = Date.now();
     const atom = createAtom({ n: 1 });
     atom.update((state) => ({ n: state.n + 1 }));
@@ -32,8 +32,8 @@ describe("reading", () => {
   });
 });
 
-describe("changing", () => {
-  it("swaps, resets and updates, and returns the value that holds", () => {
+describe("updating an atom", () => {
+  it("swap, update and reset each return the new value and increment the version", () => {
     const atom = createAtom(1, createControlledClock());
     expect(atom.swap((n) => n + 1)).toBe(2);
     expect(atom.update((n) => n * 10)).toBe(20);
@@ -41,7 +41,7 @@ describe("changing", () => {
     expect(atom.version()).toBe(3);
   });
 
-  it("dates a snapshot by its change, not by the time of asking", () => {
+  it("timestamps a snapshot with the time of the change, not of the read", () => {
     const clock = createControlledClock();
     const atom = createAtom(0, clock);
     clock.advanceBy(500);
@@ -53,7 +53,7 @@ describe("changing", () => {
     expect(atom.snapshot().at).toEqual({ wallMs: 9, monoMs: 1_000 });
   });
 
-  it("sets by comparison, which holds the current value against the expected one", () => {
+  it("compareAndSet writes only if the current value equals the expected one", () => {
     const atom = createAtom<number>(1, createControlledClock());
     expect(atom.compareAndSet(2, 3)).toBe(false);
     expect(atom.compareAndSet(1, 3)).toBe(true);
@@ -61,7 +61,7 @@ describe("changing", () => {
     expect(atom.version()).toBe(1);
   });
 
-  it("counts a set by comparison to an equal value as done, but changes nothing", () => {
+  it("compareAndSet to an equal value returns true without a new version or notification", () => {
     const atom = createAtom(1, createControlledClock());
     const watcher = vi.fn<(change: unknown) => void>();
     atom.watch(watcher);
@@ -70,7 +70,7 @@ describe("changing", () => {
     expect(watcher).not.toHaveBeenCalled();
   });
 
-  it("takes an update that equals the current value for no change at all", () => {
+  it("ignores an update that the equals option considers equal to the current value", () => {
     const clock = createControlledClock();
     const kept = { id: 1, note: "kept" };
     const atom = createAtom(kept, clock, { equals: (a, b) => a.id === b.id, historySize: 5 });
@@ -138,8 +138,8 @@ describe("changing", () => {
   });
 });
 
-describe("watching", () => {
-  it("tells of each change, synchronously, in the order of registration, with its cause", () => {
+describe("watching an atom", () => {
+  it("calls watchers synchronously in registration order, with the change and its cause", () => {
     const clock = createControlledClock(3);
     const atom = createAtom(1, clock, { baseVersion: 4 });
     const seen: [string, Change<number>][] = [];
@@ -165,7 +165,7 @@ describe("watching", () => {
     expect(seen).toEqual([2, 1, 2]);
   });
 
-  it("ends when told, once", () => {
+  it("stops calling a watcher after unsubscribing, and allows unsubscribing twice", () => {
     const atom = createAtom(0, createControlledClock());
     const watcher = vi.fn<(change: unknown) => void>();
     const stop = atom.watch(watcher);
@@ -176,7 +176,7 @@ describe("watching", () => {
     expect(watcher).toHaveBeenCalledTimes(1);
   });
 
-  it("refuses an update from inside a watcher, by whatever name, and keeps the change that was made", () => {
+  it("throws AtomReentrancyError for any update inside a watcher, and keeps the outer change", () => {
     const atom = createAtom(0, createControlledClock());
     const refusals: unknown[] = [];
     atom.watch(() => {
@@ -206,7 +206,7 @@ describe("watching", () => {
     expect(doubled.deref()).toBe(42);
   });
 
-  it("refuses an update from inside an updater, which would be lost", () => {
+  it("throws AtomReentrancyError for an update inside an updater function", () => {
     const atom = createAtom(0, createControlledClock());
     expect(() =>
       atom.swap((n) => {
@@ -240,7 +240,7 @@ describe("watching", () => {
     expect(atom.version()).toBe(1);
   });
 
-  it("swallows watcher errors without a hook", () => {
+  it("swallows watcher errors when onWatcherError is not set", () => {
     const atom = createAtom(0, createControlledClock());
     atom.watch(() => {
       throw new Error("nobody listens");
@@ -249,7 +249,7 @@ describe("watching", () => {
   });
 });
 
-describe("history", () => {
+describe("an atom's history", () => {
   it("keeps the last snapshots, oldest first", () => {
     const clock = createControlledClock();
     const atom = createAtom(0, clock, { historySize: 3, baseVersion: 1 });
@@ -264,7 +264,7 @@ describe("history", () => {
     ]);
   });
 
-  it("keeps the current one when cleared, and grows again", () => {
+  it("keeps only the current snapshot after clearHistory, then records new ones", () => {
     const atom = createAtom(0, createControlledClock(), { historySize: 3 });
     [1, 2, 3, 4].forEach((n) => atom.reset(n));
     atom.clearHistory();
@@ -273,14 +273,14 @@ describe("history", () => {
     expect(atom.history().map(({ value }) => value)).toEqual([5, 6, 7]);
   });
 
-  it("is a copy that later changes leave alone", () => {
+  it("is returned as a copy that later updates do not change", () => {
     const atom = createAtom(0, createControlledClock(), { historySize: 2 });
     const before = atom.history();
     atom.reset(1);
     expect(before).toHaveLength(1);
   });
 
-  it("holds the current snapshot at least, and everything at most", () => {
+  it("keeps one snapshot with historySize 0 and all snapshots with Infinity", () => {
     expect(createAtom(0, createControlledClock(), { historySize: 0 }).history()).toHaveLength(1);
     const all = createAtom(0, createControlledClock(), { historySize: Infinity });
     for (let n = 1; n <= 5_000; n++) all.reset(n);
@@ -288,7 +288,7 @@ describe("history", () => {
   });
 });
 
-describe("bad input", () => {
+describe("invalid arguments to an atom", () => {
   const clock = createControlledClock();
   it.each([
     ["clock", () => createAtom(0, {} as never)],
@@ -300,12 +300,12 @@ describe("bad input", () => {
     ["options.historySize", () => createAtom(0, clock, { historySize: -1 })],
     ["options.historySize", () => createAtom(0, clock, { historySize: 1.5 })],
     ["options.historySize", () => createAtom(0, clock, { historySize: Number.NaN })],
-  ])("names %s", (argument, create) => {
+  ])("createAtom throws an InvalidArgumentError that names the invalid %s", (argument, create) => {
     expect(create).toThrow(InvalidArgumentError);
     expect(create).toThrow(`${argument} = `);
   });
 
-  it("names a function that is none, and changes nothing", () => {
+  it("swap and watch throw for a non-function and leave the atom unchanged", () => {
     const atom = createAtom(0, clock);
     expect(() => atom.swap(5 as never)).toThrow("fn = 5");
     expect(() => atom.watch(undefined as never)).toThrow("fn = undefined");
@@ -314,7 +314,7 @@ describe("bad input", () => {
   });
 });
 
-it("works where real time and randomness are forbidden", async () => {
+it("an atom with a controlled clock uses neither real time nor randomness", async () => {
   await withoutRealWorld(() => {
     const atom = createAtom(0, createControlledClock(), { historySize: 2 });
     const watcher = vi.fn<(change: unknown) => void>();

@@ -3,7 +3,7 @@ import { createControlledClock, InvalidArgumentError } from "@phyxius/clock";
 import { requireClock, requireDuration, requireFunction } from "@phyxius/clock/argument-checks";
 
 describe("the argument checks", () => {
-  it("let pass what will do", () => {
+  it("accept valid durations, functions and clocks", () => {
     for (const durationMs of [0, -0, 1, Number.MAX_SAFE_INTEGER]) requireDuration("ms", durationMs);
     requireFunction("fn", () => {});
     requireFunction("fn", Map);
@@ -24,7 +24,7 @@ describe("the argument checks", () => {
     [requireClock, null, "null"],
     [requireClock, undefined, "undefined"],
     [requireClock, { now: 1 }, "an object { now }"],
-  ])("%o refuses %o, naming it", (check, value, shown) => {
+  ])("%o rejects %o with an error that names the argument and the value", (check, value, shown) => {
     const act = () => check("some.argument", value);
     expect(act).toThrow(InvalidArgumentError);
     expect(act).toThrow(`some.argument = ${shown}`);

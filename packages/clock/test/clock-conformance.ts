@@ -32,7 +32,7 @@ export function describeClock(
   makeHarness: MakeClockHarness,
   { isExact = true, hasEvents = true }: ClockConformanceOptions = {},
 ): void {
-  describe(`${name} is a Clock`, () => {
+  describe(`Clock conformance of ${name}`, () => {
     let events: ClockEvent[];
     let harness: ClockHarness;
     let clock: Clock;
@@ -64,13 +64,13 @@ export function describeClock(
     }
 
     describe("now", () => {
-      it("shows both tracks as finite numbers", () => {
+      it("returns finite wall and monotonic times", () => {
         const { wallMs, monoMs } = clock.now();
         expect(Number.isFinite(wallMs)).toBe(true);
         expect(Number.isFinite(monoMs)).toBe(true);
       });
 
-      it("moves both tracks forward by the time that passes", async () => {
+      it("advances wall and monotonic time by the elapsed time", async () => {
         const before = clock.now();
         await harness.advance(5);
         const after = clock.now();
@@ -79,7 +79,7 @@ export function describeClock(
         if (isExact) expect(after.monoMs - before.monoMs).toBe(5);
       });
 
-      it("never changes an instant it has given", async () => {
+      it("does not mutate an instant that it returned earlier", async () => {
         const before = clock.now();
         const { wallMs, monoMs } = before;
         await harness.advance(2);
@@ -89,7 +89,7 @@ export function describeClock(
 
     for (const method of ["sleep", "timeout"] as const) {
       describe(method, () => {
-        it("resolves once the duration has passed on the monotonic track, not before", async () => {
+        it("resolves once the duration has passed in monotonic time, not before", async () => {
           const start = clock.now().monoMs;
           let wokeAt: number | undefined;
           void clock[method](ms(10)).then(() => (wokeAt = clock.now().monoMs));
@@ -105,14 +105,14 @@ export function describeClock(
           expectPending(0);
         });
 
-        it("resolves at once for zero or less, without an event or a timer", async () => {
+        it("resolves immediately for a duration of zero or less, without an event or a timer", async () => {
           await clock[method](ms(0));
           await clock[method](ms(-10));
           expectPending(0);
           expect(events).toEqual([]);
         });
 
-        it.each(NOT_DURATIONS)("rejects %d and starts nothing", async (duration) => {
+        it.each(NOT_DURATIONS)("rejects a duration of %d and starts no timer", async (duration) => {
           const fault: unknown = await clock[method](ms(duration)).catch((error: unknown) => error);
           expect(fault).toBeInstanceOf(InvalidArgumentError);
           expect(fault).toMatchObject({ argument: "duration", value: duration });
@@ -133,7 +133,7 @@ export function describeClock(
     });
 
     if (isExact) {
-      it("wakes sleepers that are due together in the order in which they lay down", async () => {
+      it("resolves sleeps with the same due time in the order they were started", async () => {
         const woken: number[] = [];
         void clock.sleep(ms(7)).then(() => woken.push(0));
         await harness.advance(3);
@@ -146,7 +146,7 @@ export function describeClock(
     }
 
     describe("deadline", () => {
-      it("resolves when the wall track reaches the target, not before", async () => {
+      it("resolves when wall time reaches the target, not before", async () => {
         const targetMs = clock.now().wallMs + 12;
         let reachedAt: number | undefined;
         void clock.deadline({ wallMs: targetMs }).then(() => (reachedAt = clock.now().wallMs));
@@ -163,13 +163,16 @@ export function describeClock(
         expectPending(0);
       });
 
-      it.each([Number.NaN, Number.POSITIVE_INFINITY])("rejects %d and starts nothing", async (wallMs) => {
-        const fault: unknown = await clock.deadline({ wallMs }).catch((error: unknown) => error);
-        expect(fault).toBeInstanceOf(InvalidArgumentError);
-        expect(fault).toMatchObject({ argument: "target.wallMs", value: wallMs });
-        expectPending(0);
-        expect(events).toEqual([]);
-      });
+      it.each([Number.NaN, Number.POSITIVE_INFINITY])(
+        "rejects a target of %d and starts no timer",
+        async (wallMs) => {
+          const fault: unknown = await clock.deadline({ wallMs }).catch((error: unknown) => error);
+          expect(fault).toBeInstanceOf(InvalidArgumentError);
+          expect(fault).toMatchObject({ argument: "target.wallMs", value: wallMs });
+          expectPending(0);
+          expect(events).toEqual([]);
+        },
+      );
     });
 
     describe("interval", () => {
@@ -204,7 +207,7 @@ export function describeClock(
         expectPending(0);
       });
 
-      it("goes on after a callback throws or rejects", async () => {
+      it("keeps ticking after a callback throws or rejects", async () => {
         let ticks = 0;
         every(3, () => {
           ticks++;
@@ -243,7 +246,7 @@ export function describeClock(
         expect(events).toEqual([]);
       });
 
-      it("throws for a callback that is none", () => {
+      it("throws if the callback is not a function", () => {
         expect(() => clock.interval(ms(1), undefined as never)).toThrow(/callback = undefined/);
         expectPending(0);
         expect(events).toEqual([]);
@@ -252,7 +255,7 @@ export function describeClock(
 
     if (hasEvents) {
       describe("events", () => {
-        it("tells the start and the end of a sleep", async () => {
+        it("emits a start and an end event for a sleep", async () => {
           const start = clock.now();
           void clock.sleep(ms(4));
           await harness.advance(4);
@@ -266,7 +269,7 @@ export function describeClock(
           if (isExact) expect(ended.actualMs).toBe(4);
         });
 
-        it("tells whether a deadline was met", async () => {
+        it("emits an event that reports whether a deadline was met, with its drift", async () => {
           const targetMs = clock.now().wallMs + 6;
           void clock.deadline({ wallMs: targetMs });
           await harness.advance(6);
@@ -281,14 +284,14 @@ export function describeClock(
           if (isExact) expect(ended).toMatchObject({ type: "time:deadline:ok", driftMs: 0 });
         });
 
-        it("tells that a deadline was missed before it began", async () => {
+        it("emits time:deadline:err for a deadline that is already in the past", async () => {
           await clock.deadline({ wallMs: clock.now().wallMs - 40 });
           expect(typesOf("time:deadline")).toEqual(["time:deadline:start", "time:deadline:err"]);
           expect(events[0]).toMatchObject({ delayMs: 0 });
           if (isExact) expect(events[1]).toMatchObject({ driftMs: 40 });
         });
 
-        it("tells the life of an interval, and of no sleep inside it", async () => {
+        it("emits set, tick and cancel events for an interval, and no sleep events", async () => {
           const handle = every(4, () => {});
           await harness.advance(9);
           handle.cancel();

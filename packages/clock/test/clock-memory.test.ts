@@ -3,7 +3,7 @@ import { createControlledClock, ms } from "@phyxius/clock";
 import { startTimer } from "@phyxius/clock/one-shot-timer";
 import { heapAfterCollection } from "./heap.ts";
 
-it("timers that were cancelled or have rung leave nothing behind, among a thousand that wait", () => {
+it("cancelled and fired timers do not leak memory while 1,000 other timers are pending", () => {
   const clock = createControlledClock();
   for (let index = 0; index < 1_000; index++) clock.interval(ms(1_000_000_000), () => {});
   const churn = (count: number) => {

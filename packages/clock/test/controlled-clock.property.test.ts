@@ -39,7 +39,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("the controlled clock", () => {
-  it("tells the same story as a naive clock, whatever happens", () => {
+  it("emits the same events and times as a naive reference clock for any operation sequence", () => {
     fc.assert(
       fc.property(fc.integer({ min: -5, max: 5 }), fc.array(step, { maxLength: 40 }), (initial, steps) => {
         const events: ClockEvent[] = [];
@@ -97,7 +97,7 @@ describe("the controlled clock", () => {
     );
   });
 
-  it("resolves every wait exactly once, in the order of its events", async () => {
+  it("resolves every sleep and deadline exactly once, by due time and then start order", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.record({ durationMs: fc.integer({ min: 1, max: 9 }), isDeadline: fc.boolean() }), {

@@ -9,26 +9,26 @@ function recording(initialTime = 0) {
 }
 
 describe("creating a controlled clock", () => {
-  it("starts both tracks at 0, or where it is told, by option or by number", () => {
+  it("starts wall and monotonic time at 0, or at the initial time given as option or number", () => {
     expect(createControlledClock().now()).toEqual({ wallMs: 0, monoMs: 0 });
     expect(createControlledClock({}).now()).toEqual({ wallMs: 0, monoMs: 0 });
     expect(createControlledClock({ initialTime: 1_000 }).now()).toEqual({ wallMs: 1_000, monoMs: 1_000 });
     expect(createControlledClock(5).now()).toEqual({ wallMs: 5, monoMs: 5 });
   });
 
-  it.each([Number.NaN, Number.POSITIVE_INFINITY])("refuses to start at %d", (initialTime) => {
+  it.each([Number.NaN, Number.POSITIVE_INFINITY])("rejects an initial time of %d", (initialTime) => {
     expect(() => createControlledClock(initialTime)).toThrow(`initialTime = ${initialTime}`);
     expect(() => createControlledClock({ initialTime })).toThrow(`options.initialTime = ${initialTime}`);
   });
 });
 
-it("refuses options that are none", () => {
+it("rejects options that are a string or null, and an emit that is not a function", () => {
   expect(() => createControlledClock("5" as never)).toThrow('options = "5"');
   expect(() => createControlledClock(null as never)).toThrow("options = null");
   expect(() => createControlledClock({ emit: true as never })).toThrow("options.emit = true");
 });
 
-describe("advancing", () => {
+describe("advancing a controlled clock", () => {
   it("fires synchronously, each timer at its own due time", () => {
     const clock = createControlledClock();
     const seen: number[] = [];
@@ -39,7 +39,7 @@ describe("advancing", () => {
     expect(clock.now()).toEqual({ wallMs: 130, monoMs: 130 });
   });
 
-  it("gives an interval the place of its registration among timers that are due together", () => {
+  it("fires intervals and sleeps with the same due time in registration order", () => {
     const { clock, events } = recording();
     clock.interval(ms(10), () => {});
     void clock.sleep(ms(20));
@@ -93,7 +93,7 @@ describe("advancing", () => {
     }
   });
 
-  it("fires what a callback starts if it is due before the end", () => {
+  it("fires a timer started by a callback if it is due within the same advance", () => {
     const clock = createControlledClock();
     const seen: string[] = [];
     const outer = clock.interval(ms(10), () => {
@@ -109,7 +109,7 @@ describe("advancing", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("may itself be called by a callback, and never goes back", () => {
+  it("allows a timer callback to advance the clock, and time never moves backwards", () => {
     const clock = createControlledClock();
     const seen: string[] = [];
     const first = clock.interval(ms(10), () => {
@@ -126,7 +126,7 @@ describe("advancing", () => {
     expect(clock.now().monoMs).toBe(110);
   });
 
-  it("never goes back with advanceTo, and accepts the present", () => {
+  it("does nothing when advancing to a past time, to the current time or by 0", () => {
     const { clock, events } = recording(100);
     clock.advanceTo(90);
     clock.advanceTo(100);
@@ -135,7 +135,7 @@ describe("advancing", () => {
     expect(events).toEqual([]);
   });
 
-  it("tells of itself before the timers of the stretch", () => {
+  it("emits time:advance before the events of the timers that it fires", () => {
     const { clock, events } = recording(7);
     void clock.sleep(ms(3));
     clock.advance(5);
@@ -145,18 +145,21 @@ describe("advancing", () => {
     ]);
   });
 
-  it.each([-1, 0.5, Number.NaN, Number.POSITIVE_INFINITY])("refuses to advance by %d", (duration) => {
-    const clock = createControlledClock(3);
-    void clock.sleep(ms(1));
-    for (const advance of [(by: number) => clock.advanceBy(by), (by: number) => clock.advance(by)]) {
-      expect(() => advance(duration)).toThrow(InvalidArgumentError);
-      expect(() => advance(duration)).toThrow(`duration = ${duration}`);
-    }
-    expect(() => clock.advanceTo(Number.NaN)).toThrow("monoMs = NaN");
-    expect(() => clock.jumpWallTime(Number.NEGATIVE_INFINITY)).toThrow("wallMs = -Infinity");
-    expect(clock.now()).toEqual({ wallMs: 3, monoMs: 3 });
-    expect(clock.getPendingTimerCount()).toBe(1);
-  });
+  it.each([-1, 0.5, Number.NaN, Number.POSITIVE_INFINITY])(
+    "rejects a duration of %d and leaves time and timers unchanged",
+    (duration) => {
+      const clock = createControlledClock(3);
+      void clock.sleep(ms(1));
+      for (const advance of [(by: number) => clock.advanceBy(by), (by: number) => clock.advance(by)]) {
+        expect(() => advance(duration)).toThrow(InvalidArgumentError);
+        expect(() => advance(duration)).toThrow(`duration = ${duration}`);
+      }
+      expect(() => clock.advanceTo(Number.NaN)).toThrow("monoMs = NaN");
+      expect(() => clock.jumpWallTime(Number.NEGATIVE_INFINITY)).toThrow("wallMs = -Infinity");
+      expect(clock.now()).toEqual({ wallMs: 3, monoMs: 3 });
+      expect(clock.getPendingTimerCount()).toBe(1);
+    },
+  );
 
   it("keeps its timers when an emit hook throws", async () => {
     let isBroken = true;
@@ -193,7 +196,7 @@ describe("tick", () => {
     expect(clock.now().monoMs).toBe(5);
   });
 
-  it("goes to the next due time and fires all that is due then", async () => {
+  it("advances to the next due time and fires every timer due then", async () => {
     const clock = createControlledClock();
     const woken: string[] = [];
     void clock.sleep(ms(100)).then(() => woken.push("a"));
@@ -210,8 +213,8 @@ describe("tick", () => {
   });
 });
 
-describe("a wall jump", () => {
-  it("leaves the monotonic track and what waits on it alone, in both directions", () => {
+describe("jumpWallTime", () => {
+  it("does not affect monotonic time or intervals, whether forwards or backwards", () => {
     const clock = createControlledClock(1_000);
     const ticks: number[] = [];
     clock.interval(ms(10), () => void ticks.push(clock.now().monoMs));
@@ -225,7 +228,7 @@ describe("a wall jump", () => {
     expect(ticks).toEqual([1_010, 1_020]);
   });
 
-  it("makes deadlines due that it passes, in the order of their targets, and counts them late", () => {
+  it("fires the deadlines it skips over in target order and reports them as late", () => {
     const { clock, events } = recording();
     void clock.deadline({ wallMs: 300 });
     void clock.deadline({ wallMs: 200 });
@@ -241,7 +244,7 @@ describe("a wall jump", () => {
     expect(clock.getPendingTimerCount()).toBe(1);
   });
 
-  it("backwards postpones a deadline by as much", async () => {
+  it("postpones a deadline by the size of a backward jump", async () => {
     const clock = createControlledClock(1_000);
     let isReached = false;
     void clock.deadline({ wallMs: 1_010 }).then(() => (isReached = true));
@@ -255,7 +258,7 @@ describe("a wall jump", () => {
     expect(clock.now()).toEqual({ wallMs: 1_010, monoMs: 1_110 });
   });
 
-  it("from inside a callback counts at once for the rest of the advance", () => {
+  it("takes effect for the rest of the advance when called from a timer callback", () => {
     const { clock, events } = recording();
     void clock.deadline({ wallMs: 30 });
     const handle = clock.interval(ms(10), () => {
@@ -268,7 +271,7 @@ describe("a wall jump", () => {
 });
 
 describe("flush", () => {
-  it("waits for chains of any length", async () => {
+  it("waits for a chain of 10,000 promise callbacks", async () => {
     const clock = createControlledClock();
     let links = 0;
     void (async () => {
@@ -280,7 +283,7 @@ describe("flush", () => {
     expect(links).toBe(10_000);
   });
 
-  it("is as exact when asked for from plain code, a promise job, a tick or a timer", async () => {
+  it("drains all microtasks whether called from sync code, a microtask, nextTick or a timer", async () => {
     async function longChain(done: () => void): Promise<void> {
       for (let link = 0; link < 200; link++) await Promise.resolve();
       done();
@@ -307,7 +310,7 @@ describe("flush", () => {
 });
 
 describe("a hundred thousand pending timers", () => {
-  it("cost no more than a logarithm a fired timer, and nothing once cancelled", () => {
+  it("are not all scanned each time a timer fires, and are removed when cancelled", () => {
     const clock = createControlledClock();
     const handles = Array.from({ length: 100_000 }, (_, index) =>
       clock.interval(ms(1_000_000 + index), () => {}),
@@ -322,7 +325,7 @@ describe("a hundred thousand pending timers", () => {
   });
 });
 
-it("works where real time and randomness are forbidden", async () => {
+it("the controlled clock uses neither real time nor randomness", async () => {
   await withoutRealWorld(async () => {
     const { clock } = recording();
     const woken: string[] = [];

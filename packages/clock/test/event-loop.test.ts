@@ -1,20 +1,20 @@
 import { describe, expect, it } from "vitest";
 import { createControlledClock, createSystemClock, inBackground } from "@phyxius/clock";
 
-describe("giving way", () => {
+describe("giveWay (yielding to the event loop)", () => {
   const clock = createSystemClock();
 
-  it("lets timers ring among any number of promises that settle in a row", async () => {
+  it("lets a timer fire during an endless loop of awaits", async () => {
     const timer = AbortSignal.timeout(1);
     while (!timer.aborted) await clock.giveWay?.();
     expect(timer.aborted).toBe(true);
   });
 
-  it("costs no wait while a turn is young", () => {
+  it("returns null if the current event loop turn has only just begun", () => {
     expect(createSystemClock().giveWay?.()).toBeNull();
   });
 
-  it("lets all go on who waited, the first first", async () => {
+  it("resumes all waiting callers in FIFO order", async () => {
     const order: number[] = [];
     const startMs = performance.now();
     while (performance.now() - startMs < 20) void clock.giveWay?.();
@@ -27,7 +27,7 @@ describe("giving way", () => {
     expect(order).toEqual(Array.from({ length: 100 }, (_, index) => index));
   });
 
-  it("takes no longer for each where very many wait", async () => {
+  it("resumes more than 100,000 waiting callers within the test timeout", async () => {
     const own = createSystemClock();
     const calls = Array.from({ length: 250_000 }, () => own.giveWay?.() ?? null);
     const waits = calls.filter((wait) => wait !== null);
@@ -35,7 +35,7 @@ describe("giving way", () => {
     expect(waits.length).toBeGreaterThan(100_000);
   });
 
-  it("is for clocks on which a turn takes time", () => {
+  it("exists on a background system clock but not on a controlled clock", () => {
     expect(inBackground(clock).giveWay).toBeDefined();
     expect(createControlledClock().giveWay).toBeUndefined();
   });

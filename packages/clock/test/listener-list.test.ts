@@ -9,7 +9,7 @@ function withLog() {
 }
 
 describe("a listener list", () => {
-  it("tells listeners in the order in which they came", () => {
+  it("notifies listeners in registration order", () => {
     const { list, log, hear } = withLog();
     for (const name of ["a", "b", "c"]) list.add(hear(name));
     list.notify("x");
@@ -17,7 +17,7 @@ describe("a listener list", () => {
     expect(list.size).toBe(3);
   });
 
-  it("takes the same function once", () => {
+  it("notifies a listener once even if it was added twice", () => {
     const { list, log, hear } = withLog();
     const a = hear("a");
     list.add(a);
@@ -27,7 +27,7 @@ describe("a listener list", () => {
     expect(log).toEqual(["a x", "b x"]);
   });
 
-  it("removes a listener once, also when it came back meanwhile", () => {
+  it("keeps a re-added listener when its old remove function is called again", () => {
     const { list, log, hear } = withLog();
     const a = hear("a");
     const removeFirst = list.add(a);
@@ -38,7 +38,7 @@ describe("a listener list", () => {
     expect(log).toEqual(["a x"]);
   });
 
-  it("does not tell one that comes during an event, nor one that goes before its turn", () => {
+  it("skips listeners that are added or removed while an event is being delivered", () => {
     const { list, log, hear } = withLog();
     list.add((event) => {
       log.push(`a ${event}`);
@@ -56,7 +56,7 @@ describe("a listener list", () => {
     expect(log).toEqual(["a y", "c y", "newcomer y"]);
   });
 
-  it("goes on after a listener throws or rejects, and reports both with the event", async () => {
+  it("continues after a listener throws or rejects, and reports each error with its event", async () => {
     const { list, log, hear } = withLog();
     list.add(() => {
       throw new Error("thrown");

@@ -10,7 +10,7 @@ function setUp() {
 }
 
 describe("a one-shot timer", () => {
-  it("rings once, at its due time, and leaves nothing behind", () => {
+  it("fires once at its due time and leaves no pending timer", () => {
     const { clock, rings, waiter } = setUp();
     const timer = startTimer(clock, 10, waiter);
     expect(clock.getPendingTimerCount()).toBe(1);
@@ -27,7 +27,7 @@ describe("a one-shot timer", () => {
     expect(rings).toEqual([1, 1, 1, 1, 2]);
   });
 
-  it("does not ring once called off", () => {
+  it("does not fire after being cancelled", () => {
     const { clock, rings, waiter } = setUp();
     const timer = startTimer(clock, 10, waiter);
     clock.advanceBy(9);
@@ -38,7 +38,7 @@ describe("a one-shot timer", () => {
     expect(rings).toEqual([]);
   });
 
-  it("has left the clock when it rings, so that it can be set anew", () => {
+  it("is no longer pending when its callback runs, and can be restarted from there", () => {
     const { clock, rings } = setUp();
     const again = {
       onDue() {
@@ -51,7 +51,7 @@ describe("a one-shot timer", () => {
     expect(rings).toEqual([0, 0, 0]);
   });
 
-  it("works on a clock that can only sleep", async () => {
+  it("fires and cancels on a clock that has only now and sleep", async () => {
     const { clock, rings, waiter } = setUp();
     const sleeper = { now: () => clock.now(), sleep: (ms: never) => clock.sleep(ms) } as unknown as Clock;
     startTimer(sleeper, 10, waiter);

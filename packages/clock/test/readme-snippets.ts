@@ -38,6 +38,6 @@ function expectExportsInReadme(testFileUrl: string): void {
 }
 
 export function testReadme(testUrl: string): void {
-  it("the README is in step with this file", () => expectSnippetsInReadme(testUrl));
+  it("the README contains the code snippets of this test file", () => expectSnippetsInReadme(testUrl));
   it("the README names all exports", () => expectExportsInReadme(testUrl));
 }

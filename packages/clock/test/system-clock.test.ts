@@ -17,13 +17,13 @@ describe("the system clock", () => {
     vi.useRealTimers();
   });
 
-  it("takes the wall from the system and starts the monotonic track at 0", () => {
+  it("takes wall time from the system and starts monotonic time at 0", () => {
     expect(clock.now()).toEqual({ wallMs: START + 123, monoMs: 0 });
     vi.advanceTimersByTime(40);
     expect(clock.now()).toEqual({ wallMs: START + 163, monoMs: 40 });
   });
 
-  it("counts the time that the machine slept, and no other change of the wall", () => {
+  it("adds a system suspend to monotonic time, but not small or backward wall time changes", () => {
     const set = (byMs: number) => vi.setSystemTime(Date.now() + byMs);
     set(3_600_000);
     expect(clock.now().monoMs).toBe(3_600_000);
@@ -32,7 +32,7 @@ describe("the system clock", () => {
     expect(clock.now()).toEqual({ wallMs: START + 163, monoMs: 3_600_040 });
   });
 
-  it("sleeps longer than setTimeout can count", async () => {
+  it("sleeps for 30 days, longer than the maximum delay of setTimeout", async () => {
     const monthMs = 30 * 24 * 3_600_000;
     let isAwake = false;
     void clock.sleep(ms(monthMs)).then(() => (isAwake = true));
@@ -43,7 +43,7 @@ describe("the system clock", () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it("does not let a sleep notice that the wall time is set", async () => {
+  it("does not end a sleep early when wall time jumps forward", async () => {
     let isAwake = false;
     void clock.sleep(ms(100)).then(() => (isAwake = true));
     vi.setSystemTime(START + 3_600_000);
@@ -64,7 +64,7 @@ describe("the system clock", () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it("waits on when the wall time was set back before a deadline", async () => {
+  it("postpones a deadline when wall time is set back", async () => {
     let isReached = false;
     void clock.deadline({ wallMs: START + 623 }).then(() => (isReached = true));
     vi.setSystemTime(START);
@@ -91,7 +91,7 @@ describe("the system clock", () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it("resumes after a callback that failed", async () => {
+  it("keeps an interval running after its callback rejects", async () => {
     const failures: unknown[] = [];
     const emitting = createSystemClock({
       emit: (event) => event.type === "time:interval:error" && failures.push(event.error),
@@ -103,7 +103,7 @@ describe("the system clock", () => {
     expect(failures).toEqual([new Error("tick 1"), new Error("tick 2"), new Error("tick 3")]);
   });
 
-  it("asks for no negative delay when the process is held up while it sets a timer", () => {
+  it("passes no negative delay to setTimeout when the process stalls while setting a timer", () => {
     const setTimer = vi.spyOn(globalThis, "setTimeout");
     void createSystemClock({ emit: () => void vi.advanceTimersByTime(5) }).sleep(ms(1));
     const delays = setTimer.mock.calls.map(([, delayMs]) => delayMs);
@@ -111,7 +111,7 @@ describe("the system clock", () => {
     expect(delays).toEqual([0]);
   });
 
-  it("keeps the cadence and piles up no ticks after the process was held up", async () => {
+  it("keeps an interval's cadence and skips missed ticks after the process stalls", async () => {
     let heldUpMs = 0;
     const monotonic = performance.now.bind(performance);
     vi.spyOn(performance, "now").mockImplementation(() => monotonic() + heldUpMs);

@@ -18,7 +18,7 @@ function drain(queue: { pop(): Entry | undefined }): number[] {
 }
 
 describe("the timer queue", () => {
-  it("gives the earliest first, then the smaller tie, then the first pushed", () => {
+  it("pops entries by due time, then by tie-breaker, then in insertion order", () => {
     const queue = createTimerQueue<Entry>();
     [entry(0, 5), entry(1, 3, 2), entry(2, 3, 1), entry(3, 3, 1), entry(4, -1)].forEach((one) =>
       queue.push(one),
@@ -29,7 +29,7 @@ describe("the timer queue", () => {
     expect(queue.peek()).toBeUndefined();
   });
 
-  it("takes an entry out once, and lets it come back", () => {
+  it("removes an entry only once, and allows pushing it again", () => {
     const queue = createTimerQueue<Entry>();
     const [a, b] = [entry(0, 1), entry(1, 2)];
     queue.push(a);
@@ -43,7 +43,7 @@ describe("the timer queue", () => {
     expect(drain(queue)).toEqual([1, 0]);
   });
 
-  it("refuses an entry that belongs to another queue", () => {
+  it("returns false when removing an entry of another queue", () => {
     const [one, other] = [createTimerQueue<Entry>(), createTimerQueue<Entry>()];
     const mine = entry(0, 1);
     one.push(mine);
@@ -61,7 +61,7 @@ describe("the timer queue", () => {
     expect(entries.map(({ place }) => place)).toEqual([-1, -1]);
   });
 
-  it("lets the entry that fills a gap rise, when it comes from a branch of earlier ones", () => {
+  it("stays sorted when a removal requires the replacement entry to sift up", () => {
     const queue = createTimerQueue<Entry>();
     // The root, its four children, and below the first three of those four, four and one more.
     const dues = [0, 100, 1, 1, 1, 101, 102, 103, 104, 201, 202, 203, 204, 2];
@@ -71,7 +71,7 @@ describe("the timer queue", () => {
     expect(drain(queue)).toEqual([0, 2, 3, 4, 13, 1, 6, 7, 8, 9, 10, 11, 12]);
   });
 
-  it("looks at a logarithm of its entries for each push, pop and removal", () => {
+  it("inspects O(log n) entries for each push, pop and removal", () => {
     const SIZE = 100_000;
     let looks = 0;
     /** Knows how often anybody looked when it is due. */
@@ -107,7 +107,7 @@ describe("the timer queue", () => {
       expect(all.reduce((a, b) => Math.max(a, b))).toBeLessThanOrEqual(most);
   });
 
-  it("is a sorted list, whatever is pushed, popped and removed", () => {
+  it("matches a sorted list for any sequence of pushes, pops and removals", () => {
     type Action = ["push", number, number] | ["pop"] | ["remove", number] | ["removeWhere", number];
     const small = fc.integer({ min: -4, max: 4 });
     const action: fc.Arbitrary<Action> = fc.oneof(

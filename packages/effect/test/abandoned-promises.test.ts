@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { runEffect } from "../src/index.ts";
 
 // Vitest fails the whole run for an unhandled rejection.
-it("a promise that was to be bounded may reject when nobody waits for it any more", async () => {
+it("a promise passed to a failed timeout() may reject later without an unhandled rejection", async () => {
   const clock = createControlledClock(0);
   const query = async () => {
     await Promise.resolve();
@@ -23,7 +23,7 @@ it("a promise that was to be bounded may reject when nobody waits for it any mor
   ]);
 });
 
-it("bounded work that nobody waits for ends with its operation, and alarms nobody", async () => {
+it("an unawaited timeout() ends with its operation, with no timer or unhandled rejection", async () => {
   const clock = createControlledClock(0);
   await runEffect((own) => void own.timeout(10, () => new Promise(() => {})), { clock });
   await clock.flush();

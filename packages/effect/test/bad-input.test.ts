@@ -57,8 +57,8 @@ const mistakes: [name: string, argument: string, act: () => unknown][] = [
   ["runEffect in something else", "options.context", () => runEffect(() => 1, { context: {} as never })],
 ];
 
-describe("bad input", () => {
-  it.each(mistakes)("%s names %s", async (_name, argument, act) => {
+describe("invalid arguments", () => {
+  it.each(mistakes)("%s throws an InvalidArgumentError that names %s", async (_name, argument, act) => {
     let thrown: unknown;
     try {
       await act();
@@ -70,7 +70,7 @@ describe("bad input", () => {
     expect((thrown as Error).message).toContain(`${argument} = `);
   });
 
-  it("leaves an operation as it was", async () => {
+  it("to timeout and defer set no deadline or timer on the running operation", async () => {
     const clock = createControlledClock(0);
     await runEffect(
       async (context) => {

@@ -2,7 +2,7 @@ import { createControlledClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import { runEffect } from "../src/index.ts";
 
-test("the methods of a context can be taken out of it", async () => {
+test("the methods of a context work when destructured", async () => {
   const clock = createControlledClock();
   const ended: string[] = [];
   const result = await runEffect(

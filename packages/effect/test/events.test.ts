@@ -11,8 +11,8 @@ function recorder() {
   };
 }
 
-describe("events", () => {
-  it("tell of start and success, with id and time", async () => {
+describe("effect events", () => {
+  it("report start and success with an effect id and a timestamp", async () => {
     const clock = createControlledClock(100);
     const { events, emit } = recorder();
     const run = effect(async (env) => sleep(5).run(env), { emit }).unsafeRunPromise({ clock });
@@ -24,7 +24,7 @@ describe("events", () => {
     ]);
   });
 
-  it("tell of an error, and whether it was a defect", async () => {
+  it("report an error and whether it was a defect (a thrown exception)", async () => {
     const clock = createControlledClock(0);
     const { events, emit } = recorder();
     await fail("no", { emit }).unsafeRunPromise({ clock });
@@ -42,7 +42,7 @@ describe("events", () => {
     ]);
   });
 
-  it("tell of a timeout", async () => {
+  it("report the start and the triggering of a timeout", async () => {
     const clock = createControlledClock(0);
     const { events, emit } = recorder();
     const run = sleep(100, { emit }).timeout(10).unsafeRunPromise({ clock });
@@ -56,7 +56,7 @@ describe("events", () => {
     ]);
   });
 
-  it("tell of no timeout of what was interrupted already", async () => {
+  it("do not report a triggered timeout for an effect that was already interrupted", async () => {
     const clock = createControlledClock(0);
     const { types, emit } = recorder();
     const slow = acquireUseRelease(
@@ -74,7 +74,7 @@ describe("events", () => {
     expect(types()).toEqual(["effect:start", "effect:timeout:start", "effect:error"]);
   });
 
-  it("tell of no timeout that was not needed", async () => {
+  it("do not report a triggered timeout for an effect that finishes in time", async () => {
     const { types, emit } = recorder();
     await succeed(1, { emit })
       .timeout(0)
@@ -82,7 +82,7 @@ describe("events", () => {
     expect(types()).toEqual(["effect:start", "effect:timeout:start", "effect:success"]);
   });
 
-  it("tell of every attempt", async () => {
+  it("report every retry attempt and delay", async () => {
     const clock = createControlledClock(0);
     const { events, emit } = recorder();
     let attempts = 0;
@@ -105,7 +105,7 @@ describe("events", () => {
     ]);
   });
 
-  it("tell when the attempts are used up", async () => {
+  it("report when retry attempts are exhausted", async () => {
     const { types, emit } = recorder();
     const run = fail("no", { emit }).retry({ maxAttempts: 1, baseDelayMs: 10 });
     await run.unsafeRunPromise({ clock: createControlledClock(0) });
@@ -117,7 +117,7 @@ describe("events", () => {
     ]);
   });
 
-  it("come once a run, and for each branch that asked", async () => {
+  it("are emitted once for the run and once for each branch that has an emit option", async () => {
     const clock = createControlledClock(0);
     const { events, emit } = recorder();
     await all([succeed(1, { emit }), succeed(2).map((value) => value)], { emit }).run({ clock });
@@ -129,14 +129,14 @@ describe("events", () => {
     ]);
   });
 
-  it("cannot disturb what they tell of", async () => {
+  it("do not affect the result when the listener throws", async () => {
     const emit = () => {
       throw new Error("broken listener");
     };
     expect(await succeed(1, { emit }).run({ clock: createControlledClock(0) })).toBe(1);
   });
 
-  it("carry the same identifiers in identical runs, or those of a generator", async () => {
+  it("have the same ids in identical runs, and use generateId if given", async () => {
     const clock = createControlledClock(0);
     async function idsOf(generateId?: () => string): Promise<string[]> {
       const { events, emit } = recorder();

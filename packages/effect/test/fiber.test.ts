@@ -12,7 +12,7 @@ import {
 } from "../src/index.ts";
 
 describe("fork", () => {
-  it("gives a handle: poll, join, interrupt", async () => {
+  it("returns a fiber whose poll and join give the result once it has finished", async () => {
     const clock = createControlledClock(0);
     const fiber = await sleep(100)
       .map(() => 42)
@@ -25,7 +25,7 @@ describe("fork", () => {
     expect(await fiber.poll().run()).toEqual({ _tag: "Ok", value: 42 });
   });
 
-  it("is interrupted by its handle, which waits for the clean-up", async () => {
+  it("fiber.interrupt() stops the fiber and waits for its clean-up", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];
     const fiber = await sleep(100)
@@ -44,7 +44,7 @@ describe("fork", () => {
     await fiber.interrupt().run();
   });
 
-  it("ends with the effect that forked it", async () => {
+  it("interrupts the fiber when the effect that forked it ends", async () => {
     const clock = createControlledClock(0);
     let fiber: Fiber<never, void> | undefined;
     const run = effect(async (env) => {
@@ -60,7 +60,7 @@ describe("fork", () => {
     expect(await fiber?.poll().run()).toEqual({ _tag: "Err", error: { _tag: "Interrupted" } });
   });
 
-  it("outlives its parent only when the parent returns it, alone or in a list", async () => {
+  it("keeps a fiber alive after its parent ends only if the parent returns it, alone or in a list", async () => {
     const clock = createControlledClock(0);
     const nap = sleep(10).map(() => "awake");
     const one = await nap.fork().run({ clock });
@@ -76,7 +76,7 @@ describe("fork", () => {
     expect(await all([one, ...two].map((fiber) => fiber.join())).run()).toEqual(["awake", "awake", "awake"]);
   });
 
-  it("outlives a function that runs as an operation when that returns it", async () => {
+  it("keeps a fiber alive after runEffect ends if the function returns the fiber", async () => {
     const clock = createControlledClock(0);
     const nap = sleep(10).map(() => "awake");
     const one = await runEffect((context) => nap.fork().run(context), { clock });
@@ -90,7 +90,7 @@ describe("fork", () => {
     expect(await all([one, ...nested].map((fiber) => fiber.join())).run()).toEqual(["awake", "awake"]);
   });
 
-  it("can be joined by many, and leaving a join leaves the fiber alone", async () => {
+  it("lets several callers join a fiber, which keeps running when one join times out", async () => {
     const clock = createControlledClock(0);
     const fiber = await sleep(100)
       .map(() => 1)
@@ -104,7 +104,7 @@ describe("fork", () => {
     expect(await patient).toBe(1);
   });
 
-  it("may interrupt itself without waiting for ever", async () => {
+  it("lets a fiber interrupt itself without deadlock", async () => {
     const clock = createControlledClock(0);
     const self: Fiber<unknown, unknown> = await sleep(10)
       .flatMap(() => self.interrupt())
@@ -116,8 +116,8 @@ describe("fork", () => {
   });
 });
 
-describe("a fiber that interrupts itself where nothing can be interrupted", () => {
-  it("does not wait for itself", async () => {
+describe("a fiber that interrupts itself in an uninterruptible region", () => {
+  it("releases its resource and ends as Interrupted, without deadlock", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];
     const self: Fiber<unknown, unknown> = await acquireUseRelease(
@@ -135,7 +135,7 @@ describe("a fiber that interrupts itself where nothing can be interrupted", () =
 });
 
 describe("createFiber", () => {
-  it("makes a handle of a promise and what cancels it", async () => {
+  it("wraps a promise and a cancel function as a fiber with poll, join and interrupt", async () => {
     let cancels = 0;
     const settled = createFiber(Promise.resolve({ _tag: "Ok", value: 1 } as const), () => cancels++);
     expect(await settled.poll().run()).toBeUndefined();

@@ -15,7 +15,7 @@ describe("timeout", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("leaves the result alone that comes in time, and no timer", async () => {
+  it("returns a result that arrives in time and leaves no timer", async () => {
     const clock = createControlledClock(0);
     const run = sleep(50)
       .map(() => "done")
@@ -26,14 +26,14 @@ describe("timeout", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("is the earlier of two things due together", async () => {
+  it("wins against a sleep that is due at the same time", async () => {
     const clock = createControlledClock(0);
     const run = sleep(100).timeout(100).unsafeRunPromise({ clock });
     clock.advanceBy(100);
     expect(await run).toEqual({ _tag: "Err", error: { _tag: "Timeout" } });
   });
 
-  it("of zero lets only what needs no waiting through", async () => {
+  it("of 0 ms passes a synchronous effect and fails an effect that sleeps", async () => {
     const clock = createControlledClock(0);
     expect(await succeed(1).timeout(0).run({ clock })).toBe(1);
     expect(await sleep(1).timeout(0).unsafeRunPromise({ clock })).toEqual({
@@ -57,7 +57,7 @@ describe("timeout", () => {
     expect(causes).toEqual(["interrupted"]);
   });
 
-  it("can be caught, outside", async () => {
+  it("can be caught by an outer catch", async () => {
     const clock = createControlledClock(0);
     const run = sleep(100)
       .timeout(10)
@@ -67,7 +67,7 @@ describe("timeout", () => {
     expect(await run).toEqual({ _tag: "Timeout" });
   });
 
-  it("nests: the shorter one wins, whichever it is", async () => {
+  it("fires at the shorter of two nested timeouts, whether inner or outer", async () => {
     for (const [inner, outer, at] of [
       [10, 20, 10],
       [20, 10, 10],
@@ -82,7 +82,7 @@ describe("timeout", () => {
 });
 
 describe("a nested run", () => {
-  it("is interrupted with the operation it belongs to, and its caller hears of it", async () => {
+  it("is interrupted with its parent operation, and rejects to its caller", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];
     const inner = effect(async (env) => {
@@ -110,7 +110,7 @@ describe("a nested run", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("is refused once the operation was interrupted", async () => {
+  it("fails with Interrupted, without running, if its parent was already interrupted", async () => {
     const clock = createControlledClock(0);
     const steps: unknown[] = [];
     const run = effect(async (env) => {
@@ -128,7 +128,7 @@ describe("a nested run", () => {
     expect(steps).toEqual([{ _tag: "Err", error: { _tag: "Interrupted" } }]);
   });
 
-  it("is refused while an interrupted operation is still cleaning up", async () => {
+  it("is rejected while its interrupted parent is still cleaning up", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];
     const run = effect(async (env) => {
@@ -149,7 +149,7 @@ describe("a nested run", () => {
     await run;
   });
 
-  it("that a finalizer started and forgot ends with the operation too", async () => {
+  it("started by a finalizer and never awaited ends with the parent operation", async () => {
     const clock = createControlledClock(0);
     await effect(async (env) => {
       env.scope.push(() => {
@@ -161,7 +161,7 @@ describe("a nested run", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("does not outlive the operation that forgot to wait for it, and alarms nobody", async () => {
+  it("is interrupted when its parent ends without awaiting it, with no unhandled rejection", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];
     // Vitest fails the whole run for an unhandled rejection.
@@ -177,7 +177,7 @@ describe("a nested run", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("gives its own values and clock, and the rest of its parent's", async () => {
+  it("sees its own context values and those of its parent", async () => {
     const seen = await effect(async (env) =>
       effect(async (inner) => [inner.get("a"), inner.get("b")])
         .withContext("b", 2)
@@ -190,7 +190,7 @@ describe("a nested run", () => {
 });
 
 describe("all", () => {
-  it("runs together and keeps the order of the values", async () => {
+  it("runs effects concurrently and returns their values in input order", async () => {
     const clock = createControlledClock(0);
     const run = all([30, 10, 20].map((ms) => sleep(ms).map(() => ms))).run({ clock });
     expect(clock.getPendingTimerCount()).toBe(3);
@@ -198,7 +198,7 @@ describe("all", () => {
     expect(await run).toEqual([30, 10, 20]);
   });
 
-  it("of none gives none", async () => {
+  it("returns an empty array for no effects", async () => {
     expect(await all([]).run()).toEqual([]);
   });
 
@@ -232,7 +232,7 @@ describe("all", () => {
 });
 
 describe("race", () => {
-  it("gives the first to finish and interrupts the losers", async () => {
+  it("returns the first result and interrupts the losers", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];
     const loser = effect((env) => env.scope.push((cause) => void steps.push(cause))).flatMap(() =>
@@ -245,21 +245,21 @@ describe("race", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("can be won by an error", async () => {
+  it("fails if the first effect to finish fails", async () => {
     const clock = createControlledClock(0);
     const run = race([sleep(20), sleep(10).flatMap(() => fail("first"))]).unsafeRunPromise({ clock });
     clock.advanceBy(10);
     expect(await run).toEqual({ _tag: "Err", error: "first" });
   });
 
-  it("is decided by the order where the times are equal", async () => {
+  it("picks the first effect in the list when two finish at the same time", async () => {
     const clock = createControlledClock(0);
     const run = race(["a", "b"].map((name) => sleep(10).map(() => name))).run({ clock });
     clock.advanceBy(10);
     expect(await run).toBe("a");
   });
 
-  it("of none never ends, but can be interrupted", async () => {
+  it("never ends for an empty list, but can be interrupted", async () => {
     const clock = createControlledClock(0);
     const run = race([]).timeout(10).unsafeRunPromise({ clock });
     clock.advanceBy(9);
@@ -271,7 +271,7 @@ describe("race", () => {
 });
 
 describe("onInterrupt", () => {
-  it("runs for an interrupt only, the inner one first", async () => {
+  it("runs handlers only on interruption, innermost first", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];
     const note = (step: string) => () => effect(() => void steps.push(step));
@@ -287,7 +287,7 @@ describe("onInterrupt", () => {
     expect(steps).toEqual(["inner", "outer"]);
   });
 
-  it("survives a clean-up that fails, throws, or is no effect", async () => {
+  it("keeps the Timeout result when a handler fails, throws or returns a non-effect", async () => {
     const clock = createControlledClock(0);
     const run = sleep(1000)
       .onInterrupt(() => fail("no"))
@@ -302,8 +302,8 @@ describe("onInterrupt", () => {
   });
 });
 
-describe("a cancel token handed in", () => {
-  it("interrupts the run, and nobody listens to it afterwards", async () => {
+describe("cancel tokens", () => {
+  it("cancelling a token interrupts the current run and any later run that uses it", async () => {
     const clock = createControlledClock(0);
     const cancel = createCancelToken();
     const run = sleep(100).unsafeRunPromise({ clock, cancel });
@@ -313,7 +313,7 @@ describe("a cancel token handed in", () => {
     await expect(sleep(100).run({ clock, cancel })).rejects.toThrow("Effect was interrupted");
   });
 
-  it("is passed on by env.cancel", async () => {
+  it("env.cancel calls its onCancel listeners when the effect times out", async () => {
     const clock = createControlledClock(0);
     const seen: string[] = [];
     const run = effect(async (env) => {
@@ -327,7 +327,7 @@ describe("a cancel token handed in", () => {
     expect(seen).toEqual(["asked to stop"]);
   });
 
-  it("is seen to be cancelled also by who looks for the first time after the interrupt", async () => {
+  it("env.cancel is already cancelled when first accessed after an interrupt", async () => {
     const clock = createControlledClock(0);
     const seen: boolean[] = [];
     const run = effect(async (env) => {

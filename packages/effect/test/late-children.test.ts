@@ -4,7 +4,7 @@ import { runEffect, sleep } from "../src/index.ts";
 
 const never = () => new Promise<never>(() => {});
 
-it("an operation ends though something that it left behind starts again whatever is ended", async () => {
+it("an operation ends even if a leftover loop keeps restarting its interrupted children", async () => {
   const clock = createControlledClock(0);
   let starts = 0;
   const run = runEffect(
@@ -36,7 +36,7 @@ it("an operation ends though something that it left behind starts again whatever
   expect(starts).toBe(2);
 });
 
-it("what the clean-up of a child runs in the operation around it is not cut off", async () => {
+it("an effect that a child's finalizer runs in the parent's context is not interrupted", async () => {
   const clock = createControlledClock(0);
   const steps: string[] = [];
   const run = runEffect(

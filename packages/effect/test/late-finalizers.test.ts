@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { effect } from "../src/index.ts";
 
-it("what is pushed after an attempt has succeeded runs at the end of the operation, in its order", async () => {
+it("finalizers pushed after a successful retry run in reverse order when the operation ends", async () => {
   const steps: string[] = [];
   const openPool = effect((env) => {
     env.scope.push((cause) => void steps.push(`pool ${cause}`));

@@ -12,7 +12,7 @@ import {
   succeed,
 } from "../src/index.ts";
 
-it("uses neither real time nor randomness unless it is asked to wait without a clock", async () => {
+it("effects use no randomness, and use real time only to sleep without a clock", async () => {
   const clock = createControlledClock(0);
   await withoutRealWorld(async () => {
     expect(createCancelToken().id).toBeTypeOf("string");

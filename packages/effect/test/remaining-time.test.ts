@@ -2,7 +2,7 @@ import { createControlledClock } from "@phyxius/clock";
 import { expect, it } from "vitest";
 import { runEffect } from "../src/index.ts";
 
-it("what is left until a deadline is a duration, though real time has fractions", async () => {
+it("remainingMs returns whole milliseconds even when the clock time is fractional", async () => {
   const clock = createControlledClock(0.7);
   const left: (number | undefined)[] = [];
   const run = runEffect(

@@ -12,7 +12,7 @@ import {
 } from "../src/index.ts";
 
 describe("acquireUseRelease", () => {
-  it("releases with the cause of the end", async () => {
+  it('passes "ok" or "error" to release, depending on how use ended', async () => {
     const causes: string[] = [];
     const using = (use: () => Effect<unknown, unknown>) =>
       acquireUseRelease(succeed("r"), use, (resource, cause) =>
@@ -28,7 +28,7 @@ describe("acquireUseRelease", () => {
     expect(causes).toEqual(["r ok", "r error", "r error"]);
   });
 
-  it("neither uses nor releases what was not acquired", async () => {
+  it("calls neither use nor release when acquire fails", async () => {
     const steps: string[] = [];
     const note = (step: string) => () => effect(() => void steps.push(step));
     const result = await acquireUseRelease(fail("closed"), note("use"), note("release")).unsafeRunPromise();
@@ -128,23 +128,26 @@ describe.each(phases)("an interrupt during $phase", ({ atMs, steps: expected }) 
       effect(async (env) => runEffect((context) => resource.run(context), { context: env, timeoutMs: atMs })),
   };
 
-  it.each(Object.keys(enders) as (keyof typeof enders)[])("by %s", async (ender) => {
-    const clock = createControlledClock(0);
-    const steps: string[] = [];
-    let isOver = false;
-    const run = enders[ender](slowResource(clock, steps)).unsafeRunPromise({ clock });
-    void run.then(() => {
-      isOver = true;
-      steps.push("over");
-      expect(clock.getPendingTimerCount()).toBe(0);
-    });
-    await clock.flush();
-    await advance(clock, atMs);
-    expect(isOver).toBe(false);
-    await advance(clock, 400);
-    await run;
-    expect(steps).toEqual([...expected, "over"]);
-  });
+  it.each(Object.keys(enders) as (keyof typeof enders)[])(
+    "caused by %s ends the run only after the expected acquire, use and release steps",
+    async (ender) => {
+      const clock = createControlledClock(0);
+      const steps: string[] = [];
+      let isOver = false;
+      const run = enders[ender](slowResource(clock, steps)).unsafeRunPromise({ clock });
+      void run.then(() => {
+        isOver = true;
+        steps.push("over");
+        expect(clock.getPendingTimerCount()).toBe(0);
+      });
+      await clock.flush();
+      await advance(clock, atMs);
+      expect(isOver).toBe(false);
+      await advance(clock, 400);
+      await run;
+      expect(steps).toEqual([...expected, "over"]);
+    },
+  );
 });
 
 describe("scope finalizers", () => {
@@ -163,7 +166,7 @@ describe("scope finalizers", () => {
     expect(steps).toEqual(["body", "second ok", "first ok", "result"]);
   });
 
-  it("live until the end of the run, not of the effect that pushed them", async () => {
+  it("run at the end of the whole run, not of the effect that pushed them", async () => {
     const steps: string[] = [];
     await effect((env) => env.scope.push(() => void steps.push("closed")))
       .flatMap(() => effect(() => void steps.push("used")))
@@ -171,7 +174,7 @@ describe("scope finalizers", () => {
     expect(steps).toEqual(["used", "closed"]);
   });
 
-  it("of a failed attempt run before the next one; those of the last success stay", async () => {
+  it("run before the next retry if the attempt failed, and at the end of the run if it succeeded", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];
     let attempts = 0;
@@ -190,7 +193,7 @@ describe("scope finalizers", () => {
     expect(steps).toEqual(["1 error", "2 error", "used", "3 ok"]);
   });
 
-  it("run at once when they are pushed too late", async () => {
+  it("run immediately when pushed after the run has ended", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];
     const run = effect(async (env) => {

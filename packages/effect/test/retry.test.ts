@@ -22,7 +22,7 @@ function flaky(succeedAt: number) {
 }
 
 describe("retry", () => {
-  it("waits longer each time, by 2 unless told otherwise", async () => {
+  it("doubles the delay after each attempt by default", async () => {
     const { clock, times, attempt, advance } = flaky(4);
     const run = attempt.retry({ maxAttempts: 4, baseDelayMs: 10 }).run({ clock });
     await clock.flush();
@@ -31,7 +31,7 @@ describe("retry", () => {
     expect(times).toEqual([0, 10, 30, 70]);
   });
 
-  it("waits no longer than the longest wait", async () => {
+  it("caps the delay at maxDelayMs", async () => {
     const { clock, times, attempt, advance } = flaky(5);
     const run = attempt
       .retry({ maxAttempts: 5, baseDelayMs: 10, backoffFactor: 3, maxDelayMs: 40 })
@@ -78,7 +78,7 @@ describe("retry", () => {
     expect(attempts).toBe(1);
   });
 
-  it("needs no stack for many attempts", async () => {
+  it("makes 50,000 attempts without a stack overflow", async () => {
     let attempts = 0;
     const result = await effect(() => ({ _tag: "Err", error: ++attempts }) as const)
       .retry({ maxAttempts: 50_000, baseDelayMs: 0 })

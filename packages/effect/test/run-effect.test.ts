@@ -14,7 +14,7 @@ import {
 const never = () => new Promise<never>(() => {});
 
 describe("runEffect", () => {
-  it("gives the value of the function, asynchronous or not", async () => {
+  it("resolves with the return value of a sync or async function", async () => {
     expect(await runEffect(async () => 1)).toBe(1);
     expect(await runEffect(() => 2)).toBe(2);
   });
@@ -27,7 +27,7 @@ describe("runEffect", () => {
     expect(started).toBe(true);
   });
 
-  it("lets errors through as they are, thrown or rejected", async () => {
+  it("rejects with the same error that the function throws or rejects with", async () => {
     const error = new Error("boom");
     await expect(runEffect(async () => Promise.reject(error))).rejects.toBe(error);
     await expect(
@@ -37,7 +37,7 @@ describe("runEffect", () => {
     ).rejects.toBe(error);
   });
 
-  it("takes no clock, no timer and no listener for a plain call", async () => {
+  it("causes no clock event for a call without a timeout", async () => {
     const clock = createControlledClock({
       emit: (event) => expect.fail(`the clock was used: ${event.type}`),
     });
@@ -46,7 +46,7 @@ describe("runEffect", () => {
 });
 
 describe("the context of an operation", () => {
-  it("holds values of this operation", async () => {
+  it("stores values with set, and with() derives a context that does not change the original", async () => {
     await runEffect(async (context) => {
       context.set("key", "a");
       context.set("key", "b");
@@ -82,14 +82,14 @@ describe("the context of an operation", () => {
     }
   });
 
-  it("hides an outer value also by undefined", async () => {
+  it("lets with(key, undefined) shadow an outer value", async () => {
     await runEffect(async (context) => {
       context.set("key", 1);
       expect(context.with("key", undefined).get("key")).toBeUndefined();
     });
   });
 
-  it("flows to nested calls that are given it, and to no others; nothing flows back", async () => {
+  it("is inherited only by nested calls that receive it, and their changes do not propagate back", async () => {
     await runEffect(async (context) => {
       context.set("requestId", "r1");
       await runEffect(
@@ -156,7 +156,7 @@ describe("the context of an operation", () => {
 });
 
 describe("defer", () => {
-  it("runs before the caller hears, last come first served, with the cause", async () => {
+  it("runs finalizers in reverse order, with the cause, before runEffect settles", async () => {
     const steps: string[] = [];
     const operation = (outcome: () => unknown) =>
       runEffect(async (context) => {
@@ -197,7 +197,7 @@ describe("a deadline", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("gives what comes after the end of the function the time it needs", async () => {
+  it("does not interrupt finalizers that run past it if the function finished in time", async () => {
     const clock = createControlledClock(0);
     const run = runEffect(
       async (context) => {
@@ -212,7 +212,7 @@ describe("a deadline", () => {
     expect(await run).toBe("in time");
   });
 
-  it("is final: what the function does afterwards comes too late", async () => {
+  it("ignores a result or a new timeout that the function produces after it expired", async () => {
     const clock = createControlledClock(0);
     const events: string[] = [];
     const causes: string[] = [];
@@ -234,7 +234,7 @@ describe("a deadline", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("takes its timer away when the operation is in time, or fails", async () => {
+  it("cancels its timer when the operation succeeds or fails in time", async () => {
     const clock = createControlledClock(0);
     await runEffect(async () => 1, { clock, timeoutMs: 50 });
     await runEffect(() => 1, { clock, timeoutMs: 50 });
@@ -242,7 +242,7 @@ describe("a deadline", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("ends nested calls too, the inner clean-up first", async () => {
+  it("interrupts nested calls and runs their finalizers innermost first", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];
     const run = runEffect(
@@ -267,7 +267,7 @@ describe("a deadline", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("of a nested call ends that call alone", async () => {
+  it("of a nested call interrupts only that call, not its parent", async () => {
     const clock = createControlledClock(0);
     const run = runEffect(
       async (context) => runEffect(never, { context, timeoutMs: 10 }).catch(() => "went on without it"),
@@ -278,7 +278,7 @@ describe("a deadline", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("can be set from inside, also late, and is only ever moved forward", async () => {
+  it("can be set with context.timeout mid-operation, and can only be shortened", async () => {
     const clock = createControlledClock(0);
     const run = runEffect(
       async (context) => {
@@ -299,7 +299,7 @@ describe("a deadline", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("can bound a piece of the work", async () => {
+  it("can be applied to a single function or promise with context.timeout", async () => {
     const clock = createControlledClock(0);
     const run = runEffect(
       async (context) => {
@@ -318,7 +318,7 @@ describe("a deadline", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("of zero is over before it began to wait", async () => {
+  it("of 0 ms rejects without calling the function", async () => {
     const clock = createControlledClock(0);
     let calls = 0;
     await expect(runEffect(() => ++calls, { clock, timeoutMs: 0 })).rejects.toThrow("timed out after 0ms");
@@ -327,8 +327,8 @@ describe("a deadline", () => {
   });
 });
 
-describe("what an operation started", () => {
-  it("ends with it", async () => {
+describe("nested runEffect calls", () => {
+  it("are interrupted when the parent operation ends", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];
     await runEffect(
@@ -352,7 +352,7 @@ describe("what an operation started", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("is refused after the end", async () => {
+  it("are rejected once the parent operation has ended", async () => {
     let leaked: RunContext | undefined;
     await runEffect(async (context) => {
       leaked = context;
@@ -367,7 +367,7 @@ describe("what an operation started", () => {
     expect(cause).toBe("ok");
   });
 
-  it("can be interrupted by an effect around it", async () => {
+  it("are interrupted by the timeout of an enclosing effect", async () => {
     const clock = createControlledClock(0);
     const causes: string[] = [];
     const run = effect(async (env) =>
@@ -387,7 +387,7 @@ describe("what an operation started", () => {
     expect(causes).toEqual(["interrupted"]);
   });
 
-  it("keeps its generator of identifiers to itself and its children", async () => {
+  it("pass their generateId option to their children but not to siblings", async () => {
     const ids: string[] = [];
     const note = (context: { cancel: { id: string } }) => void ids.push(context.cancel.id);
     await runEffect(
@@ -403,7 +403,7 @@ describe("what an operation started", () => {
     expect(ids).toEqual(["inner", "outer"]);
   });
 
-  it("reports its events", async () => {
+  it("emit start, success and error events with an effect id", async () => {
     const clock = createControlledClock(7);
     const events: unknown[] = [];
     const emit = (event: unknown) => void events.push(event);

@@ -21,7 +21,7 @@ describe("an effect", () => {
     expect(await counting.unsafeRunPromise()).toEqual({ _tag: "Ok", value: 2 });
   });
 
-  it("takes no timer before it runs, and none after", async () => {
+  it("has a pending timer only while it runs", async () => {
     const clock = createControlledClock(0);
     const nap = sleep(1000);
     expect(clock.getPendingTimerCount()).toBe(0);
@@ -32,7 +32,7 @@ describe("an effect", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("reaches a wait after a promise within one promise job", async () => {
+  it("starts a sleep that follows a resolved promise within one microtask", async () => {
     const clock = createControlledClock(0);
     const run = effect(async () => 1)
       .flatMap(() => sleep(100).map(() => 2))
@@ -43,7 +43,7 @@ describe("an effect", () => {
     expect(await run).toEqual({ _tag: "Ok", value: 2 });
   });
 
-  it("takes a result, a value, or a promise of either", async () => {
+  it("accepts a function that returns a Result, a plain value, or a promise of either", async () => {
     expect(await effect(() => ({ _tag: "Ok", value: 1 })).run()).toBe(1);
     expect(await effect(async () => ({ _tag: "Ok", value: 2 }) as const).run()).toBe(2);
     expect(await effect(() => 3).run()).toBe(3);
@@ -55,18 +55,18 @@ describe("an effect", () => {
     });
   });
 
-  it("leaves values alone that only look a little like a result", async () => {
+  it('treats an object with _tag "Ok" but no value field as a plain value', async () => {
     const odd = { _tag: "Ok", other: 1 };
     expect(await effect(async () => odd as unknown).run()).toBe(odd);
   });
 
-  it("is not a promise by accident", async () => {
+  it("is not a thenable, so returning it from an async function does not run it", async () => {
     const inner = succeed(1);
     expect("then" in inner).toBe(false);
     expect(await (async () => inner)()).toBe(inner);
   });
 
-  it("needs no stack for recursion", async () => {
+  it("runs deep flatMap and map chains without a stack overflow", async () => {
     const count = (left: number): ReturnType<typeof succeed<number>> =>
       left === 0 ? succeed(0) : succeed(left).flatMap((value) => count(value - 1));
     expect(await count(100_000).run()).toBe(0);
@@ -75,7 +75,7 @@ describe("an effect", () => {
     expect(await chain.run()).toBe(50_000);
   });
 
-  it("can be made with the class of the original", async () => {
+  it("can be constructed directly with new EffectImpl", async () => {
     const made = new EffectImpl<string, number>(async (env) => {
       expect(env.cancel.isCanceled()).toBe(false);
       return { _tag: "Ok", value: 42 };
@@ -89,7 +89,7 @@ describe("run", () => {
     expect(await succeed(42).run()).toBe(42);
   });
 
-  it("throws an Error as it is", async () => {
+  it("rejects with the same Error that the effect failed with or threw", async () => {
     const error = new Error("boom");
     await expect(fail(error).run()).rejects.toBe(error);
     await expect(
@@ -99,7 +99,7 @@ describe("run", () => {
     ).rejects.toBe(error);
   });
 
-  it("throws an Error of the text of any other failure, which keeps the failure", async () => {
+  it("wraps a non-Error failure in an EffectFailureError that describes and keeps it", async () => {
     await expect(fail("boom").run()).rejects.toThrow("boom");
     await expect(fail({ message: "from an object" }).run()).rejects.toThrow("from an object");
     await expect(fail({ code: 7 }).run()).rejects.toThrow('{"code":7}');
@@ -113,7 +113,7 @@ describe("run", () => {
     expect((error as EffectFailureError).failure).toBe(circular);
   });
 
-  it("says how long it waited for what timed out", async () => {
+  it("includes the timeout duration in the message of a timeout error", async () => {
     const clock = createControlledClock(0);
     const run = sleep(1000).timeout(200).run({ clock });
     clock.advanceBy(200);
@@ -121,12 +121,12 @@ describe("run", () => {
   });
 });
 
-describe("defects and failures", () => {
+describe("defects (thrown exceptions) and expected failures", () => {
   const thrower = effect((): never => {
     throw new Error("bug");
   });
 
-  it("are both an Err, and can be told apart", async () => {
+  it("are both returned as Err, and isDefect distinguishes them", async () => {
     const failed = await fail("no").unsafeRunPromise();
     const broken = await thrower.unsafeRunPromise();
     expect(failed).toEqual({ _tag: "Err", error: "no" });
@@ -144,7 +144,7 @@ describe("defects and failures", () => {
     ).toBe(2);
   });
 
-  it("keep their kind through combinators", async () => {
+  it("a defect stays a defect through map, flatMap, withContext, retry and timeout", async () => {
     const throughAll = await thrower
       .map(() => 1)
       .flatMap(() => succeed(2))
@@ -155,7 +155,7 @@ describe("defects and failures", () => {
     expect(isDefect(throughAll)).toBe(true);
   });
 
-  it("counts what a callback of a combinator throws as a defect", async () => {
+  it("an exception in a map, flatMap or catch callback is a defect", async () => {
     const boom = () => {
       throw new Error("in the callback");
     };
@@ -168,7 +168,7 @@ describe("defects and failures", () => {
       expect(isDefect(await broken.unsafeRunPromise())).toBe(true);
   });
 
-  it("does not turn the failure of a nested run into a defect", async () => {
+  it("an expected failure of a nested run does not become a defect", async () => {
     const failure = new Error("expected");
     const outer = effect(async (env) => fail(failure).run(env));
     const result = await outer.unsafeRunPromise();
@@ -178,7 +178,7 @@ describe("defects and failures", () => {
     expect(isDefect(await brokenOuter.unsafeRunPromise())).toBe(true);
   });
 
-  it("does not take a failure that looks like an interruption for one", async () => {
+  it('a failure with _tag "Interrupted" is handled as a failure, not as an interruption', async () => {
     const lookalike = fail({ _tag: "Interrupted" as const });
     expect(await lookalike.catch(() => succeed("caught")).run()).toBe("caught");
     const causes: string[] = [];
@@ -192,20 +192,20 @@ describe("defects and failures", () => {
 });
 
 describe("fromPromise", () => {
-  it("takes the value or the rejection", async () => {
+  it("succeeds with the promise's value, and treats a rejection as an expected failure", async () => {
     expect(await fromPromise(Promise.resolve(1)).run()).toBe(1);
     const rejected = await fromPromise(Promise.reject(new Error("no"))).unsafeRunPromise();
     expect(rejected).toEqual({ _tag: "Err", error: new Error("no") });
     expect(isDefect(rejected)).toBe(false);
   });
 
-  it("answers for a rejection that comes before anybody runs it", async () => {
+  it("causes no unhandled rejection if the promise rejects before the effect runs", async () => {
     const late = fromPromise(Promise.reject(new Error("early")));
     await new Promise((resolve) => setImmediate(resolve));
     await expect(late.run()).rejects.toThrow("early");
   });
 
-  it("can be lazy", async () => {
+  it("calls a promise factory on each run, and not before", async () => {
     let calls = 0;
     const lazy = fromPromise(async () => ++calls);
     expect(calls).toBe(0);
@@ -213,8 +213,8 @@ describe("fromPromise", () => {
   });
 });
 
-describe("the environment", () => {
-  it("is the context of the operation", async () => {
+describe("the env argument of an effect", () => {
+  it("exposes the clock and context values, and passes them to nested runs", async () => {
     const clock = createControlledClock(1000);
     await effect(async (env) => {
       expect(env.clock).toBe(clock);
@@ -241,7 +241,7 @@ describe("the environment", () => {
     expect(seen).toEqual(["inner", "outer", undefined]);
   });
 
-  it("takes the clock from the key clock, from any context", async () => {
+  it('uses the clock stored under the context key "clock", however it was set', async () => {
     const clock = createControlledClock(0);
     const runs = [
       sleep(10).withContext("clock", clock).run(),
@@ -257,7 +257,7 @@ describe("the environment", () => {
     await Promise.all(runs);
   });
 
-  it("prefers the inner clock", async () => {
+  it("prefers a clock set by withContext to the clock passed to run", async () => {
     const outer = createControlledClock(0);
     const inner = createControlledClock(0);
     const run = sleep(10).withContext("clock", inner).unsafeRunPromise({ clock: outer });
@@ -266,7 +266,7 @@ describe("the environment", () => {
     await run;
   });
 
-  it("falls back to the system clock only for a wait", async () => {
+  it("sleeps on the system clock when no clock is given", async () => {
     expect(await sleep(2).run()).toBeUndefined();
   });
 });

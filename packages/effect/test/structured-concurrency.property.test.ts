@@ -247,7 +247,7 @@ async function settle(clock: ControlledClock, steps: number): Promise<void> {
 }
 
 describe("structured concurrency", () => {
-  it("holds for random trees interrupted at random times", async () => {
+  it("leaves no open resource or timer in random effect trees interrupted at random times", async () => {
     let interruptions = 0;
     let completions = 0;
     await fc.assert(

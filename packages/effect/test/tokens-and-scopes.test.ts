@@ -10,7 +10,7 @@ import {
 } from "../src/index.ts";
 
 describe("createCancelToken", () => {
-  it("calls back exactly once, in order, or at once if it is too late", () => {
+  it("calls each listener once in order, and immediately if already cancelled", () => {
     const token = createCancelToken();
     const calls: string[] = [];
     token.onCancel(() => calls.push("a"));
@@ -25,7 +25,7 @@ describe("createCancelToken", () => {
     expect(calls).toEqual(["a", "b", "late"]);
   });
 
-  it("tells one function as often as it was registered", () => {
+  it("calls a listener once for each active registration", () => {
     const token = createCancelToken();
     let calls = 0;
     const callback = () => calls++;
@@ -36,7 +36,7 @@ describe("createCancelToken", () => {
     expect(calls).toBe(2);
   });
 
-  it("lets no callback keep the others from hearing", () => {
+  it("calls the remaining listeners when one throws", () => {
     const token = createCancelToken();
     let heard = false;
     token.onCancel(() => {
@@ -87,7 +87,7 @@ describe("createCancelToken", () => {
     expect(listening).toBe(0);
   });
 
-  it("has an identifier of its own", () => {
+  it("gives each token a unique, stable id", () => {
     const [one, two] = [createCancelToken(), createCancelToken()];
     expect(one.id).not.toBe(two.id);
     expect(one.id).toBe(one.id);
@@ -108,7 +108,7 @@ describe("createContext", () => {
 });
 
 describe("createScope", () => {
-  it("has an identifier, perhaps a parent's, and can be cancelled once", () => {
+  it("has a unique id and an optional parent id, and calls each cancel listener once", () => {
     const parent = createScope();
     const scope = createScope(parent.id);
     expect(scope.id).not.toBe(parent.id);
@@ -127,7 +127,7 @@ describe("createScope", () => {
 });
 
 describe("FinalizerScope", () => {
-  it("closes once, in reverse, one after the other, whatever they throw", async () => {
+  it("runs finalizers once, sequentially and in reverse order, even if some throw", async () => {
     const steps: string[] = [];
     const scope = new FinalizerScope();
     scope.push((cause) => void steps.push(`first ${cause}`));
@@ -146,7 +146,7 @@ describe("FinalizerScope", () => {
     expect(scope.size).toBe(0);
   });
 
-  it("may be closed by hand, and the operation waits for it", async () => {
+  it("delays the end of its operation until an explicit close() has finished", async () => {
     const steps: string[] = [];
     await effect((env) => {
       env.scope.push(async () => {
@@ -158,7 +158,7 @@ describe("FinalizerScope", () => {
     expect(steps).toEqual(["closed"]);
   });
 
-  it("is waited for to its end, also when a finalizer closes it again", async () => {
+  it("is awaited to completion even if a finalizer calls close() again", async () => {
     const steps: string[] = [];
     await effect((env) => {
       env.scope.push(async () => {
@@ -170,7 +170,7 @@ describe("FinalizerScope", () => {
     expect(steps).toEqual(["first"]);
   });
 
-  it("hands its finalizers on in their order", async () => {
+  it("moveTo transfers finalizers to another scope and preserves their order", async () => {
     const steps: string[] = [];
     const [inner, outer] = [new FinalizerScope(), new FinalizerScope()];
     outer.push(() => void steps.push("outer"));
@@ -182,7 +182,7 @@ describe("FinalizerScope", () => {
     expect(steps).toEqual(["second", "first", "outer"]);
   });
 
-  it("runs at once what comes too late, with the cause of the end", async () => {
+  it("runs a finalizer pushed after close immediately, with the closing cause", async () => {
     const scope = new FinalizerScope();
     await scope.close("interrupted");
     let late: string | undefined;

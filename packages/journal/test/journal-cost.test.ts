@@ -29,7 +29,7 @@ function fullJournal(maxEntries: number): Journal<number> {
   return journal;
 }
 
-it("no operation on one entry costs more in a journal of half a million than in one of ten", () => {
+it("single-entry operations take about as long with 500,000 journal entries as with 10", () => {
   const large = fullJournal(500_000);
   const small = fullJournal(10);
   const operations: Record<string, (journal: Journal<number>) => unknown> = {

@@ -26,7 +26,7 @@ function view<T>(journal: Journal<T>) {
   };
 }
 
-describe("a round trip through JSON", () => {
+describe("a journal's JSON round trip", () => {
   type Step<T> = ["append", T] | ["advance", number] | ["clear"];
 
   function steps<T>(data: fc.Arbitrary<T>): fc.Arbitrary<Step<T>[]> {
@@ -71,20 +71,20 @@ describe("a round trip through JSON", () => {
   // JSON text cannot tell -0 from 0.
   const json = fc.jsonValue().map((value) => JSON.parse(JSON.stringify(value)) as unknown);
 
-  it("as text, without a serializer, is the identity", () => {
+  it("preserves the journal through a JSON string", () => {
     check(json, undefined, (journal, restore) => restore(JSON.stringify(journal)), 20_260_301);
   });
 
-  it("as parsed text, without a serializer, is the identity", () => {
+  it("preserves the journal through a parsed JSON string", () => {
     check(json, undefined, (journal, restore) => restore(JSON.parse(JSON.stringify(journal))), 20_260_302);
   });
 
-  it("in memory, without a serializer, is the identity", () => {
+  it("preserves any data, including Map, Set and Date, through toJSON without stringifying", () => {
     const anything = fc.anything({ withMap: true, withSet: true, withDate: true });
     check(anything, undefined, (journal, restore) => restore(journal.toJSON()), 20_260_303);
   });
 
-  it("as text, with a serializer for what JSON has no form for, is the identity", () => {
+  it("preserves Maps of bigints through a JSON string when given a serializer", () => {
     const serializer: Serializer<Map<string, bigint>> = {
       serialize: (map) => [...map].map(([key, count]) => [key, count.toString()]),
       deserialize: (pairs) =>
@@ -105,7 +105,7 @@ describe("a round trip through JSON", () => {
     expect(restored.append("b").timestamp).toEqual({ wallMs: 50, monoMs: 50 });
   });
 
-  it("finds its entries beyond 32 bits", () => {
+  it("restores and looks up entries with sequence numbers above 32 bits", () => {
     const first = 2 ** 33 + 5;
     const entries = [0, 1, 2].map((index) => ({
       id: `old-${index}`,
@@ -120,12 +120,12 @@ describe("a round trip through JSON", () => {
   });
 });
 
-describe("restoring under another bound", () => {
+describe("restoring a journal with a smaller maxEntries", () => {
   const source = new Journal<number>({ clock });
   [0, 1, 2, 3, 4].forEach((data) => source.append(data));
   const json = source.toJSON();
 
-  it("keeps the newest and tells how many it dropped", () => {
+  it("keeps the newest entries and emits the number dropped", () => {
     const events: JournalEvent[] = [];
     const emit = (event: JournalEvent) => void events.push(event);
     const options = { clock, emit, maxEntries: 2, overflow: "bounded:drop_oldest" as const };
@@ -137,21 +137,21 @@ describe("restoring under another bound", () => {
     expect(restored.filter(() => true)).toEqual([4, 5]);
   });
 
-  it("refuses where entries may not be dropped", () => {
+  it("throws JournalOverflowError under the bounded:error policy", () => {
     const options = { clock, maxEntries: 4, overflow: "bounded:error" as const };
     expect(() => Journal.fromJSON(json, options)).toThrow(JournalOverflowError);
     expect(Journal.fromJSON(json, { ...options, maxEntries: 5 }).size()).toBe(5);
   });
 });
 
-describe("what JSON refuses", () => {
+describe("serializing a journal with data that JSON cannot represent", () => {
   const circular: unknown[] = [];
   circular.push(circular);
 
   it.each([
     ["a circular value", circular, "an array of 1"],
     ["a bigint", { count: 1n }, "an object { count }"],
-  ])("%s names the entry and the value, and the journal goes on", (_, data, shown) => {
+  ])("throws an error naming the entry for %s, and the journal stays usable", (_, data, shown) => {
     const journal = new Journal({ clock });
     journal.append("fine");
     journal.append(data);
@@ -164,7 +164,7 @@ describe("what JSON refuses", () => {
     expect(journal.size()).toBe(3);
   });
 
-  it("a serializer that throws is the cause, and the journal goes on", () => {
+  it("reports a serializer's exception as the cause, and the journal stays usable", () => {
     const cause = new Error("cannot");
     let isBroken = true;
     const serializer: Serializer<number> = {
@@ -200,7 +200,7 @@ describe("what JSON refuses", () => {
     expect(Journal.fromJSON(json, { clock, serializer }).filter(() => true)).toEqual([1, 2, 3]);
   });
 
-  it("also what a serializer makes of the data", () => {
+  it("throws if the serializer returns a circular value", () => {
     const serializer = { serialize: () => circular, deserialize: () => 0 };
     const journal = new Journal<number>({ clock, serializer });
     journal.append(1);
@@ -208,7 +208,7 @@ describe("what JSON refuses", () => {
   });
 });
 
-describe("what is no journal", () => {
+describe("Journal.fromJSON with malformed input", () => {
   const timestamp = { wallMs: 1, monoMs: 1 };
   const entry = { id: "a", sequence: 0, timestamp, data: 1 };
   it.each([
@@ -232,7 +232,7 @@ describe("what is no journal", () => {
     ["json.entries[0].sequence", { nextSequence: 5, entries: [entry] }],
     ["json.entries[1].sequence", { nextSequence: 2, entries: [entry, { ...entry, sequence: 2 }] }],
     ["json.entries[0].sequence", { nextSequence: 0, entries: [entry] }],
-  ])("names %s", (argument, json) => {
+  ])("throws an InvalidArgumentError that names %s", (argument, json) => {
     const restore = () => Journal.fromJSON(json as never, { clock });
     expect(restore).toThrow(InvalidArgumentError);
     expect(restore).toThrow(`${argument} = `);

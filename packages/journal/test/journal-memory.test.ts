@@ -3,7 +3,7 @@ import { createControlledClock } from "@phyxius/clock";
 import { Journal } from "@phyxius/journal";
 import { heapAfterCollection } from "../../clock/test/heap.ts";
 
-it("ten million appends to a journal of a thousand keep memory flat", () => {
+it("ten million appends to a journal with maxEntries 1,000 keep memory flat", () => {
   const journal = new Journal({
     clock: createControlledClock(),
     maxEntries: 1_000,
@@ -22,7 +22,7 @@ it("ten million appends to a journal of a thousand keep memory flat", () => {
   expect(growth).toBeLessThan(2_000_000);
 });
 
-it("a cleared journal lets go of its entries and of their room", () => {
+it("clearing a journal frees the memory of its entries and of its buffer", () => {
   const journal = new Journal({ clock: createControlledClock() });
   journal.append("so that all is warm");
   const before = heapAfterCollection();

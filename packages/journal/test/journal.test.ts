@@ -23,8 +23,8 @@ function setUp<T = unknown>(options: Omit<Partial<JournalOptions<T>>, "clock" | 
 
 const bounded = (maxEntries: number, overflow: OverflowPolicy) => ({ maxEntries, overflow });
 
-describe("appending", () => {
-  it("numbers and dates entries, and returns them", () => {
+describe("appending to a journal", () => {
+  it("returns the entry with its id, sequence number and timestamp", () => {
     const { clock, journal } = setUp<string>();
     clock.advanceBy(100);
     expect(journal.append("a")).toEqual({ id: "entry-0", sequence: 0, timestamp: at(100), data: "a" });
@@ -34,7 +34,7 @@ describe("appending", () => {
     expect(journal.isEmpty()).toBe(false);
   });
 
-  it("finds entries by their sequence, and the first and the last", () => {
+  it("makes entries available through getEntry, getFirst and getLast", () => {
     const { journal } = setUp<string>();
     expect(journal.isEmpty()).toBe(true);
     expect(journal.getFirst()).toBeUndefined();
@@ -45,13 +45,16 @@ describe("appending", () => {
     expect(journal.getLast()).toBe(entries[2]);
   });
 
-  it.each([-1, 3, 0.5, 16, 2 ** 32, Number.NaN, Infinity, "1" as never])("has no entry %o", (sequence) => {
-    const { journal } = setUp();
-    [1, 2, 3].forEach((data) => journal.append(data));
-    expect(journal.getEntry(sequence)).toBeUndefined();
-  });
+  it.each([-1, 3, 0.5, 16, 2 ** 32, Number.NaN, Infinity, "1" as never])(
+    "getEntry(%o) returns undefined in a journal of three entries",
+    (sequence) => {
+      const { journal } = setUp();
+      [1, 2, 3].forEach((data) => journal.append(data));
+      expect(journal.getEntry(sequence)).toBeUndefined();
+    },
+  );
 
-  it("holds undefined as well as anything", () => {
+  it("stores undefined as entry data", () => {
     const { journal } = setUp();
     journal.append(undefined);
     expect(journal.size()).toBe(1);
@@ -59,7 +62,7 @@ describe("appending", () => {
     expect(journal.filter(() => true)).toEqual([undefined]);
   });
 
-  it("names entries after their sequence, however large", () => {
+  it("derives the entry id from the sequence number, however large", () => {
     for (const nextSequence of [0, 998, 9_999, 123_456_998, 2 ** 40 - 2]) {
       const json = { entries: [], nextSequence };
       const one = Journal.fromJSON<string>(json, { clock: createControlledClock() });
@@ -81,7 +84,7 @@ describe("appending", () => {
     expect(new Journal({ clock: createControlledClock(), idGenerator }).append(1).id).toBe("id-1");
   });
 
-  it("is unchanged when the generator or the clock throws", () => {
+  it("leaves the journal unchanged when the id generator or the clock throws", () => {
     const clock = createControlledClock();
     let isBroken = false;
     const failing = {
@@ -110,8 +113,8 @@ describe("appending", () => {
   });
 });
 
-describe("clearing", () => {
-  it("forgets the entries and goes on counting", () => {
+describe("clearing a journal", () => {
+  it("removes the entries but continues the sequence numbers", () => {
     const { clock, journal, events } = setUp<string>();
     ["a", "b"].forEach((data) => journal.append(data));
     clock.advanceBy(5);
@@ -126,15 +129,15 @@ describe("clearing", () => {
   });
 });
 
-describe("a bound", () => {
-  it("is none by default, and with policy none whatever maxEntries says", () => {
+describe("a journal's overflow policy", () => {
+  it("keeps all entries by default, even if maxEntries is set", () => {
     const { journal } = setUp({ maxEntries: 2 });
     for (let index = 0; index < 1_000; index++) journal.append(index);
     expect(journal.size()).toBe(1_000);
     expect([...journal].every(({ sequence, data }) => sequence === data)).toBe(true);
   });
 
-  it("drops the oldest", () => {
+  it("bounded:drop_oldest drops the oldest entry and emits an overflow event", () => {
     const { journal, events } = setUp<string>(bounded(3, "bounded:drop_oldest"));
     ["a", "b", "c", "d", "e"].forEach((data) => journal.append(data));
     expect(journal.size()).toBe(3);
@@ -153,7 +156,7 @@ describe("a bound", () => {
     );
   });
 
-  it("refuses, and leaves all as it was", () => {
+  it("bounded:error throws when the journal is full and keeps the existing entries", () => {
     const { journal, events } = setUp<string>(bounded(2, "bounded:error"));
     journal.append("a");
     journal.append("b");
@@ -173,15 +176,15 @@ describe("a bound", () => {
   });
 });
 
-describe("iterating", () => {
-  it("goes through the entries, oldest first, again and again", () => {
+describe("iterating over a journal", () => {
+  it("yields entries oldest first, and can be repeated", () => {
     const { journal } = setUp<string>(bounded(2, "bounded:drop_oldest"));
     ["a", "b", "c"].forEach((data) => journal.append(data));
     expect([...journal].map(({ data }) => data)).toEqual(["b", "c"]);
     expect(Array.from(journal, ({ sequence }) => sequence)).toEqual([1, 2]);
   });
 
-  it("ends with the entries that were there, jumps over the dropped, and survives a clear", () => {
+  it("skips entries that are appended, dropped or cleared during the iteration", () => {
     const { journal } = setUp<number>(bounded(4, "bounded:drop_oldest"));
     [0, 1, 2, 3].forEach((data) => journal.append(data));
     const seen: number[] = [];
@@ -193,7 +196,7 @@ describe("iterating", () => {
     expect(seen).toEqual([0, 2]);
   });
 
-  it("filters the data", () => {
+  it("filter returns the data of the entries that match a predicate", () => {
     const { journal } = setUp<number>();
     [1, 2, 3, 4].forEach((data) => journal.append(data));
     expect(journal.filter((data) => data % 2 === 0)).toEqual([2, 4]);
@@ -202,8 +205,8 @@ describe("iterating", () => {
   });
 });
 
-describe("subscribing", () => {
-  it("tells of each entry after it was stored, in order of subscription", () => {
+describe("subscribing to a journal", () => {
+  it("notifies subscribers in subscription order, after the entry is stored", () => {
     const { journal } = setUp<string>();
     const heard: string[] = [];
     journal.subscribe((entry) => void heard.push(`first ${entry.data} of ${journal.size()}`));
@@ -217,7 +220,7 @@ describe("subscribing", () => {
     expect(heard).toEqual(["first a of 1", "second a", "first b of 2"]);
   });
 
-  it("emits the error of a subscriber, thrown or rejected, and goes on", async () => {
+  it("emits an error event when a subscriber throws or rejects, and calls the other subscribers", async () => {
     const { clock, journal, events } = setUp<string>();
     clock.advanceBy(30);
     const heard: string[] = [];
@@ -238,7 +241,7 @@ describe("subscribing", () => {
     await vi.waitFor(() => expect(events.at(-1)).toMatchObject({ error: new Error("rejected") }));
   });
 
-  it("refuses an append from inside a subscriber, and only there", () => {
+  it("throws JournalReentrancyError for an append inside a subscriber", () => {
     const { journal, events } = setUp<string>();
     const stop = journal.subscribe(() => {
       expect(() => journal.append("inside")).toThrow(JournalReentrancyError);
@@ -267,7 +270,7 @@ describe("subscribing", () => {
     expect(other.size()).toBe(1);
   });
 
-  it("refuses an append from inside an emit hook, where it would never end", () => {
+  it("throws JournalReentrancyError for an append inside the emit hook", () => {
     for (const overflow of ["bounded:drop_oldest", "bounded:error"] as const) {
       const refusals: unknown[] = [];
       const journal: Journal = new Journal({
@@ -307,8 +310,8 @@ describe("subscribing", () => {
   });
 });
 
-describe("events", () => {
-  it("tell the whole story in order", () => {
+describe("journal events", () => {
+  it("report create, append, overflow and clear in order", () => {
     const { journal, events, types } = setUp<string>({
       idGenerator: (() => {
         let count = 0;
@@ -331,8 +334,8 @@ describe("events", () => {
   });
 });
 
-describe("a snapshot", () => {
-  it("tells what was there", () => {
+describe("a journal snapshot", () => {
+  it("contains the current entries, their sequence range, their count and a timestamp", () => {
     const { clock, journal } = setUp<string>(bounded(2, "bounded:drop_oldest"));
     expect(journal.getSnapshot()).toEqual({
       firstSequence: 0,
@@ -369,7 +372,7 @@ describe("a snapshot", () => {
     });
   });
 
-  it("is frozen throughout, collections too, and leaves the data itself free", () => {
+  it("is deeply frozen, including Maps and Sets, without freezing the original data", () => {
     const { journal } = setUp<object>();
     const circular: { self?: unknown } = {};
     circular.self = circular;
@@ -407,7 +410,7 @@ describe("a snapshot", () => {
     expect(copy.list).toHaveLength(1);
   });
 
-  it("copes with data of any depth", () => {
+  it("freezes data nested 2,000 levels deep", () => {
     const { journal } = setUp<object>();
     let deep: object = {};
     for (let level = 0; level < 2_000; level++) deep = { deep };
@@ -415,7 +418,7 @@ describe("a snapshot", () => {
     expect(Object.isFrozen(journal.getSnapshot().entries[0]?.data)).toBe(true);
   });
 
-  it("names the entry that cannot be copied", () => {
+  it("throws an error that names an entry that cannot be cloned", () => {
     const { journal } = setUp();
     journal.append("fine");
     journal.append({ run: () => {} });
@@ -425,7 +428,7 @@ describe("a snapshot", () => {
   });
 });
 
-describe("bad options", () => {
+describe("invalid journal arguments", () => {
   const clock = createControlledClock();
   it.each([
     ["options", undefined],
@@ -443,19 +446,19 @@ describe("bad options", () => {
     ["options.maxEntries", { clock, overflow: "bounded:drop_oldest" }],
     ["options.serializer.serialize", { clock, serializer: {} }],
     ["options.serializer.deserialize", { clock, serializer: { serialize: () => 1 } }],
-  ])("name %s", (argument, options) => {
+  ])("the constructor throws an InvalidArgumentError that names %s", (argument, options) => {
     expect(() => new Journal(options as never)).toThrow(InvalidArgumentError);
     expect(() => new Journal(options as never)).toThrow(`${argument} = `);
   });
 
-  it("name a subscriber that is none", () => {
+  it("subscribe throws for a non-function", () => {
     const { journal } = setUp();
     expect(() => journal.subscribe({} as never)).toThrow("fn = ");
   });
 });
 
 describe("createJournal", () => {
-  it("needs no options", async () => {
+  it("works without options, using the system clock", async () => {
     const journal = createJournal<{ type: string }>();
     const before = Date.now();
     await Promise.resolve(journal.append({ type: "cache.get.hit" }));
@@ -476,7 +479,7 @@ describe("createJournal", () => {
   });
 });
 
-it("works where real time and randomness are forbidden", async () => {
+it("a journal with a controlled clock uses neither real time nor randomness", async () => {
   await withoutRealWorld(() => {
     const { journal } = setUp<number>(bounded(2, "bounded:drop_oldest"));
     [1, 2, 3].forEach((data) => journal.append(data));

@@ -59,8 +59,8 @@ const mistakes: [name: string, argument: string, act: () => unknown][] = [
   ["a strategy that is none", "strategy.type", () => new Supervisor(nothing, clock)],
 ];
 
-describe("bad input", () => {
-  it.each(mistakes)("%s names %s", async (_name, argument, act) => {
+describe("invalid arguments", () => {
+  it.each(mistakes)("%s throws an InvalidArgumentError that names %s", async (_name, argument, act) => {
     let thrown: unknown;
     try {
       await act();
@@ -72,7 +72,7 @@ describe("bad input", () => {
     expect((thrown as Error).message).toContain(`${argument} = `);
   });
 
-  it("leaves a process as it was", async () => {
+  it("to schedule and ask leave the process running, with no pending timer", async () => {
     const { supervisor, clock: time } = createHarness();
     const refusals: Promise<unknown>[] = [];
     const ref = supervisor.spawn(

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { createRootSupervisor, Supervisor, type ProcessId } from "../src/index.ts";
 import { createHarness } from "./harness.ts";
 
-it("waits a millisecond after a life that was shorter, however little time it had", () => {
+it("delays a restart by 1 ms if the process ran for less than 1 ms", () => {
   const clock = createControlledClock(0);
   const supervisor = new Supervisor({ type: "one-for-one" }, clock);
   const id = "p" as ProcessId;
@@ -15,7 +15,7 @@ it("waits a millisecond after a life that was shorter, however little time it ha
   expect(delays).toEqual([0, 1, 1, 0]);
 });
 
-it("lets the timers of a program fire in real time", async () => {
+it("a process that crashes in init on the system clock does not starve real timers", async () => {
   const supervisor = createRootSupervisor({ clock: createSystemClock() });
   let lives = 0;
   const init = () => {
@@ -28,7 +28,7 @@ it("lets the timers of a program fire in real time", async () => {
   expect(lives).toBeLessThan(100);
 });
 
-it("waits longer each time, however long a failed life takes to clean up", async () => {
+it("restart backoff keeps growing even when onStop takes longer than the maximum delay", async () => {
   const { supervisor, clock, ofType, advance } = createHarness();
   const ref = supervisor.spawn(
     {

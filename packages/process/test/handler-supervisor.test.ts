@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { createSupervisor } from "../src/index.ts";
 
 describe("createSupervisor", () => {
-  it("runs a handler as a method of what it is given", async () => {
+  it("calls handle with this bound to the spawned object", async () => {
     const clock = createControlledClock(0);
     const supervisor = createSupervisor({ clock });
     const cleaner = {
@@ -24,7 +24,7 @@ describe("createSupervisor", () => {
     expect(ref.name).toBe("process");
   });
 
-  it("leaves the this of an arrow function alone", async () => {
+  it("keeps the lexical this of an arrow function handler", async () => {
     class Owner {
       readonly seen: string[] = [];
       readonly ref = createSupervisor({ clock: createControlledClock(0) }).spawn({
@@ -39,7 +39,7 @@ describe("createSupervisor", () => {
     expect(owner.seen).toEqual(["hello"]);
   });
 
-  it("takes a class with init, handle and onStop, and hands it tools", async () => {
+  it("calls init, handle and onStop of a class instance in order", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];
     class Behavior {
@@ -63,7 +63,7 @@ describe("createSupervisor", () => {
     expect(steps).toEqual(["init 0", "handle 2", "handle 5", "stop 5"]);
   });
 
-  it("restarts what fails, with growing waits", async () => {
+  it("restarts a crashed handler after a backoff delay by default", async () => {
     const clock = createControlledClock(0);
     const events: { type: string }[] = [];
     const supervisor = createSupervisor({ clock, emit: (event) => events.push(event) });
@@ -86,7 +86,7 @@ describe("createSupervisor", () => {
     expect(ref.status()).toBe("stopped");
   });
 
-  it("does not restart what says so", async () => {
+  it("does not restart a process whose supervision type is none", async () => {
     const clock = createControlledClock(0);
     const ref = createSupervisor({ clock }).spawn({
       handle() {
@@ -99,7 +99,7 @@ describe("createSupervisor", () => {
     expect([ref.status(), clock.getPendingTimerCount()]).toEqual(["failed", 0]);
   });
 
-  it("also takes a full specification", async () => {
+  it("accepts a full process specification with init and a context", async () => {
     const clock = createControlledClock(0);
     const ref = createSupervisor({ clock }).spawn(
       {
@@ -116,7 +116,7 @@ describe("createSupervisor", () => {
     expect(await ref.ask<number>((reply) => ({ reply }))).toBe(15);
   });
 
-  it("makes a system clock only when it needs the time", async () => {
+  it("spawns a process that responds to ask when no clock is given", async () => {
     const supervisor = createSupervisor();
     const ref = supervisor.spawn({ handle: (message: { reply: (n: number) => void }) => message.reply(1) });
     expect(await ref.ask<number>((reply) => ({ reply }))).toBe(1);

@@ -10,7 +10,7 @@ class Item implements Linked<Item> {
 }
 
 describe("a linked list", () => {
-  it("is a list in which anything may come and go", () => {
+  it("matches an array model for any sequence of additions and removals", () => {
     fc.assert(
       fc.property(fc.array(fc.nat(20), { maxLength: 120 }), (choices) => {
         const list = new LinkedList<Item>();
@@ -40,7 +40,7 @@ describe("a linked list", () => {
     );
   });
 
-  it("lets go of what leaves it, and of what that was beside", () => {
+  it("clears the neighbour links of a removed item", () => {
     const list = new LinkedList<Item>();
     const items = [new Item(), new Item(), new Item()];
     for (const item of items) list.add(item);

@@ -33,7 +33,7 @@ const strategies: fc.Arbitrary<SupervisionStrategy> = fc.oneof(
   }),
 );
 
-it("holds for random traffic", async () => {
+it("under random messages and crashes, every ask settles and no timer is left", async () => {
   const seen = { restarts: 0, giveups: 0, answers: 0, refusals: 0 };
   await fc.assert(
     fc.asyncProperty(

@@ -4,7 +4,7 @@ import { ProcessError, spawn, TimeoutError, type ProcessRef } from "../src/index
 import { counter, createGate, createHarness, getCount } from "./harness.ts";
 
 describe("a process", () => {
-  it("handles messages one at a time, in order, and keeps the state they lead to", async () => {
+  it("handles messages one at a time, in order, passing the returned state to the next", async () => {
     const { supervisor, clock } = createHarness();
     const order: number[] = [];
     let inHand = 0;
@@ -44,7 +44,7 @@ describe("a process", () => {
     expect(seen).toEqual([7, 7]);
   });
 
-  it("is starting while it initialises, and takes messages already", async () => {
+  it("has status starting during init, and queues messages until init finishes", async () => {
     const { supervisor, clock } = createHarness();
     const gate = createGate<number>();
     const seen: unknown[] = [];
@@ -108,7 +108,7 @@ describe("a process", () => {
     expect(greeter.seen).toEqual(["hello init", "hello hello world", "hello stop"]);
   });
 
-  it("takes turns with the others, one message each", async () => {
+  it("alternates with other processes, one message at a time", async () => {
     const { supervisor, clock } = createHarness();
     const order: string[] = [];
     const spawnNamed = (name: string) =>
@@ -125,7 +125,7 @@ describe("a process", () => {
     expect(order).toEqual(["a1", "b1", "a2", "b2", "a3", "b3"]);
   });
 
-  it("can be spawned alone, with identifiers counted by its clock", async () => {
+  it("can be spawned without a supervisor, and gets sequential ids per clock", async () => {
     const ids = () => {
       const clock = createControlledClock(0);
       return [spawn(counter, {}, clock).id, spawn(counter, {}, clock).id];
@@ -139,7 +139,7 @@ describe("a process", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("idle, has no timer", async () => {
+  it("has no pending timer while idle", async () => {
     const { supervisor, clock } = createHarness();
     const ref = supervisor.spawn(counter, {});
     ref.send({ type: "increment" });
@@ -149,7 +149,7 @@ describe("a process", () => {
 });
 
 describe("ask", () => {
-  it("resolves with the reply, and takes its timer away", async () => {
+  it("resolves with the reply and cancels its timeout timer", async () => {
     const { supervisor, clock } = createHarness();
     const ref = supervisor.spawn(counter, {});
     ref.send({ type: "increment", by: 5 });
@@ -157,7 +157,7 @@ describe("ask", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("can be answered later, and only once", async () => {
+  it("resolves with the first reply, even if sent after the handler returned", async () => {
     const { supervisor, clock } = createHarness();
     const replies: ((answer: string) => void)[] = [];
     const ref = supervisor.spawn(
@@ -175,7 +175,7 @@ describe("ask", () => {
     expect(await answer).toBe("first");
   });
 
-  it("times out by the clock, after 5 seconds unless told otherwise", async () => {
+  it("times out after 5 seconds by default, or after the given timeout", async () => {
     const { supervisor, clock } = createHarness();
     const deaf = supervisor.spawn({ name: "deaf", init: () => 0, handle: () => {} }, {});
     const outcomes: unknown[] = [];
@@ -197,7 +197,7 @@ describe("ask", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("fails at once when the question is not taken", async () => {
+  it("rejects immediately when the mailbox is full or the process is stopped", async () => {
     const { supervisor, clock } = createHarness();
     const ref = supervisor.spawn({ ...counter, maxInbox: 1 }, {});
     ref.send({ type: "increment" });
@@ -208,7 +208,7 @@ describe("ask", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("fails at once when the process fails over the question", async () => {
+  it("rejects immediately when the handler throws on the request", async () => {
     const { supervisor, clock } = createHarness();
     const ref = supervisor.spawn(
       {
@@ -226,7 +226,7 @@ describe("ask", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("fails at once also when the process will be restarted; the questions behind it wait", async () => {
+  it("rejects the request that crashed a supervised process, and serves queued ones after restart", async () => {
     const { supervisor, clock } = createHarness();
     const backoff = { initial: 50, max: 50, factor: 1 };
     const ref = supervisor.spawn(
@@ -249,7 +249,7 @@ describe("ask", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("passes on what building the message throws", async () => {
+  it("rejects with the error thrown by the message factory", async () => {
     const { supervisor, clock } = createHarness();
     const ref = supervisor.spawn(counter, {});
     const broken = ref.ask(() => {
@@ -278,7 +278,7 @@ describe("the mailbox", () => {
     return { ...harness, seen, gate, ref };
   }
 
-  it("rejects what does not fit, by default", async () => {
+  it("rejects new messages when full, by default", async () => {
     const { ref, gate, clock, seen, ofType } = deafProcess(undefined, 2);
     expect([1, 2, 3].map((msg) => ref.send(msg))).toEqual([true, true, false]);
     gate.open();
@@ -296,7 +296,7 @@ describe("the mailbox", () => {
     expect(taken.lastIndexOf(true)).toBe(1023);
   });
 
-  it("drops the oldest when told to, and with it the question", async () => {
+  it("with drop-oldest, drops the oldest message and rejects its pending ask", async () => {
     const { ref, gate, clock, seen, ofType } = deafProcess("drop-oldest", 2);
     const question = ref.ask(() => 1);
     expect([2, 3, 4].map((msg) => ref.send(msg))).toEqual([true, true, true]);

@@ -4,7 +4,7 @@ import { withoutRealWorld } from "../../clock/test/forbid-real-world.ts";
 import { createProcessId, createRootSupervisor, createSupervisor, spawn } from "../src/index.ts";
 import { counter, getCount } from "./harness.ts";
 
-it("uses neither real time nor randomness, and needs promise jobs only", async () => {
+it("processes use neither real time nor randomness, and run on microtasks alone", async () => {
   const clock = createControlledClock(0);
   await withoutRealWorld(async () => {
     const settle = async () => {

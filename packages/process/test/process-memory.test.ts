@@ -4,7 +4,7 @@ import { createRootSupervisor } from "../src/index.ts";
 import { type CounterMessage, counter, getCount } from "./harness.ts";
 import { heapAfterCollection } from "../../clock/test/heap.ts";
 
-it("messages, questions, timers, children and lives leave nothing behind", async () => {
+it("messages, asks, timers, child processes and restarts do not leak memory", async () => {
   const clock = createControlledClock();
   const supervisor = createRootSupervisor({ clock });
   const parent = supervisor.spawn(

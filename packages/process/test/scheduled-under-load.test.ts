@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { createHarness } from "./harness.ts";
 
 it.each(["reject", "drop-oldest"] as const)(
-  "a process goes on ticking after others have filled its mailbox, which may %s",
+  "a process still receives its scheduled messages when its mailbox is full (policy %s)",
   async (mailboxPolicy) => {
     const { supervisor, clock, advance } = createHarness();
     const handled: string[] = [];

@@ -45,24 +45,24 @@ async function stopAt(type: ProcessEvent["type"]): Promise<readonly string[]> {
 const END = ["cleaned up", "process:stop", "stop resolved"];
 
 it.each(["process:msg:start", "process:msg:end"] as const)(
-  "a process that is stopped at its %s finishes the message, and cleans up once, before it is said to be stopped",
+  "stopping a process from a %s listener finishes the message and runs onStop once first",
   async (type) => {
     expect(await stopAt(type)).toEqual(["init", "work", ...END]);
   },
 );
 
 it.each(["process:msg:error", "process:fail", "supervisor:restart"] as const)(
-  "a process that is stopped at its %s is not said to be stopped before it has cleaned up",
+  "stopping a process from a %s listener reports it as stopped only after onStop",
   async (type) => {
     expect(await stopAt(type)).toEqual(["init", "work", "fail", ...END]);
   },
 );
 
-it("a process that is stopped when its next life begins ends that life too", async () => {
+it("stopping a process as it restarts also stops the restarted instance", async () => {
   expect(await stopAt("process:start")).toEqual(["init", "work", "fail", "cleaned up", "init", ...END]);
 });
 
-it("a process that is stopped at its process:mailbox:full does not take the message", async () => {
+it("send returns false if a process:mailbox:full listener stops the process", async () => {
   const supervisor = createRootSupervisor({
     clock: createControlledClock(0),
     emit(event: ProcessEvent) {

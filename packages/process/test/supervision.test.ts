@@ -8,7 +8,7 @@ function supervised(supervision: SupervisionStrategy) {
 }
 
 describe("a failing handler", () => {
-  it("fails the process, for good without supervision", async () => {
+  it("fails an unsupervised process permanently", async () => {
     const { supervisor, clock, events } = createHarness();
     const ref = supervisor.spawn(counter, {});
     ref.send({ type: "crash" });
@@ -25,7 +25,7 @@ describe("a failing handler", () => {
     expect(ref.status()).toBe("stopped");
   });
 
-  it("rejects the questions that wait", async () => {
+  it("causes queued asks to be rejected", async () => {
     const { supervisor, clock } = createHarness();
     const ref = supervisor.spawn(counter, {});
     ref.send({ type: "crash" });
@@ -33,7 +33,7 @@ describe("a failing handler", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("may be asynchronous, or an init", async () => {
+  it("fails the process when an async handle or init rejects", async () => {
     const { supervisor, clock } = createHarness();
     const fails = async () => Promise.reject(new Error("no"));
     const late = supervisor.spawn({ name: "late", init: () => 0, handle: fails }, {});
@@ -43,7 +43,7 @@ describe("a failing handler", () => {
     expect([late.status(), never.status()]).toEqual(["failed", "failed"]);
   });
 
-  it("ends the life with onStop, told of the error", async () => {
+  it("causes onStop to be called with the last state and the error", async () => {
     const { supervisor, clock } = createHarness();
     const ends: unknown[] = [];
     const spec = { ...counter, onStop: (state: unknown, reason: unknown) => void ends.push([state, reason]) };
@@ -56,8 +56,8 @@ describe("a failing handler", () => {
   });
 });
 
-describe("one-for-one", () => {
-  it("restarts from init, keeps the address and the mailbox, loses the message in hand", async () => {
+describe("one-for-one supervision", () => {
+  it("restarts from init with the same ref and mailbox, dropping the message that crashed", async () => {
     const { supervisor, clock, types } = createHarness();
     const ref = supervisor.spawn(supervised({ type: "one-for-one" }), {});
     ref.send({ type: "increment", by: 100 });
@@ -76,7 +76,7 @@ describe("one-for-one", () => {
     ]);
   });
 
-  it("waits longer each time, up to the longest wait", async () => {
+  it("doubles the restart delay each time, up to backoff.max", async () => {
     const { supervisor, ofType, advance } = createHarness();
     const backoff = { initial: 10, max: 50, factor: 2 };
     const ref = supervisor.spawn(supervised({ type: "one-for-one", backoff }), {});
@@ -94,7 +94,7 @@ describe("one-for-one", () => {
     expect(ofType("process:ready").map((event) => event.startedAt)).toEqual([0, 10, 30, 70, 120, 170]);
   });
 
-  it("starts with the shortest wait again after a life longer than the longest", async () => {
+  it("resets the backoff after the process has run for longer than backoff.max", async () => {
     const { supervisor, ofType, advance } = createHarness();
     const backoff = { initial: 10, max: 50, factor: 2 };
     const ref = supervisor.spawn(supervised({ type: "one-for-one", backoff }), {});
@@ -146,7 +146,7 @@ describe("one-for-one", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("counts a restart for exactly as long as the window is", async () => {
+  it("counts a restart towards maxRestarts for exactly the length of the window", async () => {
     for (const [gapMs, status] of [
       [100, "failed"],
       [101, "running"],
@@ -164,7 +164,7 @@ describe("one-for-one", () => {
     }
   });
 
-  it("measures on the monotonic track", async () => {
+  it("measures the maxRestarts window in monotonic time, ignoring wall clock jumps", async () => {
     const { supervisor, ofType, clock } = createHarness();
     const ref = supervisor.spawn(
       supervised({ type: "one-for-one", maxRestarts: { count: 1, within: 1000 } }),
@@ -189,7 +189,7 @@ describe("one-for-one", () => {
     expect(ref.status()).toBe("failed");
   });
 
-  it("counts a failing init, and never restarts twice in one instant", async () => {
+  it("restarts after a failing init, at most once per millisecond", async () => {
     const { supervisor, ofType, advance } = createHarness();
     let births = 0;
     supervisor.spawn(
@@ -211,7 +211,7 @@ describe("one-for-one", () => {
     expect(ofType("supervisor:restart").map((event) => event.delayMs)).toContain(1);
   });
 
-  it("does not let a crash loop starve the others", async () => {
+  it("does not let a crash loop starve other processes", async () => {
     const { supervisor, advance } = createHarness();
     const crasher = supervisor.spawn(
       {
@@ -231,7 +231,7 @@ describe("one-for-one", () => {
     await crasher.stop();
   });
 
-  it("leaves the other processes alone", async () => {
+  it("does not restart other processes when one crashes", async () => {
     const { supervisor, clock } = createHarness();
     const one = supervisor.spawn(supervised({ type: "one-for-one" }), {});
     const two = supervisor.spawn(supervised({ type: "one-for-one" }), {});
@@ -243,7 +243,7 @@ describe("one-for-one", () => {
 });
 
 describe("stop", () => {
-  it("waits for the message in hand, drops the rest and rejects the questions", async () => {
+  it("finishes the current message, drops queued messages and rejects pending asks", async () => {
     const { supervisor, clock, events } = createHarness();
     const gate = createGate();
     const steps: string[] = [];
@@ -281,7 +281,7 @@ describe("stop", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("rejects a question that was handled but not answered", async () => {
+  it("rejects an ask that was handled but never replied to", async () => {
     const { supervisor, clock } = createHarness();
     const ref = supervisor.spawn({ name: "p", init: () => 0, handle: () => {} }, {});
     const question = ref.ask(() => 1);
@@ -291,7 +291,7 @@ describe("stop", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("is the same stop the second time, and harmless after a failure", async () => {
+  it("returns the same promise when called twice", async () => {
     const { supervisor } = createHarness();
     const ref = supervisor.spawn(counter, {});
     expect(ref.stop()).toBe(ref.stop());
@@ -299,7 +299,7 @@ describe("stop", () => {
     expect(ref.status()).toBe("stopped");
   });
 
-  it("waits for an init in hand", async () => {
+  it("waits for a running init and passes its state to onStop", async () => {
     const { supervisor } = createHarness();
     const gate = createGate<string>();
     const ends: unknown[] = [];
@@ -313,7 +313,7 @@ describe("stop", () => {
     expect(ends).toEqual(["state"]);
   });
 
-  it("calls off a restart", async () => {
+  it("cancels a pending restart", async () => {
     const { supervisor, clock, ofType } = createHarness();
     for (const initial of [0, 100]) {
       const backoff = { initial, max: 1000, factor: 2 };
@@ -328,7 +328,7 @@ describe("stop", () => {
     expect(ofType("process:start")).toHaveLength(2);
   });
 
-  it("goes through when the message in hand or onStop fails", async () => {
+  it("completes without a restart when the current handler or onStop fails", async () => {
     const { supervisor, clock, ofType } = createHarness();
     const gate = createGate();
     const ref = supervisor.spawn(
@@ -356,7 +356,7 @@ describe("stop", () => {
 });
 
 describe("a supervisor", () => {
-  it("stops all its processes, and starts no more", async () => {
+  it("stops its processes in reverse order, then refuses to spawn new ones", async () => {
     const { supervisor, clock } = createHarness();
     const order: string[] = [];
     const refs = ["a", "b"].map((name) =>
@@ -376,7 +376,7 @@ describe("a supervisor", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("starts none for a process that it is stopping", async () => {
+  it("rejects a spawn from an onStop hook while it is stopping", async () => {
     const { supervisor, ofType } = createHarness();
     supervisor.spawn({ ...counter, onStop: () => void supervisor.spawn(counter, {}) }, {});
     await supervisor.stop();
@@ -386,7 +386,7 @@ describe("a supervisor", () => {
     ]);
   });
 
-  it("gives the same identifiers in identical runs, or those of a generator", () => {
+  it("assigns the same process ids in identical runs, and uses generateId if given", () => {
     const clock = createControlledClock(0);
     const ids = (options = {}) => {
       const supervisor = createRootSupervisor({ clock, ...options });
@@ -398,7 +398,7 @@ describe("a supervisor", () => {
     expect(ids({ generateId: (name: string) => `${name}/${++count}` })).toEqual(["counter/1", "counter/2"]);
   });
 
-  it("cannot be disturbed by who listens", async () => {
+  it("keeps working when the event listener throws", async () => {
     const { supervisor } = createHarness({
       emit: () => {
         throw new Error("broken listener");
@@ -411,7 +411,7 @@ describe("a supervisor", () => {
 });
 
 describe("the Supervisor class", () => {
-  it("decides for processes of other makes, each by its own history", () => {
+  it("decides restarts and delays for external process ids, with a separate history for each", () => {
     const clock = createControlledClock(0);
     const events: unknown[] = [];
     const strategy: SupervisionStrategy = {

@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { createSupervisor, ProcessError, type ProcessRef, type Tools } from "../src/index.ts";
 import { counter, createGate, createHarness, getCount } from "./harness.ts";
 
-describe("schedule", () => {
-  it("delivers, in due order, and lets itself be called off", async () => {
+describe("tools.schedule", () => {
+  it("delivers messages in order of due time, except cancelled ones", async () => {
     const { supervisor, clock, advance } = createHarness();
     const seen: unknown[] = [];
     const ref = supervisor.spawn(
@@ -33,7 +33,7 @@ describe("schedule", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("stops with the process", async () => {
+  it("cancels its timers when the process stops", async () => {
     const { supervisor, clock, advance } = createHarness();
     const ref = supervisor.spawn(
       { name: "p", init: (_ctx: object, tools) => void tools.schedule(10, "tick"), handle: () => {} },
@@ -44,7 +44,7 @@ describe("schedule", () => {
     expect(clock.getPendingTimerCount()).toBe(0);
   });
 
-  it("stops at once, not only when the message in hand is done", async () => {
+  it("cancels its timers as soon as stop is called, before the current handler finishes", async () => {
     const { supervisor, clock } = createHarness();
     const gate = createGate();
     const ref = supervisor.spawn(
@@ -63,7 +63,7 @@ describe("schedule", () => {
     await stopped;
   });
 
-  it("ends with the life that scheduled, not with the process", async () => {
+  it("drops messages scheduled before a crash, and delivers those scheduled after the restart", async () => {
     const { supervisor, advance } = createHarness();
     const seen: string[] = [];
     const ref = supervisor.spawn(
@@ -89,7 +89,7 @@ describe("schedule", () => {
     await ref.stop();
   });
 
-  it("does not leave the next life a message that was due and still waited", async () => {
+  it("drops a scheduled message that was already in the mailbox when the process crashed", async () => {
     const { supervisor, clock, advance } = createHarness();
     const gate = createGate();
     const seen: string[] = [];
@@ -118,7 +118,7 @@ describe("schedule", () => {
     await ref.stop();
   });
 
-  it("makes a process that keeps its own time, also through failures", async () => {
+  it("keeps a self-scheduled ticker running across a crash and restart", async () => {
     const { supervisor, clock, advance } = createHarness();
     const ticks: number[] = [];
     supervisor.spawn(
@@ -142,7 +142,7 @@ describe("schedule", () => {
   });
 });
 
-describe("spawn", () => {
+describe("tools.spawn", () => {
   function createFamily(harness: ReturnType<typeof createHarness>) {
     const children: ProcessRef<never>[] = [];
     const parent = harness.supervisor.spawn(
@@ -163,7 +163,7 @@ describe("spawn", () => {
     };
   }
 
-  it("makes a child that is supervised, and stops with its parent", async () => {
+  it("creates a supervised child that stops with its parent", async () => {
     const harness = createHarness();
     const { parent, children } = createFamily(harness);
     parent.send("spawn");
@@ -180,7 +180,7 @@ describe("spawn", () => {
     expect(stops).toEqual(["child-3", "child-2", "parent-1"]);
   });
 
-  it("ends the children of a life that failed", async () => {
+  it("stops the children when their parent crashes and restarts", async () => {
     const harness = createHarness();
     const { parent, children } = createFamily(harness);
     parent.send("spawn");
@@ -190,7 +190,7 @@ describe("spawn", () => {
     expect(parent.status()).toBe("running");
   });
 
-  it("is forgotten when it has failed for good", async () => {
+  it("does not stop a permanently failed child when its parent stops", async () => {
     const harness = createHarness();
     const children: (() => string)[] = [];
     const parent = harness.supervisor.spawn(
@@ -211,7 +211,7 @@ describe("spawn", () => {
     expect(harness.ofType("process:stop").map((event) => event.id)).toEqual(["parent-1"]);
   });
 
-  it("is stopped with a supervisor, to the last grandchild", async () => {
+  it("stops all descendants when the supervisor stops", async () => {
     const harness = createHarness();
     let depth = 0;
     const refs: (() => string)[] = [];
@@ -232,8 +232,8 @@ describe("spawn", () => {
   });
 });
 
-describe("tools", () => {
-  it("carry clock, journal, emit and ctx", async () => {
+describe("the tools passed to a handler", () => {
+  it("provide clock, journal, emit and ctx", async () => {
     const clockless = createHarness();
     const journal = createJournal<string>({ clock: clockless.clock });
     const { supervisor, clock, events } = createHarness({ journal });
@@ -254,7 +254,7 @@ describe("tools", () => {
     expect(events).toContainEqual({ type: "custom", at: 0 });
   });
 
-  it("ask other processes, or wait for a callback", async () => {
+  it("can ask another process, or await a callback with a timeout", async () => {
     const { supervisor, clock, advance } = createHarness();
     const other = supervisor.spawn(counter, {});
     const answers: unknown[] = [];
@@ -280,7 +280,7 @@ describe("tools", () => {
   });
 
   // oxlint-disable typescript/unbound-method -- that they need no `this` is what is tested
-  it("may be taken apart, like an address", async () => {
+  it("work when destructured, as do the methods of a process ref", async () => {
     const { supervisor, clock, advance } = createHarness();
     const seen: string[] = [];
     const { send, ask, status, stop } = supervisor.spawn(
@@ -309,7 +309,7 @@ describe("tools", () => {
   });
   // oxlint-enable typescript/unbound-method
 
-  it("know the time also where no clock was given", async () => {
+  it("provide the system clock when the supervisor was given none", async () => {
     const supervisor = createSupervisor();
     const wallMs = await new Promise<number>((resolve) => {
       supervisor
@@ -320,7 +320,7 @@ describe("tools", () => {
     await supervisor.stop();
   });
 
-  it("are dead after the life they belong to", async () => {
+  it("no longer schedule, spawn or ask once the process has stopped", async () => {
     const { supervisor, clock } = createHarness();
     let leaked: Tools<string, object> | undefined;
     const ref = supervisor.spawn(

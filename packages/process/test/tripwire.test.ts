@@ -6,7 +6,7 @@ import { createAtom } from "../../atom/src/index.ts";
 import { runEffect, sleep } from "../../effect/src/index.ts";
 import { createRootSupervisor } from "../src/index.ts";
 
-it("all five primitives work together under the simulator's own tripwire", async () => {
+it("clock, journal, atom, effect and process together trigger no nondeterminism detection", async () => {
   const tripwire = createTripwire(() => null);
   tripwire.engage();
   try {

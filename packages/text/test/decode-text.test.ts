@@ -21,9 +21,9 @@ function problemOf(bytes: Uint8Array): string {
   }
 }
 
-describe("a text", () => {
+describe("text decoding", () => {
   test.each(["UTF-8", "UTF-16LE", "UTF-16BE"] as const)(
-    "in %s is the same, with a mark and without, with any line ends",
+    "decodes %s with or without a BOM, and normalizes all line endings",
     (encoding) => {
       for (const mark of ["", "\uFEFF"]) {
         for (const lineEnd of ["\n", "\r\n", "\r"]) {
@@ -34,7 +34,7 @@ describe("a text", () => {
     },
   );
 
-  test("is the same in pieces of any length", () => {
+  test("gives the same text for any split of the input into chunks", () => {
     const long = `${TEXT}\n`.repeat(40);
     fc.assert(
       fc.property(
@@ -57,11 +57,11 @@ describe("a text", () => {
     );
   });
 
-  test("that was put together of several has no mark in the middle, and keeps those within lines", () => {
+  test("strips a BOM at the start of any line, and keeps one inside a line", () => {
     expect(decodeText(Buffer.from("\uFEFF\uFEFFa\uFEFFb\n\uFEFFc"))).toBe("a\uFEFFb\nc");
   });
 
-  test("may be empty", async () => {
+  test("decodes empty input to empty text", async () => {
     expect(decodeText(new Uint8Array())).toBe("");
     const pieces: string[] = [];
     for await (const piece of decodeStream([])) pieces.push(piece);
@@ -91,11 +91,11 @@ describe("a text", () => {
     ],
     ["a spreadsheet", Buffer.from("PK\x03\x04\x14\0"), "a ZIP file, as those of Excel are"],
     ["gzip", Uint8Array.of(0x1f, 0x8b, 8), "packed by gzip: unpack it first"],
-  ])("with %s is refused, with the place and the way out", (_, bytes, problem) => {
+  ])("rejects input with %s, giving the position and a fix", (_, bytes, problem) => {
     expect(problemOf(bytes).slice(0, problem.length)).toBe(problem);
   });
 
-  test("has the place of what is wrong also in a later piece", () => {
+  test("reports the line and column of an invalid byte in a later chunk", () => {
     const reader = createTextReader();
     reader.push(Buffer.from(`${"line\n".repeat(300)}abc\xc3`, "latin1"));
     expect(() => reader.push(Buffer.from("\xa4d\xfc", "latin1"))).toThrow(

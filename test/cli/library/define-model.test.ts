@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { defineModel } from "../../../sim/cli/library/define-model.ts";
 
-test("what a model lacks is told with what is expected there, also where something else was given", () => {
+test("defineModel names each missing or invalid field and what it expects", () => {
   const parts = { name: "stack", summary: "", names: { pop: "pop" }, queries: [], step: () => 0 };
   expect(() => defineModel({ ...parts, initial: [], identify: String } as never)).toThrow(
     new RangeError("defineModel: initial: expected a function that gives the first state, such as () => []"),

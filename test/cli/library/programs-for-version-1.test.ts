@@ -16,7 +16,7 @@ import {
 const golden = new URL("../../determinism/plans/calm-abd.plan.json", import.meta.url);
 const former = JSON.parse(readFileSync(golden, "utf8")) as Plan;
 
-test("a plan of version 1 runs as it did, however it is given", async () => {
+test("a version 1 plan has the same digest as an object, through planSchema and through loadPlan", async () => {
   const { digest, record } = await run(former);
   expect([former.version, former.operations[0]?.kind]).toEqual([1, "get"]);
   expect(record.history[0]).toMatchObject({ kind: "get", f: "get" });
@@ -24,7 +24,7 @@ test("a plan of version 1 runs as it did, however it is given", async () => {
   expect((await run(loadPlan(JSON.stringify(former)))).digest).toBe(digest);
 });
 
-test("operations of a plan are read and changed by their former names", async () => {
+test("plan operations can be read and changed through their version 1 field names", async () => {
   const plan = drawPlan("ttl-expiry", { seed: 3 });
   const set = plan.operations.findIndex(({ kind, ttlMs }) => kind === "set" && ttlMs !== undefined);
   const operation = plan.operations[set];
@@ -46,7 +46,7 @@ test("operations of a plan are read and changed by their former names", async ()
   }
 });
 
-test("writes can be made reads by their kind alone", async () => {
+test('setting only kind to "get" turns a plan\'s writes into reads', async () => {
   const plan = drawPlan("calm", { seed: 3 });
   const operations = plan.operations.map((operation) => ({ ...operation, kind: "get" as const }));
   const { history } = (await run({ ...plan, operations })).record;
@@ -55,7 +55,7 @@ test("writes can be made reads by their kind alone", async () => {
   expect(planned.every(({ kind, value }) => kind === "get" && value === null)).toBe(true);
 });
 
-test("a system that says nothing of its clients is asked as the cache is", async () => {
+test("a system without its own workload receives the cache's get, set and delete operations", async () => {
   const asked = new Set<string>();
   const own: System = {
     name: "own",
@@ -77,7 +77,7 @@ test("a system that says nothing of its clients is asked as the cache is", async
   expect(plan.operations).toEqual(drawPlan("calm", { system: cacheSystem, hooks: undefined }).operations);
 });
 
-test("a system may list its operations", async () => {
+test("drawPlan uses the operations that a system's workload lists", async () => {
   const workload = {
     operations: [{ f: "add", weight: 1, input: () => 2 }],
     isKeyed: false,

@@ -47,7 +47,7 @@ const small = {
   phases: { safety: "2s", settle: "1s", audit: "2s" },
 };
 
-test("from a scenario to what it breaks takes its name and a policy", async () => {
+test("drawPlan with a scenario name and a policy gives the same failing plan as a campaign", async () => {
   const { violations, plan } = await run(drawPlan("partition-heal", { policy: "naive", seed: 17 }));
   expect(violations.map(({ invariant }) => invariant)).toContain("linearizable");
   const scenario = readScenario(join(root, "scenarios/partition-heal.yaml"));
@@ -57,7 +57,7 @@ test("from a scenario to what it breaks takes its name and a policy", async () =
   expect(drawPlan(scenario, { policy: "naive", seed: 17 })).toEqual(plan);
 });
 
-test("a scenario may be written in the program, and everything has a default", async () => {
+test("drawPlan accepts an inline scenario, with defaults for system, policy, seed and invariants", async () => {
   const plan = drawPlan(small);
   expect(plan).toMatchObject({ system: "cache", policy: "abd", seed: 1 });
   expect(plan.invariants).toEqual(usualNames(invariants));
@@ -69,7 +69,7 @@ test("a scenario may be written in the program, and everything has a default", a
   });
 });
 
-test("what was given before gives what it gave", async () => {
+test("drawPlan and run still accept their earlier argument forms", async () => {
   const known = { policies: ["abd"], invariants: ["linearizable"] };
   const scenario = loadScenario(JSON.stringify(small), "small.json", known);
   if (!scenario.ok) throw new Error("not a scenario");
@@ -91,14 +91,14 @@ test("what was given before gives what it gave", async () => {
   expect((await run(all, { system: cacheSystem, invariants: [] })).statistics.crashCount).toBe(3);
 });
 
-test("a system of the program's own is run by its own names", async () => {
+test("run accepts a custom system object, and rejects its plan if the object is not passed", async () => {
   const own: System = { ...cacheSystem, name: "mine", policies: [], withPolicy: undefined as never };
   const plan = { ...drawPlan(small), system: "mine" };
   expect((await run(plan, { system: own })).violations).toEqual([]);
   await expect(run(plan)).rejects.toThrow('no system is called "mine": expected one of the systems cache');
 });
 
-test("files of the user's own are found by their names in the plan", async () => {
+test("run loads policy and invariant files from the paths in the plan", async () => {
   const invariant = join(root, "examples/my-invariant.ts");
   const policy = join(root, "examples/read-one-write-all.ts");
   const plan = { ...drawPlan(small, { policy }), invariants: ["operations-end", invariant] };
@@ -107,7 +107,7 @@ test("files of the user's own are found by their names in the plan", async () =>
   expect(other.digest).toBe(outcome.digest);
 });
 
-test("a failure is made small, explained, shown and exported with nothing but its plan", async () => {
+test("shrink, explain, replay and the exporters need only a failing plan", async () => {
   const plan = drawPlan(small, { policy: "naive", invariants: ["linearizable"] });
   const shrunk = await shrink(plan, { candidatesMax: 5 });
   if (shrunk.kind !== "shrunk") throw new Error("it was expected to fail");
@@ -126,7 +126,7 @@ const neverHolds: Invariant = {
   check: () => [{ invariant: "never-holds", key: null, summary: "Broken.", operations: [], notes: [] }],
 };
 
-test("a page knows what the program's own system and invariants promise", async () => {
+test("htmlPage marks a violation as expected according to custom systems and invariants", async () => {
   const reasons = async (...given: Parameters<typeof replay>) => {
     const [, packed = ""] = /id="payload">([^<]*)</.exec(htmlPage(await replay(...given))) ?? [];
     const { violations } = JSON.parse(gunzipSync(Buffer.from(packed, "base64")).toString()) as PagePayload;
@@ -142,7 +142,7 @@ test("a page knows what the program's own system and invariants promise", async 
   ]);
 });
 
-test("a plan may be drawn for an invariant of the program's own", async () => {
+test("drawPlan and run accept a custom invariant object", async () => {
   const plan = drawPlan(small, { invariants: [neverHolds] });
   expect(plan.invariants).toEqual(["never-holds"]);
   expect((await run(plan, { invariants: [neverHolds] })).violations).toHaveLength(1);
@@ -151,7 +151,7 @@ test("a plan may be drawn for an invariant of the program's own", async () => {
 test.each([
   { systems: undefined, invariants },
   { systems: [cacheSystem], invariants: undefined },
-])("a part of a harness that is undefined is that of the cache: %#", async (harness) => {
+])("an undefined field of the harness option defaults to the cache's: %#", async (harness) => {
   expect(
     await explain(
       { ...drawPlan(small, { policy: "naive" }), operations: [] },
@@ -160,7 +160,7 @@ test.each([
   ).toBeNull();
 });
 
-test("plans are read from a file as they are", async () => {
+test("readPlan returns the plan in a file unchanged, and loadPlan rejects a path", async () => {
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-library-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const file = join(folder, "my.plan.json");
@@ -228,7 +228,7 @@ test.each<[string, () => unknown, RegExp]>([
   ["field of a plan", () => run(anything({ ...good, clockSkewMS: 1 })), /did you mean "clockSkewMs"\?$/],
   ["export", () => exportLines(anything("mermiad"), anything({})), /did you mean "mermaid"\?$/],
   ["harness", () => shrink(good, { harness: anything([]) }), /^harness: expected \{ systems, invariants \}/],
-])("a wrong %s is refused with what was meant, and nothing is run", async (_, work, message) => {
+])("an invalid %s throws a RangeError that says what was expected", async (_, work, message) => {
   const thrown = await Promise.resolve()
     .then(work)
     .catch((error: unknown) => error);
